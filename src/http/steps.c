@@ -451,7 +451,8 @@ static enum step_result step_who_or_retry(struct call *call) {
 }
 
 enum step_result step_may(struct call *call) {
-    if (room_permit_may_lag(call) && steps_catch_up(call)) return STEP_WAITING;
+    enum step_result current = room_permit_may_lag(call) ? steps_confirm_absence(call) : STEP_DONE;
+    if (current != STEP_DONE) return current;
     return step_done_if(permit_call(call) && permit_self_service(call));
 }
 

@@ -212,7 +212,8 @@ enum publish_progress publish(struct shard *shard, const struct sender *sender,
     // The request may reply to a message that the client received elsewhere, and that has not arrived here yet.
     if (sender->subscriber != NULL && subscriber_is_ahead(sender->subscriber)) return PUBLISH_RETRY;
     if (!public) return room_publish(shard, sender, request);
-    if (sender->rooms != NULL) return publish_finish(sender, request, PUBLISH_OTHER_ROOM);
+    if (sender->rooms != NULL)
+        return publish_finish(sender, request, deletes ? PUBLISH_OTHER_MESSAGE : PUBLISH_OTHER_ROOM);
     // Clients take the broadcast of their public message as proof that their earlier messages were accepted.
     if (sender->publisher->outstanding > 0) return PUBLISH_WAIT;
     return deletes ? delete_public(shard, sender, request) : publish_public(shard, sender, request);

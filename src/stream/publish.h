@@ -43,8 +43,12 @@ struct stream;
     X(NO_DIRECT, "forbidden",                                                                                \
       "these credentials do not cover direct messages; sign in with the account's password")                 \
     X(OTHER_ROOM, "forbidden",                                                                               \
-      "this application is limited to certain rooms; name one of them with `to`, or ask an admin to add "    \
+      "this application is limited to certain rooms of its user; name one with `to`, or ask an admin to "    \
+      "add "                                                                                                 \
       "the room")                                                                                            \
+    X(OTHER_MESSAGE, "forbidden",                                                                            \
+      "this application is limited to certain rooms, and none of them has this message; it may have "        \
+      "expired")                                                                                             \
     X(LIMITED_FILES, "forbidden",                                                                            \
       "an application that is limited to rooms cannot attach files; send the message without them")          \
     X(KEY_REUSED, "idempotency_key_reused",                                                                  \

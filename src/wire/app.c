@@ -14,10 +14,12 @@
 #include "wire/coder.h"
 #include "wire/signin_change.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <string.h>
 
 #define ENCODED_ROOMS 0x8000u // This flag encodes rooms.applies.
+static_assert(APP_FLAGS_ALL < ENCODED_ROOMS, "the flags share two bytes");
 
 static bool is_capital(char byte) {
     return byte >= 'A' && byte <= 'Z';

@@ -110,7 +110,9 @@ class Reader:
         self.enter(admin, "Name", from_page("private-room"))
         self.choose(admin, "Browser or mobile app")
         self.enter(admin, "Redirect URIs", address)
-        self.choose(admin, "7b", "Advanced", "Allow messaging", "Add application")
+        self.choose(admin, "7b", "Allow messaging", "Only in these rooms")
+        self.enter(admin, "Rooms", from_page("7b"))
+        self.choose(admin, "Add application")
         admin.reads("Discovery URL")
 
         read_until(self.checkout.terminal(self.blocks.pop(0)), "Serving HTTP")

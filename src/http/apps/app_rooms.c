@@ -34,7 +34,7 @@ bool app_check_rooms(const struct app_reading *reading, const struct value *body
     if (reading->app->settings.flags & APP_STREAM || value_kind(value_member(body, "rooms")) != VALUE_ARRAY)
         return true;
     return app_refuse(reading->refusal, PROBLEM_FIELD, "rooms",
-                      "--room applies only to the messaging API; add --stream");
+                      "rooms apply only to messaging; allow messaging in the web UI, or add --stream");
 }
 
 unsigned app_put_rooms(struct json_writer *json, struct store *store, const struct room_limit *limit,

@@ -197,7 +197,7 @@ static bool has_vanished(struct follow *follow, uint64_t now) {
 // Returns the time before which check() has nothing to do for a follower that it has just checked.
 static uint64_t next_check_ms(const struct follow *follow, uint64_t now) {
     const struct conn *conn = follow->conn;
-    uint64_t due_ms = (polls_credentials(follow) ? follow->looked_ms : now) + PRINCIPAL_POLL_MS;
+    uint64_t due_ms = (polls_credentials(follow) ? follow->looked_ms : now) + poll_interval_ms(follow);
     // A WebSocket has deadlines of its own, and the wall clock of an expiry can jump.
     if (conn->talks || conn->doomed || follow->principal.expires_ms != 0 ||
         room_subscription_is_stranded(room_subscription_of(follow->listen), due_ms))

@@ -101,6 +101,7 @@ static void respond(const struct publication *publication) {
         [PUBLISH_FORBIDDEN] = {PROBLEM_FORBIDDEN, "Authorization", NULL},
         [PUBLISH_NO_DIRECT] = {PROBLEM_FORBIDDEN, "Authorization", NULL},
         [PUBLISH_OTHER_ROOM] = {PROBLEM_FORBIDDEN, "Authorization", NULL},
+        [PUBLISH_OTHER_MESSAGE] = {PROBLEM_FORBIDDEN, "Authorization", NULL},
         [PUBLISH_LIMITED_FILES] = {PROBLEM_FORBIDDEN, "files", NULL},
         [PUBLISH_KEY_REUSED] = {PROBLEM_KEY_REUSED, "Idempotency-Key", NULL},
         [PUBLISH_TOO_MANY_ROOMS] = {PROBLEM_FULL, "with", NULL},

@@ -39,6 +39,13 @@ static int covers_call(struct call *call, struct str to, struct err *err) {
     return 0;
 }
 
+static const char *refusal_of(enum route_room room) {
+    if (room == ROOM_UNDECLARED)
+        return "an application that is limited to rooms cannot use this route; use other credentials, or ask "
+               "an admin to remove the limit";
+    return publish_reason(room == ROOM_OF_MESSAGE ? PUBLISH_OTHER_MESSAGE : PUBLISH_OTHER_ROOM);
+}
+
 bool room_permit_call(struct call *call) {
     struct str to;
     struct err err;
@@ -47,13 +54,8 @@ bool room_permit_call(struct call *call) {
     if (!call_parameter(call, "to", &found, &to)) return false;
     int covered = covers_call(call, to, &err);
     if (covered < 0) return call_fail(call, &err);
-    if (covered == 1) return true;
-    return call_refuse(call, PROBLEM_FORBIDDEN,
-                       call->route->room == ROOM_UNDECLARED
-                           ? "an application that is limited to rooms cannot use this route; use other "
-                             "credentials, or ask an admin to remove the limit"
-                           : publish_reason(PUBLISH_OTHER_ROOM),
-                       "Authorization");
+    return covered == 1 ||
+           call_refuse(call, PROBLEM_FORBIDDEN, refusal_of(call->route->room), "Authorization");
 }
 
 bool room_permit_may_lag(struct call *call) {

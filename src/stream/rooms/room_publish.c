@@ -338,25 +338,29 @@ static enum publish_progress edit(struct shard *shard, const struct sender *send
     return submit(shard, sender, request, change, false);
 }
 
-// Returns whether the credentials cover the named message. A message that this node does not have yet could be in any room.
-static bool covers_message(struct shard *shard, const struct sender *sender, const struct message_run *name) {
+// Checks that the credentials cover the named message. A message that this node does not have yet could be in any room.
+static enum publish_status check_message(struct shard *shard, const struct sender *sender,
+                                         const struct message_run *name) {
     struct seats *seats = &shard->rooms.seats;
     struct room_ref room = {0};
     struct user_room user_room = {0};
-    if (!sender->no_direct && sender->rooms == NULL) return true;
-    if (seats_hold(seats) != 0) return false;
-    bool known = room_of_message(seats->store, name->id, name->last, &room.uuid, NULL) == 1 &&
-                 store_user_room(seats->store, &room.uuid, &user_room, NULL) >= 0;
+    if (!sender->no_direct && sender->rooms == NULL) return PUBLISH_DONE;
+    if (seats_hold(seats) != 0) return PUBLISH_UNAVAILABLE;
+    int found = room_of_message(seats->store, name->id, name->last, &room.uuid, NULL);
+    if (found == 1 && sender->no_direct && store_user_room(seats->store, &room.uuid, &user_room, NULL) < 0)
+        found = -1;
     seats_release(seats);
-    return known && !is_beyond_limit(sender, &room) && (!sender->no_direct || user_room.private_since == 0);
+    if (found < 0) return PUBLISH_UNAVAILABLE;
+    if (is_beyond_limit(sender, &room)) return PUBLISH_OTHER_MESSAGE;
+    return found == 1 && user_room.private_since == 0 ? PUBLISH_DONE : PUBLISH_NO_MESSAGE;
 }
 
 static enum publish_progress change_message(struct shard *shard, const struct sender *sender,
                                             const struct message *request, struct change *change) {
-    if (!message_change_set_name(change, request->name.id, request->name.last) ||
-        !covers_message(shard, sender, &request->name))
-        return publish_finish(sender, request,
-                              sender->rooms != NULL ? PUBLISH_OTHER_ROOM : PUBLISH_NO_MESSAGE);
+    enum publish_status status = message_change_set_name(change, request->name.id, request->name.last)
+                                     ? check_message(shard, sender, &request->name)
+                                     : PUBLISH_NO_MESSAGE;
+    if (status != PUBLISH_DONE) return publish_finish(sender, request, status);
     if (change->kind == CHANGE_EDIT) return edit(shard, sender, request, change);
     change->machine = sender->local;
     if (sender->admin && uuid_is_nil(&sender->token)) {

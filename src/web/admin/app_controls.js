@@ -50,7 +50,7 @@ export function roomLimit() {
       name: "limited",
     });
   return {
-    whole: make("div", { onchange: update }, limited.whole, list),
+    whole: make("div", { className: "form", onchange: update }, limited.whole, list),
     read: () =>
       limited.input.checked
         ? input.value

@@ -238,6 +238,7 @@ export function appForm(about, groups, app, send, ...more) {
       [element("after_logout_uris"), element("allow_origin"), make("div", {}, ...flags.map(element))],
     ),
   ];
+  const messaging = make("div", { onchange: () => showFields() }, element("stream"), element("rooms"));
 
   // A setting that was made with the herald command stays visible, even if this type does not usually have it.
   const showFields = () => {
@@ -245,7 +246,8 @@ export function appForm(about, groups, app, send, ...more) {
       whole.hidden = !offered.includes(type) && !hasValue(field);
     const isNewBot = type === "bot" && !app;
     element("stream").hidden ||= isNewBot;
-    element("rooms").hidden = !isNewBot && (element("stream").hidden || !controls.stream[0].read());
+    messaging.hidden = !isNewBot && element("stream").hidden;
+    element("rooms").hidden = messaging.hidden || !(isNewBot || controls.stream[0].read() || (app && controls.rooms[0].read()));
     for (const field of ["redirect_uris", "forward", "account"])
       element(field)
         .querySelector("[name]")
@@ -261,12 +263,15 @@ export function appForm(about, groups, app, send, ...more) {
   const read = () => ({
     ...Object.fromEntries(Object.entries(controls).flatMap(([field, [one]]) => (one.whole.hidden ? [] : [[field, one.read()]]))),
     ...(!admitted.whole.hidden && admitted.read()),
+    // A save must also refresh the hidden control, which could otherwise undo another admin's limit later.
+    ...(app && { rooms: controls.rooms[0].read() }),
   });
   /** @param {string} field @param {any} value */
   const show = (field, value) => {
     if (field === "everyone") admitted.showEveryone(value);
     else if (field === "groups") admitted.showGroups(value);
     else controls[field][0].show(value);
+    showFields();
   };
   const whole = form(
     [
@@ -274,7 +279,7 @@ export function appForm(about, groups, app, send, ...more) {
       ...["redirect_uris", "backchannel_logout_uri", "forward", "account"].map(element),
       admitted.whole,
       ...["display_name", "url"].map(element),
-      make("div", { onchange: showFields }, element("stream"), element("rooms")),
+      messaging,
       ...sections.map((section) => section.whole),
     ],
     app ? "Save" : "Add application",

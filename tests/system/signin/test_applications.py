@@ -91,7 +91,8 @@ def test_an_application_is_added_shown_modified_and_deleted(app, http, token, se
 
     changed = output(app("modify", name, "--redirect", CALLBACK + "2", "--unset", "require-pkce", "--stream", "--json"))
     assert changed == shown | {"redirect_uris": [CALLBACK + "2"], "require_pkce": False, "stream": True,
-                               "modified_at": changed["modified_at"]}
+                               "modified_at": changed["modified_at"], "warnings": changed["warnings"][:1]}
+    assert "including direct messages" in changed["warnings"][0]
     assert output(app("show", name, "--json")) == changed
     secret = output(app("secret", name, "--json"))["client_secret"]
     assert secret != added["client_secret"]

@@ -22,7 +22,6 @@ OF_GROUPS, OF_USER_ROOMS = {"getGroup", "listMembers"}, {"getRoom", "listRoomMem
 SUBSCRIPTIONS = {("get", "/v1/activities"), ("get", "/v1/stream")}
 # These operations never read the header Authorization.
 IGNORE_TOKENS = {("post", "/v1/authorizations"), ("post", "/v1/sessions")}
-EVENTS = "events=details,threads,typing,updated"
 
 
 @pytest.fixture(scope="module")
@@ -96,8 +95,10 @@ def test_an_allowed_room_does_not_open_the_threads_messages_or_files_of_another(
     for room in other_rooms(member):
         thread = member.write_thread(room)
         member.ask("PUT", f"/v1/activities/log.rooms/{thread.root}/pin")
-        for query in f"q={thread.text}", "pinned=true", f"by={member.user.login}", f"thread={thread.root}", room.query:
-            assert thread.text.encode() not in site.request("GET", f"/v1/messages?{allowed.query}&{query}", token=token).body
+        for query in f"q={thread.text}", "pinned=true", f"by={member.user.login}", f"thread={thread.root}":
+            page = site.request("GET", f"/v1/messages?{allowed.query}&{query}", token=token)
+            assert page.status == 200 and thread.text.encode() not in page.body
+        assert site.request("GET", f"/v1/messages?{allowed.query}&{room.query}", token=token).status == 400
         for method, path, body in ("GET", "threads", None), ("PUT", "threads", {"following": False}), ("POST", "activities", NOTE):
             assert site.request(method, f"/v1/{path}?{allowed.query}&thread={thread.root}", body, token=token).status == 404
     found = site.request("GET", f"/v1/messages?to={allowed.uuid}&q={own.text}", token=token).json["messages"]
@@ -117,16 +118,17 @@ def test_requests_without_an_allowed_room_get_one_refusal(site, member):
                 assert socket.status == 403
     for name in f"{public[0]}/{public[1]}", "log.rooms/1", "log.rooms/x":
         response = site.request("DELETE", f"/v1/activities/{name}", token=token)
-        details.add((response.status, response.json["detail"]))
+        assert response.status == 403 and "none of them has this message" in response.json["detail"]
     (status, detail), = details
     assert status == 403 and "ask an admin to add the room" in detail
 
 
-def test_streams_carry_nothing_of_other_rooms(site, member):
+@pytest.mark.parametrize("events", ["details", "presence,members"])
+def test_streams_carry_nothing_of_other_rooms(site, member, events):
     allowed, others = member.add_group(), other_rooms(member)
     token, own = member.token(member.add_app(allowed)), member.write_thread(allowed)
     threads = [member.write_thread(room) for room in others]
-    with closing(Streams(site, token, f"{allowed.query}&rooms=all&since=start&{EVENTS}")) as streams:
+    with closing(Streams(site, token, f"{allowed.query}&rooms=all&since=start&events={events},threads,typing,updated")) as streams:
         for room in others:
             threads.append(thread := member.write_thread(room))
             member.ask("PUT", f"/v1/activities/log.rooms/{thread.root}/pin")
@@ -171,12 +173,12 @@ def test_a_websocket_writes_only_to_allowed_rooms(site, member):
 
 def test_a_new_or_narrower_limit_applies_to_existing_tokens_and_streams(site, member):
     kept, lost = member.add_group(), member.add_group()
-    unlimited, wider, renamed = member.add_app(), member.add_app(kept, lost), member.add_app(kept, lost)
-    tokens = [member.token(unlimited, "code"), member.token(wider)]
+    unlimited, wider, swapped, renamed = (member.add_app(*rooms) for rooms in ([], [kept, lost], [lost], [kept, lost]))
+    tokens = [member.token(unlimited, "code"), member.token(wider), member.token(swapped)]
     with closing(Streams(site, member.token(renamed), lost.query)) as unaffected:
         site.change_app(renamed, display_name="Dashboard", rooms=[lost.name, kept.name])
-        streams = [Streams(site, token, query) for token, query in zip(tokens, ("rooms=all", lost.query))]
-        for app, token in zip((unlimited, wider), tokens):
+        streams = [Streams(site, token, query) for token, query in zip(tokens, ("rooms=all", lost.query, lost.query))]
+        for app, token in zip((unlimited, wider, swapped), tokens):
             site.change_app(app, rooms=[kept.name])
             assert [read_status(site, token, room) for room in (kept, lost, member.direct)] == [200, 403, 403]
         for stream in streams:
@@ -187,7 +189,7 @@ def test_a_new_or_narrower_limit_applies_to_existing_tokens_and_streams(site, me
     assert read_status(site, tokens[1], member.direct) == 200
 
 
-def test_a_limit_follows_a_renamed_room_and_outlasts_its_last_room(site, member):
+def test_a_limit_follows_a_renamed_room_and_outlasts_its_last_room(site, member, home):
     room, other = member.add_group(), member.add_group()
     app = member.add_app(room)
     token = member.token(app)
@@ -197,8 +199,9 @@ def test_a_limit_follows_a_renamed_room_and_outlasts_its_last_room(site, member)
     with closing(Streams(site, token, f"to={room.uuid}")) as streams:
         site.manage("DELETE", f"/v1/groups/{room.uuid}")
         streams.until("changed")
-        streams.send(command="ROOM_MESSAGE", to=room.name, activity=NOTE)
-        assert streams.socket.line()["code"] == "forbidden"
+        streams.send(command="ROOM_MESSAGE", to=room.uuid, activity=NOTE)
+        assert streams.socket.line()["code"] == "group_absent"
+    assert re.search(r"^room +\(none\)", herald_run(home, "app", "show", app.name, "--data", site.server.directory).stdout, re.M)
     shown = site.control("app_show", name=app.name)
     assert shown["rooms"] == [] and any("cannot use any room" in warning for warning in shown["warnings"])
     for changes in {}, {"rooms": shown["rooms"]}:

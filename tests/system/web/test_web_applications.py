@@ -511,6 +511,14 @@ def test_the_form_limits_an_application_to_rooms_and_tells_no_room_from_all_room
         assert rooms() == expected
         tick(window, "Only in these rooms")
 
+    Provider(server).control("app_modify", name=name, body={"stream": False})
+    window.ask("POST", "/refresh", {})
+    tick(window, "Allow messaging")
+    tick(window, "Only in these rooms")
+    window.click(SAVE)
+    window.reads("cover all rooms")
+    assert rooms() is None
+
 
 def test_the_consent_page_names_the_rooms_or_includes_direct_messages(window, server):
     site, group = Provider(server), ask(server, "POST", "/v1/groups", {"name": new_name("others")})["name"]

@@ -179,6 +179,21 @@ static void anything_but_an_origin_is_refused(void **state) {
     assert_non_null(app_origin_parse(STR("https://a\0b"), origin));
 }
 
+static void a_truncated_or_overlong_list_of_rooms_is_refused(void **state) {
+    (void)state;
+    struct app_settings settings = {.rooms = {.applies = true, .count = ROOM_LIMIT_MAX}}, decoded;
+    struct buf bytes = {0};
+    assert_int_equal(app_settings_encode(&settings, &bytes), 0);
+    assert_int_equal(app_settings_decode(buf_str(&bytes), &decoded), 0);
+    assert_true(decoded.rooms.applies && decoded.rooms.count == ROOM_LIMIT_MAX && decoded.flags == 0);
+    for (size_t len = 0; len < bytes.len; len++)
+        assert_int_equal(app_settings_decode((struct str){bytes.data, len}, &decoded), -1);
+    bytes.data[bytes.len - sizeof settings.rooms.rooms - 1]++;
+    assert_int_equal(buf_append(&bytes, &(struct uuid){0}, sizeof(struct uuid)), 0);
+    assert_int_equal(app_settings_decode(buf_str(&bytes), &decoded), -1);
+    buf_free(&bytes);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(settings_without_later_fields_keep_their_released_bytes),
@@ -188,6 +203,7 @@ int main(void) {
         cmocka_unit_test(claim_rules_can_fill_their_bytes_exactly),
         cmocka_unit_test(an_origin_is_written_as_browsers_send_it),
         cmocka_unit_test(anything_but_an_origin_is_refused),
+        cmocka_unit_test(a_truncated_or_overlong_list_of_rooms_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
