@@ -34,6 +34,7 @@ const RENDER_MAX_MS = 1000;
 
 // From this width on, a thread stands beside the room instead of covering it. chat.css has the same value.
 const fitsThread = matchMedia("(min-width: 60rem)");
+const hasDrawer = matchMedia("(max-width: 48rem)");
 
 class ChatView {
   /** @type {Conversation | undefined} The room. It is undefined while the list of threads is shown. */
@@ -202,6 +203,7 @@ class ChatView {
     addEventListener("close", this.#changed, { signal, capture: true });
     wide.addEventListener("change", () => this.#panel.kind === "search" || this.#panel.reset(), { signal });
     fitsThread.addEventListener("change", () => this.#arrange(), { signal });
+    hasDrawer.addEventListener("change", () => this.#showDrawer(false), { signal });
     this.#main.addEventListener("focusin", () => (this.#isInThread = false));
     // A link to the current address fires no hashchange, but must still close the drawer or scroll to its message.
     this.#root.onclick = ({ target, defaultPrevented }) => {

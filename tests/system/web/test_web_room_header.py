@@ -64,3 +64,11 @@ def test_the_room_menu_works_by_keyboard(chat):
     assert not chat.run("return document.querySelector('.chat-title .menu').checkVisibility()")
     chat.keys("Enter", "Down", "Enter")
     chat.find("[title='Close members']:focus")
+
+
+@pytest.mark.long
+def test_turning_a_phone_closes_the_drawer(chat):
+    chat.visit("ann", "7b").click(".chat-menu")
+    chat.wait("document.querySelector('.chat-header').closest('[inert]')")
+    chat.look(844, 390)
+    chat.wait("!document.querySelector('.chat-header').closest('[inert]')")
