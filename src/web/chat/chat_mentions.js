@@ -31,7 +31,7 @@ export class UnreadMentions {
     for (const room of searched) if (!listed.has(room)) searched.delete(room);
     for (const room of listed) {
       // A list from before the subscription does not prove that a room has no unread mentions.
-      if (searched.has(room) || (!hasSubscribed && !room.unread)) continue;
+      if (searched.has(room) || room.isQuiet || (!hasSubscribed && !room.unread)) continue;
       await this.#searchRoom(room);
       searched.add(room);
     }
