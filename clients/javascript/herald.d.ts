@@ -32,6 +32,15 @@ export function textOf({ activity }: {
 /** A client of one server. Without signIn(), a login or a token it is anonymous, and can subscribe to public messages. */
 export class Herald {
     /**
+     * Signs the user of a web page in on Herald's own login page, and returns a client that has `me` and renews its access token.
+     * Call it whenever the page loads. It first redirects to Herald without settling, and resolves when the page has loaded again,
+     * with its query and fragment restored. Tokens stay in memory. Further calls on the same page have the same result.
+     * @param {string | URL} address The server's configured `address`.
+     * @param {AuthorizeOptions} options The application needs `--public`, `--stream`, and the page's URL as a redirect URI.
+     * @returns {Promise<Herald>}
+     */
+    static authorize(address: string | URL, options: AuthorizeOptions): Promise<Herald>;
+    /**
      * @param {string | URL} address The server's base URL, which may have a path. The default is the root of the page's origin.
      * @param {ClientOptions} [options]
      */
@@ -143,9 +152,14 @@ export class Herald {
     search(words: string, query?: string | Query | undefined): AsyncGenerator<StoredMessage, void, any>;
     /**
      * Replaces one of the user's room messages. With text, the message keeps the description of its files, and stays a reply.
-     * @param {MessageRef} message @param {string | Activity} what
+     * @param {MessageRef | {id: Receipt["id"], to: string}} message With a token that is limited to rooms, text needs the whole
+     *   message or `{ id, to }`.
+     * @param {string | Activity} what
      */
-    edit(message: MessageRef, what: string | Activity): Promise<any>;
+    edit(message: MessageRef | {
+        id: Receipt["id"];
+        to: string;
+    }, what: string | Activity): Promise<any>;
     /**
      * Deletes a message, as its author, a moderator or an admin.
      * @param {MessageRef} message
@@ -764,7 +778,8 @@ export type Listener = {
      */
     connected?: ((session?: Me) => void) | undefined;
     /**
-     * The client keeps trying to reconnect. The default calls `onError`.
+     * The client keeps trying to reconnect, unless its token gets the error
+     * `forbidden`. The default calls `onError`.
      */
     disconnected?: ((why: Error) => void) | undefined;
     /**
@@ -803,3 +818,17 @@ export type SubscriptionState = {
  * Calling it unsubscribes and returns the cursor.
  */
 export type Subscription = (() => string) & Readonly<SubscriptionState>;
+/**
+ * `client` is the application's name in Herald.
+ */
+export type AuthorizeOptions = {
+    client: string;
+    timeout?: number;
+};
+export type PendingSignIn = {
+    application: string;
+    state: string;
+    verifier: string;
+    page: string;
+    attempts: number;
+};

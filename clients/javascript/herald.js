@@ -129,7 +129,8 @@
  * @property {(lost: {id: string, count?: number}[]) => void} [missed] Reports lost public messages, counted by server.
  * @property {(session?: Me) => void} [connected] Also called after each reconnect. A browser that subscribes to rooms with its
  *   session cookie gets the current state of that session.
- * @property {(why: Error) => void} [disconnected] The client keeps trying to reconnect. The default calls `onError`.
+ * @property {(why: Error) => void} [disconnected] The client keeps trying to reconnect, unless its token gets the error
+ *   `forbidden`. The default calls `onError`.
  * @property {Listener["message"]} [heard] An alias of `message`.
  * @property {Listener["deleted"]} [gone] An alias of `deleted`.
  * @property {Listener["disconnected"]} [cut] An alias of `disconnected`.
@@ -672,6 +673,145 @@ class Transport {
   }
 }
 
+// --- The authorization code flow with PKCE, for Herald.authorize() ---
+
+const SIGN_IN_KEY = "herald.authorize"; // The entry of sessionStorage that holds a PendingSignIn. It never holds a token.
+const RELOAD = "Reload the page to sign in again.";
+
+/** @typedef {{client: string, timeout?: number}} AuthorizeOptions `client` is the application's name in Herald. */
+/** @typedef {{application: string, state: string, verifier: string, page: string, attempts: number}} PendingSignIn */
+
+/** @type {{application: string, result: Promise<Herald>} | undefined} A second sign-in would leave the page and lose the first. */
+let pageSignIn;
+
+/** @param {Uint8Array} bytes */
+const base64url = (bytes) =>
+  btoa(String.fromCharCode(...bytes))
+    .replaceAll("+", "-")
+    .replaceAll("/", "_")
+    .replaceAll("=", "");
+
+/** The code flow of one page. It spans two page loads: the first redirects to Herald, and the second has Herald's response. */
+class CodeFlow {
+  /** @type {Record<string, string>} The parameters of the next token request: first the code, then the latest refresh token. */
+  #grant = {};
+  /** @type {Refused | undefined} Why the grant has ended. */
+  #ended;
+  #issuer;
+  #client;
+  #timeout;
+  #redirectUri;
+  #herald;
+
+  /** @param {string | URL} address @param {Partial<AuthorizeOptions>} options */
+  constructor(address, { client, timeout = REQUEST_TIMEOUT_MS } = {}) {
+    if (!globalThis.document) throw new SetupError("Herald.authorize() needs a web page. Elsewhere, use the option `token`.");
+    if (!isSecureContext) throw new SetupError("Signing in needs HTTPS. Serve this page over HTTPS, or from localhost.");
+    if (!client || typeof client !== "string") throw new TypeError("Pass the application's name in the option `client`.");
+    if (!/^https?:\/\//i.test(String(address))) throw new SetupError("The server's address must start with http:// or https://.");
+    this.#herald = new Herald(new URL(address), { token: () => this.#nextToken(), timeout });
+    this.#issuer = this.#herald.address;
+    this.#client = client;
+    this.#timeout = timeout;
+    this.#redirectUri = location.origin + location.pathname;
+    this.application = `${client} at ${this.#issuer}`;
+  }
+
+  /** @returns {Promise<Herald>} */
+  async run() {
+    const pending = this.#takePending();
+    const response = new URLSearchParams(location.search);
+    if (pending?.state === response.get("state")) return this.#finish(pending, response);
+    // The page's own query may have a `state` or a `code` too.
+    if (!response.has("state") || !response.has("iss")) return this.#redirect((pending?.attempts ?? 0) + 1);
+    history.replaceState(history.state, "", this.#redirectUri);
+    throw new Error(`This tab did not start that sign-in. ${RELOAD}`);
+  }
+
+  /** @returns {PendingSignIn | undefined} */
+  #takePending() {
+    try {
+      const text = sessionStorage.getItem(SIGN_IN_KEY);
+      sessionStorage.removeItem(SIGN_IN_KEY);
+      const pending = JSON.parse(text ?? "{}");
+      return pending.application === this.application ? pending : undefined;
+    } catch (cause) {
+      throw new SetupError("Signing in needs sessionStorage. Allow this site to store data.", { cause });
+    }
+  }
+
+  /**
+   * Sends the browser to Herald. Only this tab knows the verifier, so a stolen code is useless.
+   * @param {number} attempts The redirects since the last response, including this one. @returns {Promise<never>}
+   */
+  async #redirect(attempts) {
+    if (attempts > SIGN_IN_ATTEMPTS) {
+      const remedy = "If that fails, check that no redirect or router removes the query before Herald.authorize() runs.";
+      throw new Error(`The last ${SIGN_IN_ATTEMPTS} sign-ins did not finish. ${RELOAD} ${remedy}`);
+    }
+    const random = () => base64url(crypto.getRandomValues(new Uint8Array(32)));
+    const pending = { application: this.application, state: random(), verifier: random(), page: location.href, attempts };
+    const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(pending.verifier));
+    sessionStorage.setItem(SIGN_IN_KEY, JSON.stringify(pending));
+    const query = queryOf({
+      response_type: "code",
+      client_id: this.#client,
+      redirect_uri: this.#redirectUri,
+      scope: "openid stream",
+      state: pending.state,
+      code_challenge: base64url(new Uint8Array(digest)),
+      code_challenge_method: "S256",
+    });
+    location.replace(`${this.#issuer}/oauth/authorize?${query}`); // A new entry in the history would trap the Back button.
+    return new Promise(() => {});
+  }
+
+  /** @param {PendingSignIn} pending @param {URLSearchParams} response */
+  async #finish({ page, verifier }, response) {
+    history.replaceState(history.state, "", page);
+    const { iss = "an unnamed server", code = "", error, error_description } = Object.fromEntries(response);
+    if (iss !== this.#issuer) {
+      throw new SetupError(`The sign-in came from ${iss}, not from ${this.#issuer}. Use the server's configured \`address\`.`);
+    }
+    if (error) throw new Refused(403, { code: error, detail: `The sign-in failed: ${error_description ?? error}.` }, 0);
+    this.#grant = { grant_type: "authorization_code", code, redirect_uri: this.#redirectUri, code_verifier: verifier };
+    addEventListener("pagehide", ({ persisted }) => persisted || this.#revoke());
+    await this.#herald.identify();
+    return this.#herald;
+  }
+
+  // Each page load creates a grant, and their number is limited. Abandoned grants would displace those of the user's open pages.
+  #revoke() {
+    const token = this.#grant.refresh_token;
+    if (token) navigator.sendBeacon(`${this.#issuer}/oauth/revoke`, new URLSearchParams({ token, client_id: this.#client }));
+  }
+
+  /** @returns {Promise<string>} */
+  async #nextToken() {
+    if (this.#ended) throw this.#ended;
+    const body = new URLSearchParams({ ...this.#grant, client_id: this.#client });
+    const request = { method: "POST", body, signal: AbortSignal.timeout(this.#timeout) };
+    const response = await fetch(`${this.#issuer}/oauth/token`, request).catch((why) => Promise.reject(networkError(why)));
+    if (!response.ok) throw await this.#refusal(response);
+    const { access_token, refresh_token, scope } = await readJson(response);
+    this.#grant = { grant_type: "refresh_token", refresh_token };
+    if (scope.split(" ").includes("stream")) return access_token;
+    throw new SetupError(`The application may not use messages. Run: herald app modify ${this.#client} --stream`);
+  }
+
+  /**
+   * Only Herald's own refusal ends the grant. The refresh token outlasts an outage, and any error of a proxy.
+   * @param {Response} response
+   */
+  async #refusal(response) {
+    if (response.status !== 400 && response.status !== 401) return refusal(response);
+    const { error, error_description } = (await response.json().catch(() => null)) ?? {};
+    if (!error_description) return refusal(response);
+    const remedy = error === "invalid_client" ? `Check that ${this.#client} is registered with --public.` : RELOAD;
+    return (this.#ended = new Refused(401, { code: error, detail: `You are not signed in: ${error_description}. ${remedy}` }, 0));
+  }
+}
+
 // --- Subscribing ---
 
 /**
@@ -866,7 +1006,6 @@ class Stream {
    */
   async #recover(why, me, signal) {
     const herald = this.#herald;
-    const on = this.#on;
     const unauthorized = why instanceof Refused && why.status === 401;
     this.#disconnect(why);
     if (unauthorized && herald.me && (herald.me !== me || (await guarded(herald, () => herald.signedOut())))) {
@@ -882,17 +1021,24 @@ class Stream {
     }
     if (becomesGuest) this.#guest = true;
     else if (!isTransient(why)) this.#refused(why);
-    if (!becomesGuest && isFinal(why) && this.#waiters.length > 0) {
+    // No sign-in will follow that could give a token more rights.
+    const isForbidden = this.#transport.tokenSource && why instanceof Refused && why.code === "forbidden";
+    if (isForbidden && this.#waiters.length === 0) this.#reportFailure(why);
+    if (isForbidden || (!becomesGuest && isFinal(why) && this.#waiters.length > 0)) {
       this.#finalError = why;
       for (const { reject } of this.#waiters) reject(why);
       return this.close();
     }
     // One failure may be a restart.
-    if (this.#failures++ > 0) {
-      if (on.disconnected ?? on.cut) this.#call(on.disconnected ?? on.cut, why);
-      else this.#reportOnce(why);
-    }
+    if (this.#failures++ > 0) this.#reportFailure(why);
     await pause(backoff(why, this.#failures, RECONNECT_MAX_MS), signal);
+  }
+
+  /** @param {Error} why */
+  #reportFailure(why) {
+    const callback = this.#on.disconnected ?? this.#on.cut;
+    if (callback) this.#call(callback, why);
+    else this.#reportOnce(why);
   }
 
   /** @param {Error} why */
@@ -1035,7 +1181,9 @@ class Stream {
   async #openWebSocket(query, session, signal, alive) {
     const transport = this.#transport;
     // A WebSocket hides the status of a refusal, so an ordinary request checks the credential and renews a token first.
-    const response = await this.#get(transport.hasOwnCredential ? "/v1/groups?limit=1" : "/v1/about", signal);
+    const { to } = this.#on;
+    const check = transport.tokenSource && to ? `/v1/read?${queryOf({ to })}` : "/v1/groups?limit=1";
+    const response = await this.#get(transport.hasOwnCredential ? check : "/v1/about", signal);
     await readJson(response);
     // A public message must name its sender.
     const looksUp = transport.account && !this.#hasOneRoom;
@@ -1870,6 +2018,21 @@ export class Herald {
     this.#outbox = new Outbox(this, this.#transport);
   }
 
+  /**
+   * Signs the user of a web page in on Herald's own login page, and returns a client that has `me` and renews its access token.
+   * Call it whenever the page loads. It first redirects to Herald without settling, and resolves when the page has loaded again,
+   * with its query and fragment restored. Tokens stay in memory. Further calls on the same page have the same result.
+   * @param {string | URL} address The server's configured `address`.
+   * @param {AuthorizeOptions} options The application needs `--public`, `--stream`, and the page's URL as a redirect URI.
+   * @returns {Promise<Herald>}
+   */
+  static async authorize(address, options) {
+    const flow = new CodeFlow(address, options);
+    pageSignIn ??= { application: flow.application, result: flow.run() };
+    if (pageSignIn.application === flow.application) return pageSignIn.result;
+    throw new SetupError(`A page can sign in to only one application, and this page uses ${pageSignIn.application}.`);
+  }
+
   #reconnect() {
     for (const stream of this.#outbox.streams) stream.reconnect();
   }
@@ -2098,14 +2261,22 @@ export class Herald {
 
   /**
    * Replaces one of the user's room messages. With text, the message keeps the description of its files, and stays a reply.
-   * @param {MessageRef} message @param {string | Activity} what
+   * @param {MessageRef | {id: Receipt["id"], to: string}} message With a token that is limited to rooms, text needs the whole
+   *   message or `{ id, to }`.
+   * @param {string | Activity} what
    */
   async edit(message, what) {
     if (typeof what !== "string") return this.request("PUT", pathOf(message), what);
     const [origin, id] = nameOf(message);
     const activity = note(what, this.me?.login ?? this.#transport.login);
     if (origin === "log.rooms" && id > 0) {
-      const { messages } = await this.request("GET", `/v1/messages?after=${id - 1}&limit=1`, undefined, LINEARIZABLE);
+      const room = /** @type {RoomOfEvent} */ (this.#transport.tokenSource ? message : {});
+      const to = room.group ?? room.to;
+      const path = `/v1/messages?${queryOf({ after: id - 1, limit: 1, to })}`;
+      const { messages } = await this.request("GET", path, undefined, LINEARIZABLE).catch((why) => {
+        if (why.code === "forbidden" && !to) why.message += ". To name the room, pass the whole message or { id, to }.";
+        throw why;
+      });
       if (messages[0]?.id === Number(id)) Object.assign(activity.object, keptByEdit(messages[0]));
     }
     return this.request("PUT", pathOf(message), activity);
@@ -2331,7 +2502,21 @@ export class Herald {
   async #uuidOf(lookup, name) {
     if (lookup === "groups?name" && name === "@general") return GENERAL;
     if (UUID.test(name)) return name;
+    const joined = lookup === "groups?name" && (await this.#joinedRoom(name));
+    if (joined && !joined.user_room) return joined.group;
     return (await this.request("GET", `/v1/${lookup}=${encodeURIComponent(name)}`)).uuid;
+  }
+
+  /**
+   * Finds a room of a token's user. A token that is limited to rooms may not search the lists of groups and rooms.
+   * @param {string} to @returns {Promise<{group: string, user_room?: unknown} | undefined>}
+   */
+  async #joinedRoom(to) {
+    if (!this.#transport.tokenSource) return undefined;
+    return this.request("GET", `/v1/read?${queryOf({ to })}`).then(
+      ({ rooms }) => rooms[0],
+      (why) => (isFinal(why) ? undefined : Promise.reject(why)),
+    );
   }
 
   /**
@@ -2395,6 +2580,8 @@ export class Herald {
   async #roomPath(room) {
     if (UUID.test(room)) return `/v1/rooms/${room}`;
     const q = room.replace(/^@/, "");
+    const joined = await this.#joinedRoom(`@${q}`);
+    if (joined?.user_room) return `/v1/rooms/${joined.group}`;
     const found = (await this.listRooms({ q })).find(({ name }) => name.toLowerCase() === q.toLowerCase());
     if (!found) throw new Refused(404, { code: "group_absent", detail: `There is no room @${q}, or it is private.` }, 0);
     return `/v1/rooms/${found.uuid}`;

@@ -94,6 +94,11 @@ def with_languages(sources: Files) -> Files:
         for tag in ["en", *texts]}
 
 
+def without_authorize(sources: Files) -> Files:
+    """Removes Herald.authorize(), which only applications use. esbuild drops unused classes, but not unused methods."""
+    return sources | {"herald.js": re.sub(rb"(?ms)^  static async authorize\(.*?^  }$", b"", sources["herald.js"])}
+
+
 def digest(data: bytes) -> str:
     return hashlib.sha256(data).hexdigest()[:32]
 
@@ -273,7 +278,7 @@ def main() -> None:
     if clashes := [str(path) for path in paths if names.count(path.name) > 1]:
         sys.exit(f"pack.py: files with the same name would have the same address; rename one: {', '.join(clashes)}")
     sources = with_languages(read_sources(paths))
-    files, loaded = minified(esbuild, sources), minified(esbuild, joined(esbuild, sources))
+    files, loaded = minified(esbuild, sources), minified(esbuild, joined(esbuild, without_authorize(sources)))
     if APP_ENTRIES[0] in reachable(loaded, LOGIN_PAGE):
         sys.exit("pack.py: a module that the login page loads later would start the web UI; remove that module's imports")
     loaded = versioned(loaded)

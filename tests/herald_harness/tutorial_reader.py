@@ -117,7 +117,6 @@ class Reader:
 
         read_until(self.checkout.terminal(self.blocks.pop(0)), "Serving HTTP")
         bob.go(address)
-        self.choose(bob, "Sign in with Herald")
         eventually(lambda: "/signin" in bob.ask("GET", "/url"), "the browser is at Herald")
         bob.wait(CONTROL, "Continue")
         self.camera(bob, "application")

@@ -194,10 +194,15 @@ def _query(**parameters: Any) -> str:
     return "?" + urllib.parse.urlencode(given, quote_via=urllib.parse.quote) if given else ""
 
 
+def _fields(message: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Returns the message that an event contains, or else the argument."""
+    return message.get("room") or message.get("edited") or message.get("updated") or message
+
+
 def _name(message: MessageRef) -> list[Any]:
     if not isinstance(message, Mapping):
         return ["log.rooms", message] if isinstance(message, int) else message
-    fields = message.get("room") or message.get("edited") or message.get("updated") or message
+    fields = _fields(message)
     if "id" in fields:
         return ["log.rooms", fields["id"]]
     if isinstance(name := fields.get("name"), list) and not name[0].endswith(".rooms"):
@@ -208,12 +213,6 @@ def _name(message: MessageRef) -> list[Any]:
 def _path(message: MessageRef) -> str:
     origin, number = _name(message)
     return f"/v1/activities/{urllib.parse.quote(str(origin), safe='')}/{int(number)}"
-
-
-def _lookup(collection: Literal["groups?name", "identities?login"], name: str) -> tuple[str, str]:
-    """Returns the UUID of a group or user if `name` implies it, and the path that looks it up otherwise."""
-    known = name if _UUID.fullmatch(name) else GENERAL if (collection, name) == ("groups?name", "@general") else ""
-    return known, f"/v1/{collection}={urllib.parse.quote(name, safe='')}"
 
 
 def _refused(status: int, code: str, detail: str) -> Refused:
@@ -339,7 +338,7 @@ class _Client:
         self._doubts_clock = False  # The server may lack that revision.
         self.headers = {"Content-Type": "application/json"}
         self._account = ""  # The UUID of the access token's user, once the server has named it.
-        self._login = login
+        self._login, self._has_token = login, bool(token)
         self._known_features: list[str] = []
         if login:
             self.headers["Authorization"] = "Basic " + base64.b64encode(f"{login}:{password}".encode()).decode()
@@ -640,29 +639,41 @@ def _all_pages(path: str, field: str, after: str | None = None, **query: Any) ->
 
 
 def _user_uuid(user: str) -> _Steps[str]:
-    known, path = _lookup("identities?login", user)
-    return known or str((yield "GET", path, None)["uuid"])
+    return user if _UUID.fullmatch(user) else str((yield "GET", "/v1/identities" + _query(login=user), None)["uuid"])
 
 
-def _room_path(room: str) -> _Steps[str]:
+def _joined_room(client: _Client, to: str) -> _Steps[dict[str, Any]]:
+    """Finds a room of a token's user. A token that is limited to rooms may not search the lists of groups and rooms."""
+    try:
+        rooms = (yield from _get("/v1/read" + _query(to=to)))["rooms"] if client._has_token else []
+    except Refused as refused:
+        if refused.later:
+            raise
+        return {}
+    return dict(rooms[0]) if rooms else {}
+
+
+def _room_path(client: _Client, room: str) -> _Steps[str]:
     if _UUID.fullmatch(room):
         return f"/v1/rooms/{room}"
     name = room.removeprefix("@")
+    if (joined := (yield from _joined_room(client, f"@{name}"))).get("user_room"):
+        return f"/v1/rooms/{joined['group']}"
     for found in (yield from _all_pages("/v1/rooms", "rooms", q=name)):
         if found["name"].casefold() == name.casefold():
             return f"/v1/rooms/{found['uuid']}"
     raise _refused(404, "group_absent", f"there is no room @{name}, or it is private")
 
 
-def _member_path(room: str, user: str) -> _Steps[str]:
-    return f"{(yield from _room_path(room))}/members/{(yield from _user_uuid(user))}"
+def _member_path(client: _Client, room: str, user: str) -> _Steps[str]:
+    return f"{(yield from _room_path(client, room))}/members/{(yield from _user_uuid(user))}"
 
 
 def _own_member_path(client: _Client, room: str) -> _Steps[str]:
-    found = yield "GET", (yield from _room_path(room)), None  # The response also names the user of an access token.
+    found = yield "GET", (yield from _room_path(client, room)), None  # The response also names the user of an access token.
     if not (user := client._account or client._login):
         raise ValueError("only a user can join or leave a room; pass a login and password, or an access token")
-    return (yield from _member_path(found["uuid"], user))
+    return (yield from _member_path(client, found["uuid"], user))
 
 
 def _reaction_path(message: MessageRef, emoji: str) -> str:
@@ -957,10 +968,19 @@ class _Requests(_Client):
         return message.prepare_reply()
 
     def edit(self, message: MessageRef, what: str | Activity) -> _Steps[None]:
-        """Replaces one of the user's room messages. With text, it keeps the description of its files, and stays a reply."""
+        """Replaces one of the user's room messages. With text, it keeps the description of its files, and stays a reply.
+
+        With a token that is limited to rooms, text needs the whole message or {"id": ID, "to": ROOM}."""
         (origin, number), activity = _name(message), _activity(what)
         if isinstance(what, str) and origin == "log.rooms" and (id := int(number)) > 0:
-            page = yield "GET", "/v1/messages" + _query(after=id - 1, limit=1), None, _LINEARIZABLE
+            room = _fields(message) if self._has_token and isinstance(message, Mapping) else {}
+            to = room.get("group") or room.get("to")
+            try:
+                page = yield "GET", "/v1/messages" + _query(after=id - 1, limit=1, to=to), None, _LINEARIZABLE
+            except Refused as refused:
+                if refused.code == "forbidden" and not to:
+                    refused.add_note('To name the room, pass the whole message or {"id": ID, "to": ROOM}.')
+                raise
             if page["messages"] and page["messages"][0]["id"] == id:
                 activity["object"] |= _kept_by_edit(page["messages"][0])
         yield "PUT", _path(message), activity
@@ -994,6 +1014,20 @@ class _Requests(_Client):
         With `default`, a moderator or an admin sets that default instead.
         """
         yield "PUT", "/v1/notify" + _query(to=to, with_=with_), {"default" if default else "notify": notify}
+
+    def _group_uuid(self, group: str) -> _Steps[str]:
+        if group == "@general":
+            return GENERAL
+        if _UUID.fullmatch(group):
+            return group
+        if (joined := (yield from _joined_room(self, group))) and not joined.get("user_room"):
+            return str(joined["group"])
+        return str((yield from _get("/v1/groups" + _query(name=group)))["uuid"])
+
+    def set_member(self, /, group: str, user: str, **flags: bool) -> _Steps[None]:
+        """Sets `muted`, as a moderator or an admin, or `moderator`, as an admin. An admin also adds the user to the group."""
+        room = yield from _Requests._group_uuid(self, group)
+        yield "PUT", f"/v1/groups/{room}/members/{(yield from _user_uuid(user))}", flags
 
     def blocks(self) -> _Steps[list[dict[str, str]]]:
         """Lists the users whom the user has blocked."""
@@ -1061,32 +1095,33 @@ class _Requests(_Client):
         return _all_pages("/v1/rooms", "rooms", q=q, all=all or None, temporary="false" if temporary is False else temporary)
 
     def get_room(self, room: str) -> _Steps[UserRoom]:
-        found: UserRoom = yield "GET", (yield from _room_path(room)), None
+        found: UserRoom = yield "GET", (yield from _room_path(self, room)), None
         return found
 
     def update_room(self, room: str, *, name: str | None = None, private: bool | None = None,
                     archived: bool | None = None) -> _Steps[UserRoom]:
         """Renames or archives a room, or makes it private, as a moderator or an admin."""
-        changed: UserRoom = yield "PATCH", (yield from _room_path(room)), _given(name=name, private=private, archived=archived)
+        path = yield from _room_path(self, room)
+        changed: UserRoom = yield "PATCH", path, _given(name=name, private=private, archived=archived)
         return changed
 
     def delete_room(self, room: str) -> _Steps[None]:
         """Deletes a room with its messages. It needs an admin, or a moderator of a temporary room."""
-        yield "DELETE", (yield from _room_path(room)), None
+        yield "DELETE", (yield from _room_path(self, room)), None
 
     def room_members(self, room: str, *, online: bool | Literal["here"] = False,
                      flagged: bool = False) -> _Steps[list[dict[str, Any]]]:
         """Lists the members of a user room, with the filters of members()."""
-        path = yield from _room_path(room)
+        path = yield from _room_path(self, room)
         return (yield from _all_pages(f"{path}/members", "members", online=online or None, flagged=flagged or None))
 
     def add_room_member(self, room: str, user: str, *, muted: bool | None = None, moderator: bool | None = None) -> _Steps[None]:
         """Adds a user to a room. A moderator can also set a member's flags."""
-        yield "PUT", (yield from _member_path(room, user)), _given(muted=muted, moderator=moderator)
+        yield "PUT", (yield from _member_path(self, room, user)), _given(muted=muted, moderator=moderator)
 
     def remove_room_member(self, room: str, user: str) -> _Steps[None]:
         """Removes a member, who can then return only if a moderator adds them."""
-        yield "DELETE", (yield from _member_path(room, user)), None
+        yield "DELETE", (yield from _member_path(self, room, user)), None
 
     def join_room(self, room: str) -> _Steps[None]:
         yield "PUT", (yield from _own_member_path(self, room)), None
@@ -1396,23 +1431,14 @@ class Herald(_Client):
         """Deletes all stored messages of a user, a room, or both. It needs an admin."""
         self.request("DELETE", "/v1/messages" + _query(by=by, to=to))
 
-    def _uuid(self, collection: Literal["groups?name", "identities?login"], name: str) -> str:
-        known, path = _lookup(collection, name)
-        return known or str(self.request("GET", path)["uuid"])
-
     def members(self, group: str, *, online: bool | Literal["here"] = False, flagged: bool = False) -> Iterator[dict[str, Any]]:
         """Yields a room's members: all, only those who are `online`, or only the moderators and muted members (`flagged`)."""
-        path, after = f"/v1/groups/{self._uuid('groups?name', group)}/members", None
+        path, after = f"/v1/groups/{self._group_uuid(group)}/members", None
         while True:
             page = self.request("GET", path + _query(online=online or None, flagged=flagged or None, limit=1000, after=after))
             yield from page["members"]
             if not (after := page.get("next")):
                 return
-
-    def set_member(self, group: str, user: str, **flags: bool) -> None:
-        """Sets `muted`, as a moderator or an admin, or `moderator`, as an admin. An admin also adds the user to the group."""
-        room, member = self._uuid("groups?name", group), self._uuid("identities?login", user)
-        self.request("PUT", f"/v1/groups/{room}/members/{member}", flags)
 
     identify = _blocking(_Requests.identify)
     history = _blocking(_Requests.history)
@@ -1433,6 +1459,8 @@ class Herald(_Client):
     typing = _blocking(_Requests.typing)
     set_topic = _blocking(_Requests.set_topic)
     set_notify = _blocking(_Requests.set_notify)
+    _group_uuid = _blocking(_Requests._group_uuid)
+    set_member = _blocking(_Requests.set_member)
     blocks = _blocking(_Requests.blocks)
     block = _blocking(_Requests.block)
     unblock = _blocking(_Requests.unblock)

@@ -22,7 +22,7 @@ from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, 
 from typing import Any, Concatenate, Literal, ParamSpec, TypeVar
 
 from . import (_READ_BYTES, ANSWER_S, Activity, Closed, Event, Message, MessageRef, OptionalEvent, Receipt, Refused,
-               StoredFile, _body, _Client, _Exchange, _Feed, _json, _lookup, _path, _Publication, _query, _Requests, _Steps,
+               StoredFile, _body, _Client, _Exchange, _Feed, _json, _path, _Publication, _query, _Requests, _Steps,
                _TokenError)
 
 try:
@@ -352,13 +352,9 @@ class AsyncHerald(_Client):
     async def purge(self, by: str | None = None, to: str | None = None) -> None:
         await self.request("DELETE", "/v1/messages" + _query(by=by, to=to))
 
-    async def _uuid(self, collection: Literal["groups?name", "identities?login"], name: str) -> str:
-        known, path = _lookup(collection, name)
-        return known or str((await self.request("GET", path))["uuid"])
-
     async def members(self, group: str, *, online: bool | Literal["here"] = False,
                       flagged: bool = False) -> AsyncIterator[dict[str, Any]]:
-        path, after = f"/v1/groups/{await self._uuid('groups?name', group)}/members", None
+        path, after = f"/v1/groups/{await self._group_uuid(group)}/members", None
         while True:
             query = _query(online=online or None, flagged=flagged or None, limit=1000, after=after)
             page = await self.request("GET", path + query)
@@ -366,10 +362,6 @@ class AsyncHerald(_Client):
                 yield member
             if not (after := page.get("next")):
                 return
-
-    async def set_member(self, group: str, user: str, **flags: bool) -> None:
-        room, member = await self._uuid("groups?name", group), await self._uuid("identities?login", user)
-        await self.request("PUT", f"/v1/groups/{room}/members/{member}", flags)
 
     identify = _awaitable(_Requests.identify)
     history = _awaitable(_Requests.history)
@@ -390,6 +382,8 @@ class AsyncHerald(_Client):
     typing = _awaitable(_Requests.typing)
     set_topic = _awaitable(_Requests.set_topic)
     set_notify = _awaitable(_Requests.set_notify)
+    _group_uuid = _awaitable(_Requests._group_uuid)
+    set_member = _awaitable(_Requests.set_member)
     blocks = _awaitable(_Requests.blocks)
     block = _awaitable(_Requests.block)
     unblock = _awaitable(_Requests.unblock)

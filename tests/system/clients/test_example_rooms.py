@@ -142,9 +142,9 @@ def test_an_application_on_another_site_signs_in_and_shows_a_private_room(school
     first = ann.publish("<b>page 12</b>", "7b")["id"]
     ann.publish("another room", "8a")
     with Driver() as driver:
-        window = driver.open(f"{application}?state=unknown&code=x")
+        window = driver.open(f"{application}?state=unknown&code=x&iss={school.address}")
         window.reads("This tab did not start that sign-in.")
-        window.press("Sign in with Herald")
+        window.reload()
         eventually(lambda: window.ask("GET", "/url").startswith(f"{school.address}/signin"), "Herald asks for the password")
         window.type("[name=login]", "bob")
         window.type("[name=password]", school["bob"].secret)

@@ -80,6 +80,10 @@ def test_the_first_load_is_small_and_leaves_out_the_admin_pages(start):
         assert window.run("return getComputedStyle(document.querySelector('.admin .head')).display") == "flex"
 
 
+def test_the_pages_leave_out_the_code_flow_of_applications(http):
+    assert not [path for path, response in files(http).items() if b"code_verifier" in response.body]
+
+
 def is_too_new(code, kind):
     """Returns whether the code has a lookbehind, or other syntax that esbuild would rewrite for the oldest browsers."""
     # These browsers have \p{...}, although esbuild would rewrite it for them.
