@@ -1,6 +1,7 @@
-"""The npm and Python packages install outside the checkout, and run the programs of docs/develop/clients.md."""
+"""The npm and Python packages install outside the checkout, and run the programs of their READMEs and of the manual."""
 
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -10,15 +11,24 @@ from types import SimpleNamespace
 
 import pytest
 from herald_harness import eventually
+from herald_harness.browser import Driver
+from herald_harness.chat_page import GENERAL, Chat
 from herald_harness.client_libraries import Setup, manual_program
-from herald_harness.server import ROOT
+from herald_harness.command import command_environment, herald
+from herald_harness.example_site import StaticSite, confirm_at_herald, sign_in_at_herald
+from herald_harness.mail_requests import add_user
+from herald_harness.mail_server import MailServer
+from herald_harness.missed_mail import HOUR, MissedSite
+from herald_harness.places import WallClock
+from herald_harness.push import PushService, settle
+from herald_harness.server import ROOT, reserve_port
 
 MANUAL = (ROOT / "docs" / "develop/clients.md").read_text()
 SOURCES = pytest.mark.parametrize("source", ["archive", pytest.param("git", marks=pytest.mark.long)])
 
 
-def run(*command, cwd):
-    done = subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=240, check=False)
+def run(*command, cwd, env=None):
+    done = subprocess.run(command, cwd=cwd, env=env, capture_output=True, text=True, timeout=240, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout.strip()
 
@@ -38,6 +48,7 @@ def repository(tmp_path):
     shutil.copytree(ROOT / "examples", folder / "examples", symlinks=True)
     for name in ("package.json", "LICENSE", "README.md", ".gitignore"):
         shutil.copy(ROOT / name, folder)
+    shutil.copytree(ROOT / "scripts", folder / "scripts")
     for words in ("init -b main", "add --all", "-c user.name=test -c user.email=test@example.org commit --message=test"):
         run("git", *words.split(), cwd=folder)
     return folder
@@ -57,12 +68,46 @@ def setup(start, monkeypatch):
     return setup
 
 
+def install_npm(repository, project, source):
+    """Returns the folder of the installed package."""
+    (project.parent / "bin").mkdir()
+    wrapper = project.parent / "bin" / "npm"
+    wrapper.write_text(f"""#!/bin/sh
+        exec node '{tool('npm-tool', 'npm')}/bin/npm-cli.js' --offline --cache='{project.parent}/cache' "$@"\n""")
+    wrapper.chmod(0o755)
+    wanted = re.search(r"(?m)^npm install (.*)$", MANUAL)[1].replace("COMMIT", "main")
+    wanted = wanted.replace("REPOSITORY", repository.as_uri())
+    if source == "archive":
+        wanted = repository / run("env", f"PATH={wrapper.parent}:{os.environ['PATH']}", "./scripts/npm-pack", cwd=repository)
+    (project / "package.json").write_text('{"type": "module"}')
+    run(wrapper, "install", wanted, cwd=project)
+    return project / "node_modules" / "herald-client"
+
+
+def install_python(repository, project, source):
+    """Returns the interpreter that has the package."""
+    wanted = re.search(r'(?m)^pip install "(.*)"$', MANUAL)[1].replace("COMMIT", "main")
+    wanted = wanted.replace("REPOSITORY", repository.as_uri())
+    if source == "archive":
+        run(sys.executable, "-m", "build", "--no-isolation", "--outdir", project, "clients/python", cwd=repository)
+        wanted = next(project.glob("*.whl"))
+    # The system's setuptools and aiohttp stand in for those of a package index.
+    run(sys.executable, "-m", "venv", "--system-site-packages", "--without-pip", "venv", cwd=project)
+    python = project / "venv" / "bin" / "python"
+    run(python, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-cache-dir", wanted, cwd=project)
+    return python
+
+
+def readme_examples(readme, language, address):
+    return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", readme.replace("http://127.0.0.1:3781", address))
+
+
 def example(setup, name):
     return manual_program(name, setup.direct)
 
 
 def start_program(setup, project, *command):
-    process = subprocess.Popen(command, cwd=project, stdout=subprocess.PIPE, text=True)
+    process = subprocess.Popen(command, cwd=project, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     setup.start.keep(SimpleNamespace(close=lambda: (process.kill(), process.wait())))
     return process
 
@@ -83,14 +128,9 @@ def test_the_packages_have_the_version_of_the_server():
 
 @SOURCES
 def test_the_npm_package_installs_and_runs_the_bot(setup, repository, project, source):
-    npm = ["node", f"{tool('npm-tool', 'npm')}/bin/npm-cli.js", "--offline", f"--cache={project.parent / 'cache'}"]
-    wanted = re.search(r"(?m)^npm install (.*)$", MANUAL)[1].replace("COMMIT", "main")
-    wanted = wanted.replace("REPOSITORY", repository.as_uri())
-    (project / "package.json").write_text('{"type": "module"}')
-    run(*npm, "install", repository / run(*npm, "pack", cwd=repository) if source == "archive" else wanted, cwd=project)
-    installed = project / "node_modules" / "herald-client"
-    assert sorted(path.name for path in installed.rglob("*") if path.is_file()) == [
-        "LICENSE", "README.md", "herald.d.ts", "herald.js", "package.json"]
+    installed = install_npm(repository, project, source)
+    assert {path.name for path in installed.rglob("*") if path.is_file()} == {
+        "LICENSE", "README.md", "herald.d.ts", "herald.js", "package.json"}
     shutil.rmtree(repository)
     (project / "bot.js").write_text(example(setup, "javascript"))
     bot = start_program(setup, project, "node", "bot.js")
@@ -120,6 +160,9 @@ def check_typescript(setup, project):
         declare const process: { env: Record<string, string | undefined> };
         herald.subscribe({ room: (message) => [herald.react(message, "👍"), herald.react(message.id, "👍")] });
         herald.upload(new Uint8Array(1), { name: "zero" });
+        Herald.authorize("https://example.org", { client: "board" }).then((page) => page.edit({ id: 1, to: "7b" }, "text"));
+        // @ts-expect-error
+        Herald.authorize("https://example.org", {});
         // @ts-expect-error
         herald.publish(12);""")
     modules = tool("npm-tree", "client-generator")
@@ -133,17 +176,96 @@ def check_typescript(setup, project):
 
 @SOURCES
 def test_the_python_package_installs_and_runs_the_bot(setup, repository, project, source):
-    wanted = re.search(r'(?m)^pip install "(.*)"$', MANUAL)[1].replace("COMMIT", "main")
-    wanted = wanted.replace("REPOSITORY", repository.as_uri())
-    if source == "archive":
-        run(sys.executable, "-m", "build", "--no-isolation", "--outdir", project, "clients/python", cwd=repository)
-        wanted = next(project.glob("*.whl"))
-    # The system's setuptools and aiohttp stand in for those of a package index.
-    run(sys.executable, "-m", "venv", "--system-site-packages", "--without-pip", "venv", cwd=project)
-    python = project / "venv" / "bin" / "python"
-    run(python, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-cache-dir", wanted, cwd=project)
+    python = install_python(repository, project, source)
     shutil.rmtree(repository)
     assert list((project / "venv").rglob("herald/py.typed")) and list((project / "venv").rglob("herald_client*/licenses/LICENSE"))
     (project / "bot.py").write_text(example(setup, "python"))
     start_program(setup, project, python, "bot.py")
     check_bot(setup)
+    metadata = next((project / "venv").rglob("herald_client*/METADATA")).read_text()
+    blocking, asynchronous = readme_examples(metadata, "python", setup.direct)
+    assert start_program(setup, project, python, "-uc", blocking).stdout.readline() == "Page 12, please.\n"
+    assert run(python, "-c", asynchronous, cwd=project) == "Page 12, please."
+
+
+def run_as_admin(server, home, commands, origin):
+    """Runs printed commands on the server's machine, for a page at this origin."""
+    environment = command_environment(home, PATH=f"{herald().parent}:{os.environ['PATH']}", HERALD_DATA=str(server.directory))
+    return run("sh", "-ec", commands.replace("http://localhost:8000", origin), cwd=home, env=environment)
+
+
+@pytest.mark.long
+@SOURCES
+def test_the_examples_of_the_npm_readme_run(start, setup, home, repository, project, source):
+    installed = install_npm(repository, project, source)
+    if source == "git":  # scripts/npm-pack explains why the server's README remains.
+        assert "](clients/javascript/README.md)" in (installed / "README.md").read_text()
+        installed /= "clients/javascript"
+    readme = (installed / "README.md").read_text()
+    (program,), (commands,), (page,) = (readme_examples(readme, kind, setup.direct) for kind in ("javascript", "sh", "html"))
+    (project / "main.js").write_text(program)
+    assert start_program(setup, project, "node", "main.js").stdout.readline() == "Page 12, please.\n"
+    (project / "index.html").write_text(page)
+    origin = start.keep(StaticSite(project)).origin
+    run_as_admin(setup.server, home, commands, origin)
+    window = start.keep(Driver()).open(origin)
+    sign_in_at_herald(window, "carol", "her password")
+    confirm_at_herald(window)
+    window.reads("Page 12, please.")
+
+
+@pytest.mark.long
+@SOURCES
+def test_the_sensor_feeds_the_dashboard_and_disturbs_nobody(start, home, tmp_path, monkeypatch, repository, project, source):
+    install_npm(repository, project, source)
+    python = install_python(repository, project, source)
+    shutil.rmtree(repository)
+    clock, smtp, push = WallClock(tmp_path), start.keep(MailServer(tmp_path)), start.keep(PushService())
+    listener = f"127.0.0.1:{reserve_port()}"
+    address, origin = f"http://{listener}", start.keep(StaticSite(project)).origin
+    server = start(env=clock.env, http=listener, address=address, push_origins=push.origin, **smtp.options())
+    site = MissedSite(server, smtp, clock.jump)
+    carol = add_user(site, login="carol")
+    output = run_as_admin(server, home, manual_program("climate", address), origin)
+    monkeypatch.setenv("SENSOR_SECRET", re.findall(r"(?m)^client_secret\W+(\S+)$", output)[-1])
+    (project / "index.html").write_text(manual_program("dashboard", address))
+    sensor = start_program(SimpleNamespace(start=start), project, python, "-c", manual_program("sensor", address))
+    driver = start.keep(Driver())
+    dashboard = driver.open(f"{origin}/?floor=2#chart")
+    sign_in_at_herald(dashboard, *carol.basic)
+    confirm_at_herald(dashboard)
+
+    def measure(celsius):
+        print(celsius, file=sensor.stdin, flush=True)
+        dashboard.reads(f"{celsius} °C")
+
+    measure(20.5)
+    dashboard.reload()
+    confirm_at_herald(dashboard)
+    dashboard.reads("20.5 °C")
+    assert dashboard.run("return location.href") == f"{origin}/?floor=2#chart"
+    site.advance(HOUR + 60)  # The tokens of both programs expire.
+    dashboard.wait("performance.getEntriesByName(a[0]).length === 2", f"{address}/oauth/token")
+    measure(21.5)
+
+    def notifications(celsius):
+        """Counts carol's pushes and e-mails. Only users without push get e-mails, so each kind needs its own reading."""
+        phone = push.subscribe(server, carol.basic)
+        measure(celsius)
+        settle(server, site.act(carol, "GET", "/v1/read?to=climate")["rooms"][0]["last"])
+        assert phone.request("DELETE", "/v1/sessions/self").status == 204
+        measure(celsius + 1)
+        site.settle()
+        return len(phone.requests()), *site.received(carol)
+
+    assert notifications(22.5) == (0, 0)
+    chat = Chat(driver.open(address), {"carol": SimpleNamespace(user=carol.basic)}).sign_in("carol")
+    chat.counts()
+    assert not chat.run("return document.title").startswith("(")
+    chat.go("about:blank")
+
+    run_as_admin(server, home, "herald group options climate --notify all", origin)
+    assert notifications(24.5) == (1, 1)
+    chat.go(f"{address}/#stream?room={GENERAL}")
+    chat.counts(climate=6)
+    chat.wait("document.title.startsWith('(6)')")
