@@ -92,7 +92,10 @@ export class Herald {
      * @param {AbortSignal} [signal] @returns {Promise<Me>}
      */
     identify(signal?: AbortSignal | undefined): Promise<Me>;
-    /** Ends the session and rejects the queued messages. If it throws, the session may still be valid and the client keeps it. */
+    /**
+     * Ends the session and rejects the queued messages. If it throws, the session may still be valid and the client keeps it.
+     * After authorize(), it ends only the page's tokens, and the user stays signed in to Herald.
+     */
     signOut(): Promise<void>;
     /** Ends all subscriptions and transfers and rejects the queued messages, so that Node can exit. The session stays valid. */
     close(): void;

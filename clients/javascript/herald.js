@@ -683,6 +683,8 @@ const RELOAD = "Reload the page to sign in again.";
 
 /** @type {{application: string, result: Promise<Herald>} | undefined} A second sign-in would leave the page and lose the first. */
 let pageSignIn;
+/** @type {WeakMap<Herald, () => void>} Revokes the grant of a client that authorize() has returned. */
+const revokers = new WeakMap();
 
 /** @param {Uint8Array} bytes */
 const base64url = (bytes) =>
@@ -775,6 +777,7 @@ class CodeFlow {
     }
     if (error) throw new Refused(403, { code: error, detail: `The sign-in failed: ${error_description ?? error}.` }, 0);
     this.#grant = { grant_type: "authorization_code", code, redirect_uri: this.#redirectUri, code_verifier: verifier };
+    revokers.set(this.#herald, () => this.#revoke());
     addEventListener("pagehide", ({ persisted }) => persisted || this.#revoke());
     await this.#herald.identify();
     return this.#herald;
@@ -1021,7 +1024,7 @@ class Stream {
     }
     if (becomesGuest) this.#guest = true;
     else if (!isTransient(why)) this.#refused(why);
-    // No sign-in will follow that could give a token more rights.
+    // Only an admin can give a token more rights.
     const isForbidden = this.#transport.tokenSource && why instanceof Refused && why.code === "forbidden";
     if (isForbidden && this.#waiters.length === 0) this.#reportFailure(why);
     if (isForbidden || (!becomesGuest && isFinal(why) && this.#waiters.length > 0)) {
@@ -2127,7 +2130,10 @@ export class Herald {
     return (this.me = meOf({ ...(await get(`/v1/identities/${sub}`)), admin: false }));
   }
 
-  /** Ends the session and rejects the queued messages. If it throws, the session may still be valid and the client keeps it. */
+  /**
+   * Ends the session and rejects the queued messages. If it throws, the session may still be valid and the client keeps it.
+   * After authorize(), it ends only the page's tokens, and the user stays signed in to Herald.
+   */
   async signOut() {
     if (this.#transport.usesCookie) {
       await this.request("DELETE", "/v1/sessions/self").catch((why) => {
@@ -2135,6 +2141,7 @@ export class Herald {
         if (!(why instanceof Refused && why.status === 401 && why.code)) throw why;
       });
     }
+    revokers.get(this)?.();
     this.#outbox.rejectAll("You have signed out.");
     this.me = null;
     this.#transport.forget();
@@ -2278,6 +2285,7 @@ export class Herald {
         throw why;
       });
       if (messages[0]?.id === Number(id)) Object.assign(activity.object, keptByEdit(messages[0]));
+      else if (to) throw new Refused(404, { code: "activity_absent", detail: `The message is not in the room ${to}.` }, 0);
     }
     return this.request("PUT", pathOf(message), activity);
   }

@@ -983,6 +983,8 @@ class _Requests(_Client):
                 raise
             if page["messages"] and page["messages"][0]["id"] == id:
                 activity["object"] |= _kept_by_edit(page["messages"][0])
+            elif to:
+                raise _refused(404, "activity_absent", f"the message is not in the room {to}")
         yield "PUT", _path(message), activity
 
     def react(self, message: MessageRef, emoji: str) -> _Steps[None]:

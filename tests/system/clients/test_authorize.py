@@ -90,6 +90,12 @@ def test_a_reload_restores_the_address_and_leaves_no_token_or_grant_behind(board
     assert board.window.run("return authorize().then((again) => again === herald)")
     for arguments, error in ((["other"], "only one application"), ([""], "`client`"), (["board", "herald.example"], "https://")):
         assert error in board.window.run("return authorize(...arguments).catch(String)", *arguments)
+    board.window.run("return herald.signOut()")
+    eventually(lambda: not board.grants(), "signOut() revokes the grant")
+    board.window.go(f"{board.issuer}/oauth/logout")
+    board.window.press("Sign out")
+    board.window.reads("Signed out")
+    assert board.enter() == "ann"
 
 
 @pytest.mark.long

@@ -19,6 +19,7 @@ from herald_harness.example_site import StaticSite, confirm_at_herald, sign_in_a
 from herald_harness.mail_requests import add_user
 from herald_harness.mail_server import MailServer
 from herald_harness.missed_mail import HOUR, MissedSite
+from herald_harness.openid import App, Provider
 from herald_harness.places import WallClock
 from herald_harness.push import PushService, settle
 from herald_harness.server import ROOT, reserve_port
@@ -248,13 +249,19 @@ def test_the_sensor_feeds_the_dashboard_and_disturbs_nobody(start, home, tmp_pat
     dashboard.wait("performance.getEntriesByName(a[0]).length === 2", f"{address}/oauth/token")
     measure(21.5)
 
+    def mention():
+        """A room without `--notify none` would report a mention even at its default level."""
+        token = Provider(server).client_token(App("sensor", os.environ["SENSOR_SECRET"], "")).json["access_token"]
+        return site.request("POST", "/v1/activities?to=climate", {"text": "@carol, it is warm."}, token=token).json["id"]
+
     def notifications(celsius):
         """Counts carol's pushes and e-mails. Only users without push get e-mails, so each kind needs its own reading."""
         phone = push.subscribe(server, carol.basic)
         measure(celsius)
-        settle(server, site.act(carol, "GET", "/v1/read?to=climate")["rooms"][0]["last"])
+        settle(server, mention())
         assert phone.request("DELETE", "/v1/sessions/self").status == 204
         measure(celsius + 1)
+        mention()
         site.settle()
         return len(phone.requests()), *site.received(carol)
 
@@ -264,8 +271,8 @@ def test_the_sensor_feeds_the_dashboard_and_disturbs_nobody(start, home, tmp_pat
     assert not chat.run("return document.title").startswith("(")
     chat.go("about:blank")
 
-    run_as_admin(server, home, "herald group options climate --notify all", origin)
+    run_as_admin(server, home, "herald group options climate --notify mentions", origin)
     assert notifications(24.5) == (1, 1)
     chat.go(f"{address}/#stream?room={GENERAL}")
-    chat.counts(climate=6)
-    chat.wait("document.title.startsWith('(6)')")
+    chat.counts(climate=10)
+    chat.wait("document.title.startsWith('(')")

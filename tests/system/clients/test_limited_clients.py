@@ -60,6 +60,8 @@ def test_python_sends_only_permitted_requests(setup, herald):
     setup.check_lookups()
     with pytest.raises(Refused, match="pass the whole message"):
         herald.edit(reply, "no room")
+    with pytest.raises(Refused, match="not in the room @game"):
+        herald.edit({"id": reply, "to": "@game"}, "wrong room")
     for call in (lambda: herald.publish("no", "8a"), lambda: herald.publish("no"), lambda: herald.upload(b"no", "no"),
                  lambda: next(herald.subscribe(rooms="all")), lambda: next(herald.members("8a"))):
         with pytest.raises(Refused) as refusal:
@@ -88,6 +90,7 @@ def test_javascript_sends_only_permitted_requests(setup, websocket):
         assert.deepEqual(errors, []);
 
         await assert.rejects(herald.edit(id, "no room"), /pass the whole message/);
+        await assert.rejects(herald.edit({ id, to: "@game" }, "wrong room"), /not in the room @game/);
         for (const to of ["8a", { with: "bob" }, undefined]) await assert.rejects(herald.publish("no", to), { status: 403 });
         await assert.rejects(herald.upload(new Uint8Array(1), { name: "no" }), { status: 403 });
         const other = herald.subscribe({ to: "8a", websocket, room() {} });

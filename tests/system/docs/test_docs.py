@@ -199,7 +199,7 @@ def test_the_license_is_complete():
 
 def test_scripts_that_are_named_can_be_run():
     for path in DOCUMENTS:
-        for name in re.findall(r"(?<![\w/])(?:\./)?(scripts/[a-z]+)\b", path.read_text()):
+        for name in re.findall(r"(?<![\w/])(?:\./)?(scripts/[a-z-]+)\b", path.read_text()):
             script = ROOT / name
             assert script.exists(), (path, name)
             runs = bool(script.stat().st_mode & stat.S_IXUSR)
