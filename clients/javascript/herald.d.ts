@@ -781,8 +781,7 @@ export type Listener = {
      */
     connected?: ((session?: Me) => void) | undefined;
     /**
-     * The client keeps trying to reconnect, unless its token gets the error
-     * `forbidden`. The default calls `onError`.
+     * The client keeps trying to reconnect. The default calls `onError`.
      */
     disconnected?: ((why: Error) => void) | undefined;
     /**

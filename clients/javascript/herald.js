@@ -129,8 +129,7 @@
  * @property {(lost: {id: string, count?: number}[]) => void} [missed] Reports lost public messages, counted by server.
  * @property {(session?: Me) => void} [connected] Also called after each reconnect. A browser that subscribes to rooms with its
  *   session cookie gets the current state of that session.
- * @property {(why: Error) => void} [disconnected] The client keeps trying to reconnect, unless its token gets the error
- *   `forbidden`. The default calls `onError`.
+ * @property {(why: Error) => void} [disconnected] The client keeps trying to reconnect. The default calls `onError`.
  * @property {Listener["message"]} [heard] An alias of `message`.
  * @property {Listener["deleted"]} [gone] An alias of `deleted`.
  * @property {Listener["disconnected"]} [cut] An alias of `disconnected`.
@@ -1009,6 +1008,7 @@ class Stream {
    */
   async #recover(why, me, signal) {
     const herald = this.#herald;
+    const on = this.#on;
     const unauthorized = why instanceof Refused && why.status === 401;
     this.#disconnect(why);
     if (unauthorized && herald.me && (herald.me !== me || (await guarded(herald, () => herald.signedOut())))) {
@@ -1024,24 +1024,17 @@ class Stream {
     }
     if (becomesGuest) this.#guest = true;
     else if (!isTransient(why)) this.#refused(why);
-    // Only an admin can give a token more rights.
-    const isForbidden = this.#transport.tokenSource && why instanceof Refused && why.code === "forbidden";
-    if (isForbidden && this.#waiters.length === 0) this.#reportFailure(why);
-    if (isForbidden || (!becomesGuest && isFinal(why) && this.#waiters.length > 0)) {
+    if (!becomesGuest && isFinal(why) && this.#waiters.length > 0) {
       this.#finalError = why;
       for (const { reject } of this.#waiters) reject(why);
       return this.close();
     }
     // One failure may be a restart.
-    if (this.#failures++ > 0) this.#reportFailure(why);
+    if (this.#failures++ > 0) {
+      if (on.disconnected ?? on.cut) this.#call(on.disconnected ?? on.cut, why);
+      else this.#reportOnce(why);
+    }
     await pause(backoff(why, this.#failures, RECONNECT_MAX_MS), signal);
-  }
-
-  /** @param {Error} why */
-  #reportFailure(why) {
-    const callback = this.#on.disconnected ?? this.#on.cut;
-    if (callback) this.#call(callback, why);
-    else this.#reportOnce(why);
   }
 
   /** @param {Error} why */

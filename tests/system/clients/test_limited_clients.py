@@ -96,7 +96,7 @@ def test_javascript_sends_only_permitted_requests(setup, websocket):
         const other = herald.subscribe({ to: "8a", websocket, room() {} });
         await assert.rejects(other.ready, { status: 403 });
         await until(() => errors.length > 0);
-        await assert.rejects(other.wait(), (why) => why === errors[0]); // Another attempt would have another error.
+        await assert.rejects(other.wait(), { status: 403 });
         """, token=setup.limited_token, websocket=websocket)
     assert setup.proxy.count("GET /v1/stream") == websocket
 
@@ -118,7 +118,7 @@ def test_python_resumes_after_a_change_of_the_limit_until_it_loses_its_room(setu
 
 @pytest.mark.long
 @pytest.mark.parametrize("websocket", [False, True])
-def test_javascript_resumes_after_a_change_of_the_limit_until_it_loses_its_room(setup, websocket):
+def test_javascript_resumes_after_a_change_of_the_limit_and_when_it_regains_its_room(setup, websocket):
     def post_before_the_second_subscription(request):
         if request.startswith(("GET /v1/activities", "GET /v1/stream")) and setup.subscriptions() == 1:
             setup.post("bob", "meanwhile")
@@ -133,6 +133,9 @@ def test_javascript_resumes_after_a_change_of_the_limit_until_it_loses_its_room(
         await until(() => seen.length > 0);
         await act("limit", "8a");
         await until(() => failures.length > 0);
-        await assert.rejects(subscription.wait(), (why) => why === failures[0] && why.status === 403);
-        assert.deepEqual([seen, errors], [["meanwhile"], []]);
+        assert.equal(failures[0].status, 403);
+        await act("limit", "7b");
+        await act("post", "bob", "restored");
+        await until(() => seen.includes("restored"));
+        assert.deepEqual([seen, errors], [["meanwhile", "restored"], []]);
         """, token=setup.limited_token, websocket=websocket)
