@@ -43,9 +43,8 @@ struct stream;
     X(NO_DIRECT, "forbidden",                                                                                \
       "these credentials do not cover direct messages; sign in with the account's password")                 \
     X(OTHER_ROOM, "forbidden",                                                                               \
-      "this application is limited to certain rooms of its user; name one with `to`, or ask an admin to "    \
-      "add "                                                                                                 \
-      "the room")                                                                                            \
+      "this application is limited to certain rooms of its user, and `to` names none of them; check "        \
+      "the room's current name (a user room's name starts with @), or ask an admin to add the room")         \
     X(OTHER_MESSAGE, "forbidden",                                                                            \
       "this application is limited to certain rooms, and none of them has this message; it may have "        \
       "expired")                                                                                             \

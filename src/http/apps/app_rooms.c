@@ -11,7 +11,8 @@ static bool add_room(const struct app_reading *reading, struct str name) {
     if (found < 0) return app_refuse_storage(reading->refusal, &err);
     if (found == 0)
         return app_refuse_value(reading, name,
-                                "there is no such room; name one group, @general, or a user room as @NAME");
+                                "there is no such room; name a group, @general, or a user room as @NAME, "
+                                "and give each room its own line or --room");
     if (!room_limit_covers(limit, &room.uuid)) limit->rooms[limit->count++] = room.uuid;
     return true;
 }

@@ -73,6 +73,7 @@ struct follow *follow_begin(struct call *call) {
                               .principal = call->principal,
                               .looked_ms = loop_now(call->worker->loop),
                               .probed_ms = loop_now(call->worker->loop)};
+    if (call->rooms.applies) (void)uuid_parse(str_of(call->checked_room), &follow->limited_room);
     if (is_log(follow))
         DL_PREPEND(call->worker->followers, follow);
     else
@@ -165,6 +166,13 @@ static uint64_t poll_interval_ms(const struct follow *follow) {
     return uuid_is_nil(&follow->principal.app) ? PRINCIPAL_POLL_MS : PRINCIPAL_POLL_MS - 1000;
 }
 
+// Deleting a room narrows an application's limit without changing the application.
+static bool has_lost_room(const struct follow *follow) {
+    struct room_view view;
+    return !uuid_is_nil(&follow->limited_room) &&
+           store_whole_room(worker_store(follow->conn->worker), &follow->limited_room, &view, NULL) == 0;
+}
+
 // Polls the database for credentials that end without a notification. A database error does not end them.
 static bool is_revoked(struct follow *follow, uint64_t now) {
     struct account account;
@@ -173,7 +181,7 @@ static bool is_revoked(struct follow *follow, uint64_t now) {
     follow->looked_ms = now;
     int valid = credentials_check(follow->conn->worker, &follow->principal, &account, NULL);
     if (valid == 1) extension_note_stream(follow->conn, &follow->principal, &follow->extends_ms);
-    return valid == 0 || (valid == 1 && follow->admin && !account.admin);
+    return valid == 0 || (valid == 1 && follow->admin && !account.admin) || has_lost_room(follow);
 }
 
 static uint64_t least(uint64_t one_ms, uint64_t other_ms) {

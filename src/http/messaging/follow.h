@@ -25,10 +25,11 @@ struct follow {
     bool admin;             // a person who is one, or a token
     bool awaits_revocation; // Delivery is paused until follow_told learns whom a revocation concerns.
     struct principal principal;
-    uint64_t looked_ms; // The principal was last checked at this time.
-    int64_t extends_ms; // See extension_note_stream.
-    int64_t active_day; // The stream was last noted as a use of its account on this day.
-    uint64_t probed_ms; // The socket was last checked for a dead peer at this time.
+    struct uuid limited_room; // the room of a token that is limited to rooms, or nil
+    uint64_t looked_ms;       // The principal was last checked at this time.
+    int64_t extends_ms;       // See extension_note_stream.
+    int64_t active_day;       // The stream was last noted as a use of its account on this day.
+    uint64_t probed_ms;       // The socket was last checked for a dead peer at this time.
     struct follow *prev, *next;
     struct follow **slot, *slot_prev, *slot_next; // its place in the worker's timer wheel
 };

@@ -199,8 +199,7 @@ def test_a_limit_follows_a_renamed_room_and_outlasts_its_last_room(site, member,
     with closing(Streams(site, token, f"to={room.uuid}")) as streams:
         site.manage("DELETE", f"/v1/groups/{room.uuid}")
         streams.until("changed")
-        streams.send(command="ROOM_MESSAGE", to=room.uuid, activity=NOTE)
-        assert streams.socket.line()["code"] == "group_absent"
+        streams.await_revocation()
     assert re.search(r"^room +\(none\)", herald_run(home, "app", "show", app.name, "--data", site.server.directory).stdout, re.M)
     shown = site.control("app_show", name=app.name)
     assert shown["rooms"] == [] and any("cannot use any room" in warning for warning in shown["warnings"])

@@ -35,9 +35,12 @@ def test_a_narrower_limit_and_a_deleted_last_room_apply_on_every_node(start, tmp
     for node, stream in zip(nodes, streams):
         stream.await_revocation()
         assert [read_status(node, token, room) for room in (kept, lost)] == [200, 403]
+    streams = [Streams(node, token, kept.query) for node in nodes]
     member.site.manage("DELETE", f"/v1/groups/{kept.uuid}")
-    eventually(lambda: {read_status(node, token, kept) for node in nodes} == {403}, "every node has lost the room")
-    assert {read_status(node, token, room) for node in nodes for room in (lost, member.direct)} == {403}
+    for stream in streams:
+        stream.until("changed")
+        stream.await_revocation()
+    assert {read_status(node, token, room) for node in nodes for room in (kept, lost, member.direct)} == {403}
 
 
 @pytest.mark.long
