@@ -400,7 +400,7 @@ static enum outcome modify_room(struct room_edit *edit) {
 }
 
 // Returns why the actor cannot delete the room, or NULL.
-static const char *deletion_refusal(const struct room_edit *edit) {
+static const char *refusal_of_deletion(const struct room_edit *edit) {
     if (edit->admin) return NULL;
     if (!edit->room.temporary)
         return TRANSLATABLE("only admins can delete a room; a moderator can archive it");
@@ -414,7 +414,7 @@ static const char *deletion_refusal(const struct room_edit *edit) {
 static enum outcome delete_room(struct room_edit *edit) {
     struct store *store = edit->store;
     int64_t room = (int64_t)edit->room.created;
-    const char *refusal = deletion_refusal(edit);
+    const char *refusal = refusal_of_deletion(edit);
     if (refusal != NULL) return refuse(edit, OUTCOME_FORBIDDEN, refusal);
     int rc = edit->room.temporary
                  ? STORE_RUN(store, STATEMENT_ROOM_NAMES_OF_ROOM_RELEASE, edit->err, AS_NUMBER(room))

@@ -99,7 +99,8 @@ def test_an_allowed_room_does_not_open_the_threads_messages_or_files_of_another(
             page = site.request("GET", f"/v1/messages?{allowed.query}&{query}", token=token)
             assert page.status == 200 and thread.text.encode() not in page.body
         assert site.request("GET", f"/v1/messages?{allowed.query}&{room.query}", token=token).status == 400
-        for method, path, body in ("GET", "threads", None), ("PUT", "threads", {"following": False}), ("POST", "activities", NOTE):
+        for method, path, body in [("GET", "threads", None), ("PUT", "threads", {"following": False}),
+                                   ("POST", "activities", NOTE)]:
             assert site.request(method, f"/v1/{path}?{allowed.query}&thread={thread.root}", body, token=token).status == 404
     found = site.request("GET", f"/v1/messages?to={allowed.uuid}&q={own.text}", token=token).json["messages"]
     assert [message["id"] for message in found] == [own.reply, own.root]
@@ -128,7 +129,8 @@ def test_streams_carry_nothing_of_other_rooms(site, member, events):
     allowed, others = member.add_group(), other_rooms(member)
     token, own = member.token(member.add_app(allowed)), member.write_thread(allowed)
     threads = [member.write_thread(room) for room in others]
-    with closing(Streams(site, token, f"{allowed.query}&rooms=all&since=start&events={events},threads,typing,updated")) as streams:
+    query = f"{allowed.query}&rooms=all&since=start&events={events},threads,typing,updated"
+    with closing(Streams(site, token, query)) as streams:
         for room in others:
             threads.append(thread := member.write_thread(room))
             member.ask("PUT", f"/v1/activities/log.rooms/{thread.root}/pin")
@@ -168,7 +170,8 @@ def test_a_websocket_writes_only_to_allowed_rooms(site, member):
             streams.send(**line)
         streams.send(command="ROOM_MESSAGE", to=first.name, activity={"content": "the end"})
         assert "limited to" not in streams.until("the end")
-    assert [one["activity"]["content"] for one in member.ask("GET", f"/v1/messages?{second.query}")["messages"]] == ["hello", "edited"]
+    messages = member.ask("GET", f"/v1/messages?{second.query}")["messages"]
+    assert [one["activity"]["content"] for one in messages] == ["hello", "edited"]
 
 
 def test_a_new_or_narrower_limit_applies_to_existing_tokens_and_streams(site, member):

@@ -181,7 +181,7 @@ static void anything_but_an_origin_is_refused(void **state) {
 
 static void a_truncated_or_overlong_list_of_rooms_is_refused(void **state) {
     (void)state;
-    struct app_settings settings = {.rooms = {.applies = true, .count = ROOM_LIMIT_MAX}}, decoded;
+    struct app_settings settings = {.rooms = {.applies = true, .count = ROOM_LIMIT_MAX}};
     struct buf bytes = {0};
     assert_int_equal(app_settings_encode(&settings, &bytes), 0);
     assert_int_equal(app_settings_decode(buf_str(&bytes), &decoded), 0);
