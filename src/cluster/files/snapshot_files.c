@@ -9,7 +9,6 @@
 #include "store/files/full_disk.h"
 #include "store/files/missing_files.h"
 #include "store/files/snapshot_rows.h"
-#include "store/messages/messages.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -106,17 +105,23 @@ static int get_file(struct run *run, const struct stored_file *file, struct err 
 
 // --- all files -----------------------------------------------------------------------------------------------
 
-static int get_all(struct run *run, struct err *err) {
-    struct history_state totals;
+// The snapshot is not migrated yet, so store_history_state could miss a column.
+static int add_up_sizes(struct run *run, struct err *err) {
     struct stored_file file = {0};
     int more;
-    if (store_history_state(run->snapshot, &totals, err) != 0) return -1;
-    run->total_bytes = totals.file_bytes;
+    while ((more = store_next_file(run->snapshot, &file, err)) == 1) run->total_bytes += file.size;
+    return more;
+}
+
+static int get_all(struct run *run, struct err *err) {
+    struct stored_file file = {0};
+    int more;
+    if (add_up_sizes(run, err) != 0) return -1;
     while ((more = store_next_file(run->snapshot, &file, err)) == 1) {
         if (get_file(run, &file, err) != 0) return -1;
         run->checked_bytes += file.size;
     }
-    if (more == 0 && totals.files > 0) log_progress(run, run->checked_bytes);
+    if (more == 0 && run->total_bytes > 0) log_progress(run, run->checked_bytes);
     return more;
 }
 
