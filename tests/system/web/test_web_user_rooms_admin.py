@@ -17,7 +17,7 @@ def test_an_admin_deletes_a_private_room_and_releases_its_name(team, chat):
     uuid = team.create("ann", "secret", private=True)
     chat.visit("root").choose("Manage user rooms", ADD_MENU)
     chat.click(f".keys [href$='{uuid}']")
-    chat.press("Delete room…")
+    press(chat, "Delete room…")
     chat.type("dialog input", "secret")
     chat.confirm()
     chat.reads("No user rooms yet.")
