@@ -152,6 +152,8 @@ enum {
       "WHERE email_fold = ?1 ORDER BY CASE WHEN verified THEN 0 ELSE created END LIMIT ?2")                  \
     X(ADMINS_VERIFIED, true,                                                                                 \
       "SELECT " ACCOUNT_ROW "WHERE admin AND verified AND NOT disabled ORDER BY created LIMIT ?1")           \
+    X(ADMINS_COUNT, true,                                                                                    \
+      "SELECT count(*) FROM accounts WHERE admin AND NOT disabled AND secret_hash IS NOT NULL")              \
     X(ADMIN_OTHER, true,                                                                                     \
       "SELECT created FROM accounts WHERE admin AND NOT disabled AND secret_hash IS NOT NULL AND created "   \
       "<> ?1 LIMIT 1")                                                                                       \

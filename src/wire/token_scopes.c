@@ -1,6 +1,8 @@
 // The names of the scopes of admin tokens. See token_scopes.h.
 #include "wire/token_scopes.h"
 
+#include "wire/value.h"
+
 #include <assert.h>
 #include <stdio.h>
 
@@ -24,4 +26,17 @@ const char *token_scopes_format(unsigned scopes, const char *separator, char tex
         assert(len < TOKEN_SCOPES_SIZE);
     }
     return text;
+}
+
+uint8_t token_scopes_read(const struct value *list) {
+    struct value_walk walk = value_walk(list);
+    const struct value *name;
+    unsigned scopes = 0;
+    if (value_kind(list) != VALUE_ARRAY) return 0;
+    while ((name = value_next(&walk)) != NULL) {
+        unsigned scope = token_scope_parse(value_text(name));
+        if (scope == 0) return 0;
+        scopes |= scope;
+    }
+    return (uint8_t)scopes;
 }

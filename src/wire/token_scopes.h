@@ -14,3 +14,7 @@ enum { TOKEN_SCOPE_BACKUP = 1, TOKEN_SCOPE_METRICS = 2, TOKEN_SCOPE_ACT_AS = 4, 
 unsigned token_scope_parse(struct str name);
 // Writes the names of a set of scopes into `text`, and returns `text`. `separator` has at most three bytes.
 const char *token_scopes_format(unsigned scopes, const char *separator, char text[TOKEN_SCOPES_SIZE]);
+
+struct value;
+// Returns 0 unless `list` is a JSON array with only names of scopes.
+uint8_t token_scopes_read(const struct value *list);

@@ -20,6 +20,7 @@
 #define WEBHOOK_NAME_MAX     APP_NAME_MAX // bytes; app_name_valid has the rules for a name
 #define WEBHOOK_URL_MAX      2048         // bytes
 #define WEBHOOK_SECRET_BYTES 32
+#define WEBHOOK_KEY_PREFIX   "whsec_" // Standard Webhooks puts it before the Base64 of a signing key.
 #define WEBHOOK_NAME_RULE                                                                                    \
     "the name must have 1 to 64 ASCII letters, digits, dots, hyphens or underscores, and start with a "      \
     "letter or digit"

@@ -6,6 +6,7 @@
 
 #include "http/http_settings.h"
 #include "http/proto/problem.h"
+#include "http/server.h"
 #include "store/signin/apps.h"
 #include "wire/json_writer.h"
 #include "wire/value.h"
@@ -17,7 +18,11 @@ struct app_server {
     struct store *store;
     const struct http_settings *settings;
     const char *issuer;
+    const struct planned *planned; // the accounts and groups that `herald apply` will write first, or NULL
 };
+// Describes the server on the main thread. The result borrows `issuer`.
+struct app_server app_server_describe(const struct http_server *server, struct store *store,
+                                      char issuer[HTTP_HOME_SIZE]);
 
 struct app_refusal {
     enum problem problem;

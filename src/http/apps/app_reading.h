@@ -6,7 +6,7 @@
 #pragma once
 
 #include "http/apps/app_admin.h"
-#include "store/directory/directory.h"
+#include "http/directory/planned.h"
 
 struct app_reading {
     const struct app_server *server;

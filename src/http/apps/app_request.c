@@ -90,13 +90,13 @@ static bool read_uris(const struct app_reading *reading, const struct value *lis
 
 bool app_read_group(const struct app_reading *reading, struct str text, struct uuid *uuid) {
     struct store *store = reading->server->store;
-    struct login name;
     struct group group;
     struct err err;
-    int found =
-        group_name_parse(text, &name, NULL) == 0 ? store_group_named(store, name.fold, &group, &err) : 0;
+    int found = planned_group(reading->server->planned, store, text, &group, &err);
     if (found == 0 && uuid_parse(text, uuid)) found = store_group(store, uuid, &group, &err);
     if (found < 0) return app_refuse_storage(reading->refusal, &err);
+    if (found == 0 && reading->server->planned != NULL)
+        return app_refuse_value(reading, text, PLANNED_LACKS_GROUP);
     if (found == 0 && strcmp(reading->field, "groups") == 0 && text.len > 0 &&
         memchr(text.ptr, ',', text.len) != NULL)
         return app_refuse_value(reading, text,
@@ -157,15 +157,13 @@ static bool read_scopes(const struct app_reading *reading, const struct value *l
 
 static bool read_account(const struct app_reading *reading, const struct value *value) {
     struct account account;
-    struct login login;
     struct err err;
     reading->app->settings.account = (struct uuid){0};
     if (value_kind(value) == VALUE_NULL) return true;
     if (value_kind(value) != VALUE_TEXT)
         return app_refuse_field(reading, "the value must be a login or null");
-    int found = login_parse(value_text(value), &login, NULL) == 0
-                    ? store_find(reading->server->store, login.fold, &account, NULL, &err)
-                    : 0;
+    int found =
+        planned_account(reading->server->planned, reading->server->store, value_text(value), &account, &err);
     if (found < 0) return app_refuse_storage(reading->refusal, &err);
     if (found == 0)
         return app_refuse_value(reading, value_text(value),

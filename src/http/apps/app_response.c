@@ -3,6 +3,8 @@
 
 #include "http/apps/app_fields.h"
 #include "http/apps/app_reading.h"
+#include "http/ops/privacy.h"
+#include "http/server_private.h"
 #include "oauth/redirect.h"
 #include "store/directory/privacy.h"
 
@@ -11,6 +13,13 @@
 
 #define ACCOUNTS_EXAMINED 50000u // The search for unverified addresses runs on an event loop.
 #define VISITORS_EXAMINED 1000u  // So does the search for self-registered accounts.
+
+struct app_server app_server_describe(const struct http_server *server, struct store *store,
+                                      char issuer[HTTP_HOME_SIZE]) {
+    issuer[0] = '\0';
+    if (server->listener != NULL || server->settings.address[0] != '\0') http_server_home(server, issuer);
+    return (struct app_server){.store = store, .settings = privacy_settings(server), .issuer = issuer};
+}
 
 static void put_uris(struct json_writer *json, const char *name, const char *uris) {
     struct str rest = str_of(uris), uri;

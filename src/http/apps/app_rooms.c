@@ -7,7 +7,7 @@ static bool add_room(const struct app_reading *reading, struct str name) {
     struct room_limit *limit = &reading->app->settings.rooms;
     struct room_ref room;
     struct err err;
-    int found = store_room_named(reading->server->store, name, &room, &err);
+    int found = planned_room(reading->server->planned, reading->server->store, name, &room, &err);
     if (found < 0) return app_refuse_storage(reading->refusal, &err);
     if (found == 0)
         return app_refuse_value(reading, name,

@@ -14,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SECRET_MAX    1024u // bytes of a password
 #define LEVEL_WAIT_MS 2000u
 
 static bool is_key(struct str key) {
@@ -54,7 +53,7 @@ void edit_secret(struct edit *edit, struct str secret) {
 }
 
 bool edit_password(struct call *call, struct str secret) {
-    if (secret.len == 0 || secret.len > SECRET_MAX)
+    if (secret.len == 0 || secret.len > EDIT_PASSWORD_MAX)
         return call_refuse(call, PROBLEM_FIELD,
                            TRANSLATABLE("the password must be 1 to 1024 bytes long, or null for no password"),
                            "password");

@@ -4,6 +4,8 @@
 #include "http/call.h"
 #include "http/steps.h"
 
+#define EDIT_PASSWORD_MAX 1024u // bytes
+
 // Reads the Idempotency-Key, which is empty if absent. Returns false after it has sent an error response.
 bool edit_key(struct call *call, struct str *key);
 // Allocates call->edit and reads the Idempotency-Key. Returns false after it has sent an error response.

@@ -21,23 +21,23 @@
 
 // --- JSON -------------------------------------------------------------------------------------------------
 
-// Writes a duration in the largest unit that divides it, such as "90d".
-static void put_duration(struct json_writer *json, const char *name, uint64_t ms) {
+const char *room_age_format(uint64_t ms, char text[ROOM_AGE_TEXT_SIZE]) {
     static const struct {
         const char *name;
         uint64_t ms;
     } units[] = {{"d", 86400000}, {"h", 3600000}, {"m", 60000}, {"s", 1000}, {"ms", 1}};
-    char text[32];
     size_t i = 0;
     while (ms % units[i].ms != 0) i++;
-    (void)snprintf(text, sizeof text, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
-    json_put_text(json, name, ms > 0 ? text : NULL);
+    (void)snprintf(text, ROOM_AGE_TEXT_SIZE, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
+    return text;
 }
 
 void room_options_write(struct json_writer *json, const struct room_options *options) {
+    char age[ROOM_AGE_TEXT_SIZE];
     json_put_bool(json, "history", !options->live_only);
     json_put_text(json, "past", options->past_all ? "all" : "joined");
-    put_duration(json, "max_age", options->max_age_ms);
+    json_put_text(json, "max_age",
+                  options->max_age_ms > 0 ? room_age_format(options->max_age_ms, age) : NULL);
 }
 
 static void put_group(struct json_writer *json, const struct group *group) {

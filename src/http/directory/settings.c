@@ -4,11 +4,11 @@
 #include "http/call_read.h"
 #include "http/cursor.h"
 #include "http/directory/edit.h"
+#include "http/directory/setting_value.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
 #include "http/server_private.h"
 #include "languages/languages.h"
-#include "wire/known_settings.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
@@ -22,11 +22,7 @@ static bool take_key(struct call *call, char key[CHANGE_SETTING_MAX + 1]) {
     if (http_decode(call->conn->params[0], text, &err) == 0 && setting_key_valid(buf_str(text)) &&
         str_copy(buf_str(text), key, CHANGE_SETTING_MAX + 1))
         return true;
-    return call_refuse(
-        call, PROBLEM_PARAMETER,
-        "the key must be 1 to 255 printable ASCII characters, without spaces and without . or .. as "
-        "a path segment",
-        "key");
+    return call_refuse(call, PROBLEM_PARAMETER, SETTING_KEY_RULE, "key");
 }
 
 // --- reading --------------------------------------------------------------------------------------------
@@ -130,41 +126,29 @@ static void fingerprint(struct call *call) {
     buf_free(&text);
 }
 
-// What a cluster itself reads is right, or refused. False: has answered.
-static bool is_understood(struct call *call, const struct change *change) {
-    struct election election;
-    struct err err;
-    if (call->worker->server->member == NULL || strcmp(change->setting, ELECTION_SETTING) != 0) return true;
-    if (election_read(change->value, &election, &err) == 0) return true;
-    return call_refuse(call, PROBLEM_FIELD, err.text, "value");
-}
-
-// Gives a herald.* value the spelling that every release understands. Returns false after it has sent an error
-// response.
-static bool translate_value(struct call *call, struct change *change) {
+int setting_value_accept(const struct http_server *server, struct change *change,
+                         char spelling[KNOWN_SPELLING_SIZE], struct err *err) {
     const struct known_setting *known = known_setting_find(str_of(change->setting));
-    char detail[512];
-    if (strcmp(change->setting, LANGUAGE_SETTING) == 0 && language_find(change->value) == NULL) {
-        (void)snprintf(detail, sizeof detail, LANGUAGE_SETTING " must be one of: %s", language_tags);
-        return call_refuse(call, PROBLEM_FIELD, detail, "value");
-    }
-    if (!known || known_setting_accept(known, change->value, call->edit->spelling, &change->value))
-        return true;
-    (void)snprintf(detail, sizeof detail, "%s must be %s", known->key, known->values);
-    return call_refuse(call, PROBLEM_FIELD, detail, "value");
+    struct election election;
+    if (server->member != NULL && strcmp(change->setting, ELECTION_SETTING) == 0)
+        return election_read(change->value, &election, err);
+    if (strcmp(change->setting, LANGUAGE_SETTING) == 0 && language_find(change->value) == NULL)
+        return err_set(err, ERR_INVALID, LANGUAGE_SETTING " must be one of: %s", language_tags);
+    if (!known || known_setting_accept(known, change->value, spelling, &change->value)) return 0;
+    return err_set(err, ERR_INVALID, "%s must be %s", known->key, known->values);
 }
 
 static bool prepare(struct call *call, enum change_kind kind) {
     if (!edit_new(call, kind)) return false;
     struct change *change = &call->edit->proposal.change;
     if (!take_key(call, change->setting) || !call_if_match(call, change)) return false;
-    if (kind == CHANGE_SETTING_PUT) {
-        change->value = call->request->body; // which lives as long as the call
-        if (!is_understood(call, change)) return false;
-    }
+    struct err err;
+    if (kind == CHANGE_SETTING_PUT) change->value = call->request->body; // which lives as long as the call
     // The fingerprint covers the value as it was sent, so that a retry matches on a node of any release.
     fingerprint(call);
-    return kind != CHANGE_SETTING_PUT || translate_value(call, change);
+    return kind != CHANGE_SETTING_PUT ||
+           setting_value_accept(call->worker->server, change, call->edit->spelling, &err) == 0 ||
+           call_refuse(call, PROBLEM_FIELD, err.text, "value");
 }
 
 bool settings_put(struct call *call) {

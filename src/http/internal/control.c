@@ -6,7 +6,8 @@
 //                                                     there is none, becomes an admin, and gets a link that sets its password
 //   {"command":"status"}                          ──► {"ok":true,"status":{...}}    as GET /v1/status
 //   {"command":"health"}                          ──► {"ok":true,"status":"live"}   as GET /health/live
-//   {"command":"cluster_..."}                     see below, clusters
+//   {"command":"cluster_..."}                     see control_cluster.c
+//   {"command":"apply_..."}                       see control_apply.c
 //   {"command":"app_..."}                         see control_apps.c
 //   whatever is wrong                             ──► {"ok":false,"code":"...","error":"a sentence"}
 //
@@ -16,8 +17,7 @@
 #include "auth/audit.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "cluster/members/member.h"
-#include "cluster/merge/conflicts.h"
+#include "http/apply/site_plan.h"
 #include "http/internal/control_private.h"
 #include "http/json_entries.h"
 #include "http/mail/notices.h"
@@ -28,7 +28,6 @@
 #include "net/sock.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,7 +37,7 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define LINE_MAX_BYTES 4096u
+#define LINE_MAX_BYTES 16384u
 #define LINE_DEPTH     9u // fits the value of a claim rule inside the settings of an application
 #define TALKS_MAX      16u
 #define PAGE           1000u       // tokens read from the store at a time
@@ -59,6 +58,7 @@ static void talk_free(struct talk *talk) {
     control->count--;
     sock_close(talk->sock);
     framer_fini(&talk->framer);
+    site_plan_close(talk->plan);
     buf_wipe(&talk->out);
     free(talk);
 }
@@ -319,134 +319,6 @@ static void token_list(struct talk *talk, const struct value *line) {
     talk_refuse(talk, "storage", "cannot read the admin tokens from the database; try again later");
 }
 
-// --- clusters -------------------------------------------------------------------------------------------
-// Asked of a member on its own machine, where no token is needed: without a majority none could be made.
-//
-//   {"command":"cluster_losses"}      ──► {"ok":true,"clock":314,"others":[{"name":"s2","clock":320}]}   before the next one
-//   {"command":"cluster_recover"}     ──► {"ok":true}   begun; then:
-//   {"command":"cluster_standing"}    ──► {"ok":true,"generation":2,"majority":true}
-//   {"command":"cluster_conflicts"}   ──► {"ok":true,"changes":[...]}   as the change log has them, with the thing as it
-//                                         was "here" and as the "cluster" has it
-
-#define VALUE_MOST 4096u
-#define LIST_MOST  (16u << 20)
-
-static bool is_member(struct talk *talk) {
-    if (talk->control->member != NULL) return true;
-    talk_refuse(talk, "alone", "this server is not part of a cluster");
-    return false;
-}
-
-// What others had said last of how far they were.
-static int write_losses(struct buf *out, const struct member_view *view, uint64_t clock) {
-    const char *before = "";
-    int rc = buf_printf(out, "{\"ok\":true,\"clock\":%" PRIu64 ",\"others\":[", clock);
-    for (size_t i = 0; i < view->roster.count; i++) {
-        const struct roster_member *member = &view->roster.members[i];
-        if (strcmp(member->id, view->self) == 0) continue;
-        rc |= buf_printf(out, "%s{\"clock\":%" PRIu64 ",\"name\":", before, member->clock) |
-              value_write_text(out, str_of(member->name)) | buf_append_text(out, "}");
-        before = ",";
-    }
-    return rc | buf_append_text(out, "]}\n");
-}
-
-static void tell_losses(struct talk *talk, const struct value *line) {
-    struct err err;
-    (void)line;
-    if (!is_member(talk)) return;
-    if (member_may_recover(talk->control->member, &err) != 0) {
-        talk_refuse(talk, err.code == ERR_BUSY ? "busy" : "refused", err.text);
-        return;
-    }
-    struct member_view *view = malloc(sizeof *view);
-    if (view != NULL) member_look(talk->control->member, view);
-    if (view == NULL || write_losses(&talk->out, view, proposer_clock(talk->control->proposer)) != 0)
-        talk->over = true;
-    free(view);
-}
-
-static void recover(struct talk *talk, const struct value *line) {
-    struct err err;
-    (void)line;
-    if (!is_member(talk)) return;
-    if (member_recover(talk->control->member, &err) != 0) {
-        talk_refuse(talk, err.code == ERR_BUSY ? "busy" : "refused", err.text);
-        return;
-    }
-    audit(AUDIT_recovery_started, &(struct audit){.via = AUDIT_CONTROL_SOCKET});
-    if (buf_append_text(&talk->out, "{\"ok\":true}\n") != 0) talk->over = true;
-}
-
-static void tell_standing(struct talk *talk, const struct value *line) {
-    struct member_view *view = malloc(sizeof *view);
-    (void)line;
-    if (view == NULL || !is_member(talk)) {
-        free(view);
-        return;
-    }
-    member_look(talk->control->member, view);
-    if (buf_printf(&talk->out, "{\"ok\":true,\"generation\":%" PRIu64 ",\"majority\":%s}\n", view->generation,
-                   view->reached ? "true" : "false") != 0)
-        talk->over = true;
-    free(view);
-}
-
-struct listing {
-    struct buf changes;
-    uint64_t epoch;
-    int rc;
-};
-
-// A value that nobody would read, or no text, is left out.
-static int write_setting(struct buf *out, const struct setting *setting) {
-    int rc = setting_write(out, setting);
-    if (rc != 0 || setting->value.len > VALUE_MOST || !text_is_utf8(setting->value)) return rc;
-    buf_truncate(out, out->len - 1); // the brace, which comes again
-    return rc | buf_append_text(out, ",\"value\":") | value_write_text(out, setting->value) |
-           buf_append_text(out, "}");
-}
-
-// ,"here":{...}   null: it is not there
-static int write_side(struct buf *out, const char *name, const struct conflict_side *side,
-                      enum change_family family) {
-    int rc = buf_printf(out, ",\"%s\":", name);
-    if (!side->there) return rc | buf_append_text(out, "null");
-    if (family == FAMILY_SETTING) return rc | write_setting(out, &side->setting);
-    // Released versions write an account without values for a group or a membership.
-    if (family == FAMILY_ACCOUNT || family == FAMILY_GROUP || family == FAMILY_MEMBERSHIP)
-        return rc | identity_write(out, &side->account, &(struct identity_more){.own = true});
-    return rc | buf_append_text(out, "{}");
-}
-
-static bool add_change(const struct conflict *conflict, void *context) {
-    struct listing *listing = context;
-    struct buf *out = &listing->changes;
-    enum change_family family = change_family(conflict->logged->kind);
-    if (out->len > 0) listing->rc |= buf_append_text(out, ",");
-    listing->rc |= change_write(out, listing->epoch, conflict->logged, true);
-    if (family != FAMILY_TOKEN && !change_is_of_user_room(conflict->logged->kind) && listing->rc == 0) {
-        buf_truncate(out, out->len - 1);
-        listing->rc |= write_side(out, "here", &conflict->had, family) |
-                       write_side(out, "cluster", &conflict->has, family) | buf_append_text(out, "}");
-    }
-    return listing->rc == 0 && out->len < LIST_MOST;
-}
-
-static void tell_conflicts(struct talk *talk, const struct value *line) {
-    struct listing listing = {0};
-    struct err err;
-    (void)line;
-    if (!is_member(talk)) return;
-    if (member_conflicts(talk->control->member, add_change, &listing, &listing.epoch, &err) != 0)
-        talk_refuse(talk, "storage", err.text);
-    else if ((listing.rc | buf_append_text(&talk->out, "{\"ok\":true,\"changes\":[") |
-              buf_append_str(&talk->out, buf_str(&listing.changes)) | buf_append_text(&talk->out, "]}\n")) !=
-             0)
-        talk->over = true;
-    buf_free(&listing.changes);
-}
-
 // --- asking ---------------------------------------------------------------------------------------------
 
 static const struct {
@@ -464,10 +336,10 @@ static const struct {
                 {"status", control_status},
                 {"health", control_health},
                 {"private", control_private},
-                {"cluster_losses", tell_losses},
-                {"cluster_recover", recover},
-                {"cluster_standing", tell_standing},
-                {"cluster_conflicts", tell_conflicts}};
+                {"cluster_losses", control_cluster_losses},
+                {"cluster_recover", control_cluster_recover},
+                {"cluster_standing", control_cluster_standing},
+                {"cluster_conflicts", control_cluster_conflicts}};
 
 static void talk_line(struct talk *talk, struct str line) {
     struct err err;
@@ -478,7 +350,9 @@ static void talk_line(struct talk *talk, struct str line) {
         commands[i].run(talk, value);
         return;
     }
-    if (control_apps_run(talk, name, value) || control_unix_run(talk, name, value)) return;
+    if (control_apps_run(talk, name, value) || control_unix_run(talk, name, value) ||
+        control_apply_run(talk, name, value))
+        return;
     talk_refuse(talk, "invalid", value == NULL ? err.text : "unknown control command");
 }
 
@@ -491,7 +365,8 @@ static void talk_read(struct talk *talk) {
     while (!talk->busy && framer_next(&talk->framer, &input, &line) == FRAME_LINE) talk_line(talk, line);
     // One question at a time is what the command asks; more, or a line without end, is not heard.
     if (input.len > 0 || framer_held(&talk->framer) >= LINE_MAX_BYTES) talk->over = true;
-    if (got > 0) secret_wipe(bytes, (size_t)got); // A command may carry a client secret.
+    if (got > 0) secret_wipe(bytes, (size_t)got); // A command may carry a secret.
+    parser_forget(talk->control->parser);
 }
 
 static void talk_ready(void *context, unsigned events) {

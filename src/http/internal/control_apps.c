@@ -23,7 +23,6 @@
 #include "http/apps/proxy_config.h"
 #include "http/apps/sssd_setup.h"
 #include "http/oauth/key_maker.h"
-#include "http/ops/privacy.h"
 #include "http/server.h"
 #include "http/server_private.h"
 #include "store/directory/directory.h"
@@ -65,17 +64,9 @@ static void respond_refusal(struct talk *talk, const struct app_refusal *refusal
     talk_refuse(talk, problem_code(refusal->problem), refusal->detail);
 }
 
-static struct app_server describe_server(const struct control *control, char issuer[HTTP_HOME_SIZE]) {
-    const struct http_server *server = control->server;
-    issuer[0] = '\0';
-    if (server->listener != NULL || server->settings.address[0] != '\0') http_server_home(server, issuer);
-    return (struct app_server){
-        .store = control->store, .settings = privacy_settings(server), .issuer = issuer};
-}
-
 static void respond_app(struct talk *talk, const struct app *app, const char *secret, bool added) {
     char issuer[HTTP_HOME_SIZE];
-    struct app_server server = describe_server(talk->control, issuer);
+    struct app_server server = app_server_describe(talk->control->server, talk->control->store, issuer);
     struct json_writer json = talk_begin_result(talk);
     app_write(&json, &server, app, secret);
     if (added && server.settings->registration == REGISTRATION_OPEN)
@@ -87,7 +78,7 @@ static void respond_app(struct talk *talk, const struct app *app, const char *se
 
 static void list_apps(struct talk *talk, const struct value *line) {
     char issuer[HTTP_HOME_SIZE];
-    struct app_server server = describe_server(talk->control, issuer);
+    struct app_server server = app_server_describe(talk->control->server, talk->control->store, issuer);
     struct json_writer json = talk_begin_result(talk);
     struct err err;
     (void)line;
@@ -110,7 +101,7 @@ static void show_app(struct talk *talk, const struct value *line) {
 
 static void show_configuration(struct talk *talk, const struct value *line) {
     char issuer[HTTP_HOME_SIZE];
-    struct app_server server = describe_server(talk->control, issuer);
+    struct app_server server = app_server_describe(talk->control->server, talk->control->store, issuer);
     struct app_refusal refusal;
     struct str proxy = value_member_text(value_member(line, "body"), "proxy");
     bool for_sssd = str_equal_text(value_member_text(line, "command"), "app_sssd");
@@ -189,7 +180,7 @@ static bool prepare(struct talk *talk, const struct value *line, struct app_comm
                                   .group = value_member_text(body, "group"),
                                   .has_group = value_member(body, "group") != NULL};
     char issuer[HTTP_HOME_SIZE];
-    struct app_server server = describe_server(talk->control, issuer);
+    struct app_server server = app_server_describe(talk->control->server, talk->control->store, issuer);
     struct app_refusal refusal;
     struct err err;
     if (change->kind == CHANGE_LOGIN_RELEASE) {
@@ -319,9 +310,9 @@ static bool find_signing_key(const struct stored_key *key, void *context) {
     return !*found;
 }
 
-static bool has_signing_key(struct store *store) {
+bool control_has_signing_key(const struct control *control) {
     bool found = false;
-    (void)store_keys(store, clock_wall_ms(), find_signing_key, &found, NULL);
+    (void)store_keys(control->store, clock_wall_ms(), find_signing_key, &found, NULL);
     return found;
 }
 
@@ -335,7 +326,7 @@ static void submit(struct talk *talk, const struct value *line, enum change_kind
         free_command(command);
     } else if (!prepare(talk, line, command)) {
         free_command(command);
-    } else if (kind == CHANGE_APP_ADD && !has_signing_key(talk->control->store)) {
+    } else if (kind == CHANGE_APP_ADD && !control_has_signing_key(talk->control)) {
         command->first_keys.done = on_first_keys;
         start_generating(command, KEYS_FIRST);
     } else {

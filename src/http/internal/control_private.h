@@ -28,8 +28,9 @@ struct talk { // one connection
     struct sock *sock;
     struct framer framer;
     struct buf out;
-    bool busy; // A command is in progress, and the connection must not be freed.
-    bool over; // The connection closes once everything is sent and no command is in progress.
+    bool busy;              // A command is in progress, and the connection must not be freed.
+    bool over;              // The connection closes once everything is sent and no command is in progress.
+    struct site_plan *plan; // NULL unless the client is `herald apply`
     struct talk *prev, *next;
 };
 
@@ -41,12 +42,23 @@ void talk_flush(struct talk *talk);
 // --- control_access.c --------------------------------------------------------------------------------------
 void control_local_token(struct talk *talk, const struct value *line);
 
+// --- control_apply.c ---------------------------------------------------------------------------------------
+// Runs a command of `herald apply`. Returns false if `command` is none of them.
+bool control_apply_run(struct talk *talk, struct str command, const struct value *line);
+
 // --- control_apps.c ----------------------------------------------------------------------------------------
 // Runs a command for applications, keys or join tokens. Returns false if `command` is none of them.
 bool control_apps_run(struct talk *talk, struct str command, const struct value *line);
 // These enclose the fields of a response of the form {"ok":true,"result":{...}}.
 struct json_writer talk_begin_result(struct talk *talk);
 void talk_end_result(struct talk *talk, struct json_writer *json);
+bool control_has_signing_key(const struct control *control);
+
+// --- control_cluster.c -------------------------------------------------------------------------------------
+void control_cluster_losses(struct talk *talk, const struct value *line);
+void control_cluster_recover(struct talk *talk, const struct value *line);
+void control_cluster_standing(struct talk *talk, const struct value *line);
+void control_cluster_conflicts(struct talk *talk, const struct value *line);
 
 // --- control_unix.c ----------------------------------------------------------------------------------------
 // Runs a command for Unix accounts and groups. Returns false if `command` is none of them.

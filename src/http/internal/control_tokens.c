@@ -18,20 +18,6 @@ static bool read_users(struct talk *talk, const struct value *line, struct signi
     return found;
 }
 
-// Returns 0 unless `list` is an array with only names of scopes.
-static uint8_t parse_scopes(const struct value *list) {
-    struct value_walk walk = value_walk(list);
-    const struct value *name;
-    unsigned scopes = 0;
-    if (value_kind(list) != VALUE_ARRAY) return 0;
-    while ((name = value_next(&walk)) != NULL) {
-        unsigned scope = token_scope_parse(value_text(name));
-        if (scope == 0) return 0;
-        scopes |= scope;
-    }
-    return (uint8_t)scopes;
-}
-
 static bool is_expiring(const struct value *line) {
     return str_equal_text(value_member_text(line, "command"), "expiring_token_add");
 }
@@ -44,7 +30,7 @@ bool control_read_rights(struct talk *talk, const struct value *line, struct sig
                   (is_expiring(line) && list != NULL);
     const char *refusal = NULL;
     if (!read_users(talk, line, rights)) return false;
-    rights->scopes = parse_scopes(list);
+    rights->scopes = token_scopes_read(list);
     if (!scoped && list != NULL)
         refusal = "token_add takes no scopes; use the command scoped_token_add";
     else if (scoped && rights->scopes == 0)

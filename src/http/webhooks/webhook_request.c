@@ -67,16 +67,10 @@ static bool take_name(struct call *call, const struct value *value, struct chang
     return found == 0 && str_copy(value_text(value), change->label, sizeof change->label);
 }
 
-static bool skip_webhook(const struct webhook *webhook, void *context) {
-    (void)webhook;
-    (void)context;
-    return true;
-}
-
 // The limit is checked early for the same reason.
 static bool has_space(struct call *call) {
     struct err err;
-    int count = store_webhooks(worker_store(call->worker), skip_webhook, NULL, &err);
+    int count = store_count_webhooks(worker_store(call->worker), &err);
     if (count < 0) return call_fail(call, &err);
     if (count >= WEBHOOKS_MOST) return call_refuse(call, PROBLEM_FULL, WEBHOOKS_ARE_FULL, NULL);
     return true;
@@ -141,7 +135,7 @@ static int generate_secret(struct webhook_settings *settings, char text[TOKEN_TE
     secret_random(bytes, sizeof bytes);
     int rc = 0;
     if (settings->outgoing) {
-        rc = buf_append_text(&encoded, "whsec_") |
+        rc = buf_append_text(&encoded, WEBHOOK_KEY_PREFIX) |
              base64_encode((struct str){(const char *)bytes, sizeof bytes}, &encoded);
         (void)str_copy(buf_str(&encoded), text, TOKEN_TEXT_SIZE);
         memcpy(settings->secret, bytes, sizeof bytes);

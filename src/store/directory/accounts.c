@@ -176,6 +176,13 @@ int store_clock(struct store *store, uint64_t *clock, struct err *err) {
     return 0;
 }
 
+int store_count_admins(struct store *store, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_ADMINS_COUNT);
+    int count = row_next(&row, err) == 1 ? (int)row_number(&row, 0) : -1;
+    row_end(&row);
+    return count;
+}
+
 int store_has_admin(struct store *store, struct err *err) {
     // No account was created at revision 0, so none is excluded.
     struct row row = ROW_BEGIN(store, STATEMENT_ADMIN_OTHER, AS_NATURAL(0));

@@ -156,6 +156,7 @@ int store_sessions(struct store *store, const struct uuid *account,
 
 // Returns 1 if an enabled admin has a password, 0 if none has, and -1 on error.
 int store_has_admin(struct store *store, struct err *err);
+int store_count_admins(struct store *store, struct err *err); // Returns the number of such admins, or -1.
 // Lists the enabled admins who have a verified e-mail address, oldest first. Returns their number, or -1.
 int store_verified_admins(struct store *store, unsigned limit,
                           bool (*each)(const struct account *account, void *context), void *context,

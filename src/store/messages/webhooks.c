@@ -79,6 +79,12 @@ int store_webhooks_of_room(struct store *store, const struct uuid *room, webhook
     return give_webhooks(&row, each, context, err);
 }
 
+int store_count_webhooks(struct store *store, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_WEBHOOKS_COUNT);
+    int64_t count = 0;
+    return row_take_number(&row, &count, err) < 0 ? -1 : (int)count;
+}
+
 bool webhook_may_post_as(const struct account *account) {
     return account->bot && !account->disabled && !account->admin;
 }
@@ -97,9 +103,8 @@ static void note_webhook(struct answer *answer, const char *name, const struct u
 
 static enum outcome check_limit(struct store *store, struct answer *answer, struct err *err) {
     static_assert(WEBHOOKS_MOST == 200, "the refusal names the limit");
-    struct row row = ROW_BEGIN(store, STATEMENT_WEBHOOKS_COUNT);
-    int64_t count = 0;
-    if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
+    int count = store_count_webhooks(store, err);
+    if (count < 0) return OUTCOME_FAILED;
     if (count < WEBHOOKS_MOST) return OUTCOME_DONE;
     return refuse_with(answer, OUTCOME_FULL, WEBHOOKS_ARE_FULL);
 }

@@ -39,6 +39,7 @@ int store_webhook_incoming(struct store *store, struct str secret, struct webhoo
 int store_webhooks(struct store *store, webhook_callback *each, void *context, struct err *err);
 int store_webhooks_of_room(struct store *store, const struct uuid *room, webhook_callback *each,
                            void *context, struct err *err);
+int store_count_webhooks(struct store *store, struct err *err); // Returns -1 on error.
 
 // Returns whether an incoming webhook may post as this account.
 bool webhook_may_post_as(const struct account *account);

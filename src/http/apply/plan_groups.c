@@ -1,0 +1,157 @@
+// Plans the groups of a site file, with their options and members. See site_entry.h.
+#include "http/apply/site_entry.h"
+
+#include "base/clock.h"
+#include "http/json_entries.h"
+#include "store/messages/room_preferences.h"
+
+#define GENERAL_HAS_ONLY_NOTIFY                                                                              \
+    "General has all users and follows the settings herald.history.*; give it only the key notify"
+
+// --- options -----------------------------------------------------------------------------------------------
+
+static bool read_options(struct site_entry *entry, struct room_options *options) {
+    const struct value *history = value_member(entry->body, "history"),
+                       *past = value_member(entry->body, "past"), *age = value_member(entry->body, "max_age");
+    if (history != NULL) options->live_only = !value_is_true(history);
+    if (past != NULL) options->past_all = str_equal_text(value_text(past), "all");
+    if (past != NULL && !options->past_all && !str_equal_text(value_text(past), "joined"))
+        return SITE_REFUSE(entry, "past", "must be joined or all");
+    if (age == NULL) return true;
+    options->max_age_ms = 0;
+    return str_equal_text(value_text(age), "default") ||
+           room_age_parse(value_text(age), &options->max_age_ms) ||
+           SITE_REFUSE(entry, "max_age", "must be a duration from 1s to 36500d, such as 90d, or default");
+}
+
+static uint64_t age_limit(const struct site_entry *entry, const struct room_options *options) {
+    return options->max_age_ms != 0 ? options->max_age_ms : entry->plan->history_age_ms;
+}
+
+static bool modify(struct site_entry *entry, const struct group *group, const struct room_options *before) {
+    const struct room_options *after = &group->room;
+    struct str age = value_member_text(entry->body, "max_age");
+    char text[ROOM_AGE_TEXT_SIZE];
+    if (age_limit(entry, after) < age_limit(entry, before))
+        return SITE_REFUSE(
+            entry, "max_age",
+            "a lower limit deletes messages, so a file cannot set it; if you mean it, first run: "
+            "herald group options '%s' --max-age %.*s",
+            strchr(group->name, '\'') == NULL ? group->name : "GROUP", (int)age.len, age.ptr);
+    if (before->live_only != after->live_only) site_note_bool(entry, "history", !before->live_only);
+    if (before->past_all != after->past_all)
+        site_note_text(entry, "past", before->past_all ? "all" : "joined");
+    if (before->max_age_ms != after->max_age_ms)
+        site_note_text(entry, "max_age",
+                       before->max_age_ms != 0 ? room_age_format(before->max_age_ms, text) : "default");
+    struct change change = {.kind = CHANGE_GROUP_MODIFY,
+                            .uuid = group->uuid,
+                            .expects = true,
+                            .expected = group->version,
+                            .room = {.sets = ROOM_SETS_OPTIONS, .options = *after}};
+    return !site_has_notes(entry) || site_add_step(entry, &change, "changed", NULL);
+}
+
+static bool create(struct site_entry *entry, const struct login *name, const struct group *group) {
+    if (name->fold[0] == '@')
+        return SITE_REFUSE(
+            entry, "", "a name with @ belongs to a user room, which a file cannot manage; leave out the @");
+    struct change change = {.kind = CHANGE_GROUP_ADD,
+                            .uuid = group->uuid,
+                            .login = *name,
+                            .room = {.sets = ROOM_SETS_OPTIONS, .options = group->room}};
+    return site_add_step(entry, &change, "created", NULL);
+}
+
+static bool plan_notify(struct site_entry *entry, const struct uuid *room) {
+    const struct value *value = value_member(entry->body, "notify");
+    struct notify_choice choice = {.level = notify_level_named(value_text(value))};
+    struct notify_default before;
+    char bytes[NOTIFY_CHOICE_SIZE];
+    if (value == NULL) return true;
+    if (choice.level == NOTIFY_DEFAULT) return SITE_REFUSE(entry, "notify", "must be all, mentions or none");
+    if (store_notify_default(entry->plan->store, &(struct room_ref){.uuid = *room}, &before, &entry->err) !=
+        0)
+        return site_refuse_storage(entry);
+    if (before.level == choice.level) return true;
+    site_note_text(entry, "notify", notify_level_name(before.level));
+    struct change change = {
+        .kind = CHANGE_ROOM_NOTIFY_PUT, .uuid = *room, .value = notify_choice_encode(&choice, bytes)};
+    return site_add_step(entry, &change, "changed", NULL);
+}
+
+static bool plan_general(struct site_entry *entry) {
+    bool has_others = value_count(entry->body) > (value_member(entry->body, "notify") != NULL ? 1u : 0u);
+    return has_others ? SITE_REFUSE(entry, "", GENERAL_HAS_ONLY_NOTIFY) : plan_notify(entry, &room_general);
+}
+
+bool site_plan_group(struct site_entry *entry) {
+    struct group group = {0};
+    struct login name;
+    if (group_name_parse(entry->name, &name, &entry->err) != 0)
+        return SITE_REFUSE(entry, "", "%s", entry->err.text);
+    int found = store_group_named(entry->plan->store, name.fold, &group, &entry->err);
+    if (found < 0) return site_refuse_storage(entry);
+    if (found == 0 && strcmp(name.fold, GENERAL_ALIAS) == 0) return plan_general(entry);
+    if (found == 0) uuid_timed(&group.uuid, clock_wall_ms());
+    const struct room_options before = group.room;
+    bool planned = read_options(entry, &group.room) &&
+                   (found == 1 ? modify(entry, &group, &before) : create(entry, &name, &group)) &&
+                   plan_notify(entry, &group.uuid);
+    return planned_add_group(&entry->plan->planned, name.fold, &group) == 0 ? planned
+                                                                            : site_refuse_memory(entry);
+}
+
+// --- members -----------------------------------------------------------------------------------------------
+
+struct member_key {
+    struct uuid group, account;
+};
+
+// The group's own entry has passed, so the only name without a group is that of General.
+static bool find_group(struct site_entry *entry, struct group *group) {
+    int found = planned_group(&entry->plan->planned, entry->plan->store, entry->name, group, &entry->err);
+    if (found < 0) return site_refuse_storage(entry);
+    return found == 1 || SITE_REFUSE(entry, "", GENERAL_HAS_ONLY_NOTIFY);
+}
+
+bool site_plan_member(struct site_entry *entry) {
+    struct membership membership;
+    struct account account;
+    struct group group;
+    if (!find_group(entry, &group) || !site_find_account(entry, "login", &account)) return false;
+    const struct member_key key = {group.uuid, account.uuid};
+    // Templates often join lists that overlap.
+    if (site_is_marked(entry, "member", SITE_BYTES(key))) return true;
+    int found = store_membership(entry->plan->store, &group.uuid, &account.uuid, &membership, &entry->err);
+    if (found < 0) return site_refuse_storage(entry);
+    struct change change = {
+        .kind = CHANGE_MEMBER_ADD, .uuid = group.uuid, .member = account.uuid, .keeps_muted = true};
+    return site_mark(entry, "member", SITE_BYTES(key)) &&
+           (found == 1 || site_add_step(entry, &change, "added", account.login));
+}
+
+struct removal {
+    struct site_entry *entry;
+    struct group group;
+    bool planned;
+};
+
+static bool remove_if_unlisted(const struct account *account, const struct membership *membership,
+                               void *context) {
+    struct removal *removal = context;
+    const struct member_key key = {removal->group.uuid, account->uuid};
+    (void)membership;
+    if (site_is_marked(removal->entry, "member", SITE_BYTES(key))) return true;
+    struct change change = {.kind = CHANGE_MEMBER_REMOVE, .uuid = key.group, .member = key.account};
+    removal->planned = site_add_step(removal->entry, &change, "removed", account->login);
+    return removal->planned;
+}
+
+bool site_plan_other_members(struct site_entry *entry) {
+    struct removal removal = {.entry = entry, .planned = true};
+    if (!find_group(entry, &removal.group)) return false;
+    int count = store_members(entry->plan->store, &removal.group.uuid, 0, GROUP_MEMBERS_MOST,
+                              remove_if_unlisted, &removal, &entry->err);
+    return count >= 0 ? removal.planned : site_refuse_storage(entry);
+}

@@ -1,0 +1,79 @@
+// Plans the settings of a site file. See site_entry.h.
+#include "http/apply/site_entry.h"
+
+#include "base/nearest.h"
+#include "http/directory/setting_value.h"
+#include "http/ops/privacy.h"
+#include "store/directory/privacy.h"
+
+#include <stdio.h>
+
+#define MISSPELLING_MAX 2 // edits
+
+// Other programs can have settings too, so only a key that resembles one of Herald's own is a mistake.
+static const char *intended_key(struct str key) {
+    struct nearest nearest = {.typed = key, .best = MISSPELLING_MAX + 1};
+    const char *intended = known_setting_nearest(key);
+    const struct known_setting *known;
+    for (size_t i = 0; intended == NULL && (known = known_setting_at(i)) != NULL; i++)
+        if (nearest_offer(&nearest, known->key) || str_equal_text(key, strchr(known->key, '.') + 1))
+            intended = known->key;
+    return intended;
+}
+
+// A run is often unattended, so a slip in the file must neither delete history nor open the server.
+static bool permit(struct site_entry *entry, const struct known_setting *known, struct str before,
+                   struct str after) {
+    if (known->retains && known_setting_limit(known, after) < known_setting_limit(known, before))
+        return SITE_REFUSE(
+            entry, "",
+            "a lower limit deletes messages or files, so a file cannot set it; if you mean it, first run: "
+            "herald settings %s %s%s%.*s",
+            entry->absent ? "delete" : "set", known->key, entry->absent ? "" : " ", (int)after.len,
+            after.ptr);
+    if (strcmp(known->key, PRIVATE_SETTING) != 0 || private_value_is_on(after)) return true;
+    if (!entry->absent && privacy_settings(entry->plan->server)->privacy.forced)
+        return SITE_REFUSE(entry, "", PRIVATE_IS_FORCED);
+    return !private_value_is_on(before) || SITE_REFUSE(entry, "",
+                                                       "a file cannot make a private server open; if you "
+                                                       "mean it, first run: herald admin private off");
+}
+
+static bool plan_value(struct site_entry *entry, struct change *change, struct buf *before) {
+    struct site_plan *plan = entry->plan;
+    const struct known_setting *known = known_setting_find(entry->name);
+    struct setting stored;
+    int found = store_setting(plan->store, change->setting, &stored, before, &entry->err);
+    if (found < 0) return site_refuse_storage(entry);
+    if (known != NULL && !permit(entry, known, buf_str(before), change->value)) return false;
+    if (str_equal_text(entry->name, "herald.history.age"))
+        plan->history_age_ms = known_setting_limit(known, change->value);
+    if (entry->absent ? found == 0 : found == 1 && str_equal(buf_str(before), change->value)) return true;
+    change->expects = true;
+    change->expected = found == 1 ? stored.version : 0;
+    // The settings of other programs may hold secrets.
+    bool is_shown = known != NULL && text_is_utf8(buf_str(before)) && buf_append(before, "", 1) == 0;
+    if (found == 1) site_note_text(entry, "value", is_shown ? before->data : NULL);
+    return site_add_step(entry, change, entry->absent ? "deleted" : found == 1 ? "changed" : "created", NULL);
+}
+
+bool site_plan_setting(struct site_entry *entry) {
+    struct change change = {.kind = CHANGE_SETTING_DELETE, .value = STR("")};
+    char spelling[KNOWN_SPELLING_SIZE];
+    struct err err;
+    if (!setting_key_valid(entry->name)) return SITE_REFUSE(entry, "", SETTING_KEY_RULE);
+    (void)str_copy(entry->name, change.setting, sizeof change.setting);
+    const char *intended = known_setting_find(entry->name) == NULL ? intended_key(entry->name) : NULL;
+    if (intended != NULL)
+        return SITE_REFUSE(entry, "", "Herald does not read this setting; did you mean %s?", intended);
+    if (!entry->absent) {
+        change.kind = CHANGE_SETTING_PUT;
+        change.value = value_member_text(entry->body, "value");
+        if (setting_value_accept(entry->plan->server, &change, spelling, &err) != 0)
+            return SITE_REFUSE(entry, "", "%s", err.text);
+    }
+    struct buf before = {0};
+    bool planned = plan_value(entry, &change, &before);
+    buf_free(&before);
+    return planned;
+}

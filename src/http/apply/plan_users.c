@@ -1,0 +1,240 @@
+// Plans the users of a site file. Only the listed fields of an account count. See site_entry.h.
+#include "http/apply/site_entry.h"
+
+#include "auth/policy.h"
+#include "base/expiry_date.h"
+#include "base/password.h"
+#include "http/directory/edit.h"
+#include "http/server_private.h"
+#include "store/directory/account_expiry.h"
+#include "store/directory/attributes.h"
+#include "store/directory/privacy.h"
+
+struct user {
+    bool exists;
+    struct account before, after;
+    struct change change;
+    char attributes[USER_LIST_SIZE]; // The change borrows this list.
+};
+
+// A visitor can register a login before the file creates it, and nothing tells the two persons apart.
+static bool permit_creator(struct site_entry *entry, const char *field, const struct account *account) {
+    enum creator creator = CREATOR_ADMIN;
+    if (entry->plan->allow_self_registered) return true;
+    if (store_creator(entry->plan->store, &account->uuid, &creator, &entry->err) < 0)
+        return site_refuse_storage(entry);
+    return (creator != CREATOR_SELF && creator != CREATOR_LINK) ||
+           SITE_REFUSE(entry, field,
+                       "the account %s is self-registered; if it belongs to the right person, add "
+                       "--allow-self-registered, "
+                       "or else delete it",
+                       account->login);
+}
+
+bool site_find_account(struct site_entry *entry, const char *field, struct account *account) {
+    struct str login = value_member_text(entry->body, field);
+    int found = planned_account(&entry->plan->planned, entry->plan->store, login, account, &entry->err);
+    if (found < 0) return site_refuse_storage(entry);
+    if (found == 1) return permit_creator(entry, field, account);
+    return SITE_REFUSE(entry, field,
+                       "\"%.*s\": there is no such user; check the login, or add it under users",
+                       (int)login.len, login.ptr);
+}
+
+// --- fields ------------------------------------------------------------------------------------------------
+
+static bool check_text(struct site_entry *entry, const char *field, struct str text) {
+    return user_value_is_valid(text) ||
+           SITE_REFUSE(entry, field, "the value must be one line of at most 256 bytes");
+}
+
+// A new full name drops the first and last name unless the change has them, so it repeats all listed names.
+static bool read_names(struct site_entry *entry, struct user *user) {
+    const struct value *name = value_member(entry->body, "name");
+    struct change *change = &user->change;
+    if (name != NULL) {
+        if (!check_text(entry, "name", value_text(name))) return false;
+        (void)str_copy(value_text(name), change->name, sizeof change->name);
+        (void)str_copy(value_text(name), user->after.name, sizeof user->after.name);
+    }
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
+        const struct value *value = value_member(entry->body, user_attributes[each].field);
+        struct str text = user_value_trim(value_text(value));
+        if (value == NULL || (!user->exists && text.len == 0)) continue;
+        if (!check_text(entry, user_attributes[each].field, text)) return false;
+        user_list_add(user->attributes, each, text);
+    }
+    change->attributes = str_of(user->attributes);
+    (void)attributes_apply(change, strcmp(user->before.name, user->after.name) != 0, &user->after);
+    if (strcmp(user->before.name, user->after.name) == 0 &&
+        strcmp(user->before.attributes, user->after.attributes) == 0)
+        change->attributes = (struct str){0};
+    else
+        change->sets |= (name != NULL ? CHANGE_SETS_NAME : 0u) |
+                        (change->attributes.len > 0 ? CHANGE_SETS_ATTRIBUTES : 0u);
+    return true;
+}
+
+// Refuses a case-folded address or login that another account has verified as its address.
+static bool check_address_is_free(struct site_entry *entry, const char *field, const char *fold) {
+    struct account owner;
+    int found = site_is_marked(entry, "released address", str_of(fold))
+                    ? 0
+                    : store_find_verified(entry->plan->store, fold, &owner, &entry->err);
+    if (found < 0) return site_refuse_storage(entry);
+    return (found == 0 && !site_is_marked(entry, "verified address", str_of(fold))) ||
+           SITE_REFUSE(entry, field,
+                       "this is the verified e-mail address of %s; change that user's address first",
+                       found == 1 ? owner.login : "another user in the file");
+}
+
+static bool read_email(struct site_entry *entry, struct user *user) {
+    const struct value *email = value_member(entry->body, "email"),
+                       *verified = value_member(entry->body, "email_verified");
+    struct change *change = &user->change;
+    struct email former = {0};
+    struct err err;
+    if (verified != NULL && (email == NULL || (value_is_true(verified) && value_text(email).len == 0)))
+        return SITE_REFUSE(entry, "email_verified",
+                           "this needs the key email, because users can change their own address");
+    if (email == NULL) return true;
+    if (value_text(email).len > 0 && email_parse(value_text(email), &change->email, &err) != 0)
+        return SITE_REFUSE(entry, "email", "%s", err.text);
+    (void)email_parse_stored(str_of(user->before.email), &former, &err);
+    bool was_verified = user->before.verified && strcmp(former.fold, change->email.fold) == 0;
+    user->after.verified = change->verified = verified != NULL ? value_is_true(verified) : was_verified;
+    memcpy(user->after.email, change->email.text, sizeof user->after.email);
+    if (strcmp(user->before.email, user->after.email) != 0 || user->before.verified != user->after.verified)
+        change->sets |= CHANGE_SETS_EMAIL;
+    if (was_verified && change->verified) return true;
+    if (user->before.verified && !site_mark(entry, "released address", str_of(former.fold))) return false;
+    return !change->verified || (check_address_is_free(entry, "email", change->email.fold) &&
+                                 site_mark(entry, "verified address", str_of(change->email.fold)));
+}
+
+static bool flag_or(const struct site_entry *entry, const char *field, bool unlisted) {
+    const struct value *value = value_member(entry->body, field);
+    return value != NULL ? value_is_true(value) : unlisted;
+}
+
+static bool read_rights(struct site_entry *entry, struct user *user) {
+    const struct account *before = &user->before;
+    struct account *after = &user->after;
+    struct change *change = &user->change;
+    after->admin = change->is_admin = flag_or(entry, "admin", before->admin);
+    after->disabled = change->disabled = flag_or(entry, "disabled", before->disabled);
+    if (after->admin != before->admin) change->sets |= CHANGE_SETS_ADMIN;
+    if (after->disabled != before->disabled) change->sets |= CHANGE_SETS_DISABLED;
+    after->expires_ms = account_expiry_after(change, before);
+    if (!site_read_expiry(entry, &after->expires_ms)) return false;
+    change->extension.sets_expiry = after->expires_ms != before->expires_ms;
+    change->extension.expires_ms = after->expires_ms;
+    // The file stays valid when its date passes. A new date in the past is usually a mistyped year.
+    if (expiry_has_passed(after->expires_ms, change->at_ms) && !after->disabled &&
+        (change->extension.sets_expiry || before->disabled))
+        return SITE_REFUSE(entry, "expires", "the date is in the past; write a later date, or disabled: yes");
+    return !after->admin || after->expires_ms == 0 ||
+           SITE_REFUSE(entry, "admin",
+                       "an admin cannot have an expiry date; write expires: never, or admin: no");
+}
+
+// --- steps -------------------------------------------------------------------------------------------------
+
+static bool counts_as_admin(const struct account *account) {
+    return account->admin && !account->disabled && account->has_secret;
+}
+
+static bool keep_an_admin(struct site_entry *entry, const struct user *user) {
+    int gain = counts_as_admin(&user->after) - counts_as_admin(&user->before);
+    if (gain < 0 && entry->plan->admins == 1)
+        return SITE_REFUSE(entry, user->after.admin ? "disabled" : "admin",
+                           "no other admin has a password; make another user an admin");
+    entry->plan->admins += gain;
+    return true;
+}
+
+static bool check_new_login(struct site_entry *entry, const struct login *login) {
+    struct uuid owner;
+    if (login_is_anonymous(login))
+        return SITE_REFUSE(entry, "", "this login is reserved; choose another login");
+    int reserved = store_former_owner(entry->plan->store, login->fold, &owner, &entry->err);
+    if (reserved < 0) return site_refuse_storage(entry);
+    if (reserved == 0) return check_address_is_free(entry, "", login->fold);
+    return SITE_REFUSE(
+        entry, "",
+        "the login is reserved, because its account was deleted or renamed; update the file, or free "
+        "the login with: herald app release %s",
+        login->name);
+}
+
+static bool create(struct site_entry *entry, struct user *user) {
+    struct str password = value_member_text(entry->body, "password");
+    struct change *change = &user->change;
+    struct err err;
+    if (password.len > EDIT_PASSWORD_MAX)
+        return SITE_REFUSE(entry, "password", "the limit is %u bytes; choose a shorter password",
+                           EDIT_PASSWORD_MAX);
+    if (user->after.has_secret &&
+        policy_check_password(password, entry->plan->server->settings.password_min, &err) != 0)
+        return SITE_REFUSE(entry, "password", "%s", err.text);
+    change->sets = 0;
+    change->creator = CREATOR_ADMIN;
+    // A slip in a webhook must not turn a person into a bot.
+    user->after.bot = change->is_bot =
+        entry->posts && !user->after.has_secret && !user->after.admin && user->after.email[0] == '\0';
+    if (!site_add_step(entry, change, "created", NULL)) return false;
+    struct site_write *write = entry->plan->writes->prev;
+    write->has_password = user->after.has_secret;
+    if (!write->has_password) return true;
+    secret_random(&write->password_key, sizeof write->password_key);
+    password_digest(&write->password_key, password, &write->password);
+    return true;
+}
+
+static bool modify(struct site_entry *entry, struct user *user) {
+    const struct account *before = &user->before, *after = &user->after;
+    char text[USER_VALUE_MAX + 1];
+    if (strcmp(before->name, after->name) != 0) site_note_text(entry, "name", before->name);
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
+        (void)str_copy(user_list_get(str_of(before->attributes), each), text, sizeof text);
+        if (!str_equal_text(user_list_get(str_of(after->attributes), each), text))
+            site_note_text(entry, user_attributes[each].field, text);
+    }
+    if (strcmp(before->email, after->email) != 0) site_note_text(entry, "email", before->email);
+    if (before->verified != after->verified) site_note_bool(entry, "email_verified", before->verified);
+    if (before->admin != after->admin) site_note_bool(entry, "admin", before->admin);
+    if (before->disabled != after->disabled) site_note_bool(entry, "disabled", before->disabled);
+    if (before->expires_ms != after->expires_ms)
+        site_note_text(entry, "expires", expiry_format(before->expires_ms, text));
+    if (before->disabled && !after->disabled)
+        entry->warning = "remove disabled: no after this run, or every run enables the account again";
+    user->change.expects = true;
+    user->change.expected = before->version;
+    return !site_has_notes(entry) || site_add_step(entry, &user->change, "changed", NULL);
+}
+
+bool site_plan_user(struct site_entry *entry) {
+    struct user user = {.change.at_ms = clock_wall_ms()};
+    struct login *login = &user.change.login;
+    if (login_parse(entry->name, login, &entry->err) != 0)
+        return SITE_REFUSE(entry, "", "%s", entry->err.text);
+    int found = store_find(entry->plan->store, login->fold, &user.before, NULL, &entry->err);
+    if (found < 0) return site_refuse_storage(entry);
+    user.exists = found == 1;
+    user.after = user.before;
+    if (!user.exists) {
+        uuid_timed(&user.after.uuid, user.change.at_ms);
+        memcpy(user.after.login, login->name, sizeof user.after.login);
+        user.after.has_secret = value_member_text(entry->body, "password").len > 0;
+    }
+    user.change.kind = user.exists ? CHANGE_MODIFY : CHANGE_CREATE;
+    user.change.uuid = user.after.uuid;
+    bool planned = (user.exists ? permit_creator(entry, "", &user.before) : check_new_login(entry, login)) &&
+                   read_names(entry, &user) && read_email(entry, &user) && read_rights(entry, &user) &&
+                   keep_an_admin(entry, &user) && (user.exists ? modify(entry, &user) : create(entry, &user));
+    // A refused user is known too, so that the entries that name it report only their own mistakes.
+    if (!planned && !user.exists) user.after.bot = true;
+    return planned_add_account(&entry->plan->planned, login->fold, &user.after) == 0
+               ? planned
+               : site_refuse_memory(entry);
+}

@@ -1,0 +1,84 @@
+// What the files that plan the entries of a site file share. See site_plan.h.
+//
+// Unless stated otherwise, a function that returns a bool returns false after it has filled the entry's refusal.
+#pragma once
+
+#include "http/apply/site_plan.h"
+#include "http/directory/planned.h"
+
+struct site_plan {
+    const struct http_server *server;
+    struct store *store;
+    bool allow_self_registered, refused;
+    struct site_write *writes;
+    unsigned write_count;
+    struct site_mark *marks;
+
+    // These fields describe the database after the writes so far.
+    struct planned planned;
+    int admins; // enabled admins who have a password
+    int apps, webhooks;
+    uint64_t history_age_ms; // UINT64_MAX if there is no limit
+};
+
+struct site_entry {
+    struct site_plan *plan;
+    struct parser *parser; // holds the body
+    struct str name;
+    const struct value *body;
+    bool absent; // The object is to be deleted.
+    bool posts;  // A webhook names this user.
+    struct app_refusal *refusal;
+    struct err err; // for lookups in the database
+    struct json_writer *steps;
+    struct buf was; // the fields of `was` in the next step
+    const char *warning;
+};
+
+typedef bool site_planner(struct site_entry *entry);
+site_planner site_plan_setting;                                          // plan_settings.c
+site_planner site_plan_user;                                             // plan_users.c
+site_planner site_plan_group, site_plan_member, site_plan_other_members; // plan_groups.c
+site_planner site_plan_app;                                              // plan_apps.c
+site_planner site_plan_webhook;                                          // plan_webhooks.c
+site_planner site_plan_token;                                            // plan_tokens.c
+
+// --- refusals: these always return false -------------------------------------------------------------------
+
+// `field` is "" if the cause is the entry as a whole.
+#define SITE_REFUSE(entry, field, ...) app_refuse((entry)->refusal, PROBLEM_FIELD, field, __VA_ARGS__)
+bool site_refuse_storage(struct site_entry *entry); // The cause is in entry->err.
+bool site_refuse_memory(struct site_entry *entry);
+
+// --- steps -------------------------------------------------------------------------------------------------
+
+// Adds a write to the current step. The control socket gives the change its time and permission.
+bool site_add_write(struct site_entry *entry, struct change *change);
+// Adds the last write of a step, and reports the step. `member` is a login, or NULL.
+bool site_add_step(struct site_entry *entry, struct change *change, const char *action, const char *member);
+// These note a changed field for the next step. A NULL text hides the former value.
+void site_note_text(struct site_entry *entry, const char *field, const char *was);
+void site_note_bool(struct site_entry *entry, const char *field, bool was);
+void site_note_json(struct site_entry *entry, const char *field, struct str was);
+static inline bool site_has_notes(const struct site_entry *entry) {
+    return entry->was.len > 0;
+}
+
+// --- what earlier entries have done ------------------------------------------------------------------------
+
+// A plan has named sets of values, such as the secrets that its entries use.
+bool site_mark(struct site_entry *entry, const char *set, struct str value);
+bool site_is_marked(const struct site_entry *entry, const char *set, struct str value); // never refuses
+// Marks the value, or refuses it with `detail` if an earlier entry has marked it.
+bool site_mark_once(struct site_entry *entry, const char *set, struct str value, const char *field,
+                    const char *detail);
+#define SITE_BYTES(object) ((struct str){(const char *)&(object), sizeof(object)})
+
+// --- values that several kinds of entry have ---------------------------------------------------------------
+
+// Finds a planned or stored account, and refuses one that is self-registered (plan_users.c).
+bool site_find_account(struct site_entry *entry, const char *field, struct account *account);
+// Reads the field `expires`, and leaves *expires_ms if there is none.
+bool site_read_expiry(struct site_entry *entry, int64_t *expires_ms);
+// Reads the field `secret` of a token or an incoming webhook.
+bool site_read_secret(struct site_entry *entry, struct secret_digest *digest);
