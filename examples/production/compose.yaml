@@ -25,7 +25,7 @@ services:
       HERALD_PLAINTEXT: "yes"
       HERALD_FORWARDED_FROM: 172.29.81.2
       HERALD_LISTEN: 127.0.0.1:3780
-    volumes: ["data:/data", "backups:/backups"]
+    volumes: ["data:/data", "backups:/backups", "./secrets:/secrets:ro,z"] # site.yaml names the files in ./secrets.
     networks: {proxy: {ipv4_address: 172.29.81.3}}
   caddy:
     image: docker.io/library/caddy:2

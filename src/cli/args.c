@@ -381,6 +381,7 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     case CLI_OPTION_sure: args->yes = true; return 0;
     case CLI_OPTION_timeout:
     case CLI_OPTION_deadline:
+    case CLI_OPTION_wait:
     case CLI_OPTION_patience: return take_time(walk, value);
     case CLI_OPTION_forget: args->forget = true; return 0;
     case CLI_OPTION_json:
@@ -579,7 +580,7 @@ int args_parse(struct args *args, int argc, char **argv, const char *servers,
         args_settle_identity(args, &addresses, find_token, err))
         return -1;
     args->servers_given = args->server_count > 0 || walk.host || walk.port || walk.numport || args->discover;
-    if (args->discover) return 0;
+    if (args->discover || args->command == CLI_apply) return 0;
     return args_settle_servers(args, walk.host, walk.port, walk.numport, servers, err);
 }
 

@@ -45,7 +45,7 @@ struct args {
     bool discover;      // find the servers on the local network (discover.h)
     bool servers_given; // an option named the servers
     bool named_only;    // the command concerns the named server, so do not fail over to another node
-    // After args_parse there is at least one server, except with --discover. For an HTTP command each entry
+    // After args_parse there is a server, except with --discover and for `apply`. For an HTTP command each entry
     // is "http://host:port" or "https://host:port". For a messaging command it is "host:port" or "host", or
     // such a URL until locate_streams has replaced it.
     char servers[ARGS_SERVERS][ARGS_SERVER_MAX + 1];

@@ -48,8 +48,8 @@ struct cli_row {
 // clang-format off
 #define CLI_COMMANDS(ROW, USER)                                                                              \
     ROW(user) ROW(group) ROW(signup) ROW(credential) ROW(app) ROW(unix) ROW(admin) ROW(settings) ROW(mail)   \
-    ROW(webhook) ROW(status) ROW(top) ROW(cluster) ROW(backup) ROW(restore) ROW(shrink) ROW(mirror)          \
-    ROW(chat) ROW(post) ROW(follow) ROW(rooms) ROW(room) ROW(history) ROW(message) ROW(file)                 \
+    ROW(webhook) ROW(apply) ROW(status) ROW(top) ROW(cluster) ROW(backup) ROW(restore) ROW(shrink)           \
+    ROW(mirror) ROW(chat) ROW(post) ROW(follow) ROW(rooms) ROW(room) ROW(history) ROW(message) ROW(file)     \
     ROW(register) ROW(login) ROW(logout)                                                                     \
     ROW(create) ROW(lookup) ROW(reverse_lookup) ROW(list)                                                    \
     USER(modify) USER(delete) USER(import) USER(export) USER(link) USER(token)                               \
@@ -77,7 +77,7 @@ CLI_COMMANDS(CLI_COMMAND_DECLARE, CLI_COMMAND_SKIP)
      CLI_IN(room) | CLI_IN(message) | CLI_IN(credential) | CLI_IN(mail) | CLI_IN(status) | CLI_IN(webhook) | \
      CLI_IN(file) | CLI_IN(signup) | CLI_IN(unix))
 #define CLI_IN_OFFLINE (CLI_IN(restore) | CLI_IN(shrink))
-#define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN_OFFLINE | CLI_IN(admin))
+#define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN_OFFLINE | CLI_IN(admin) | CLI_IN(apply))
 #define CLI_IN_STREAM  (CLI_IN_ALL & ~CLI_IN_ROLL)
 #define CLI_IN_SESSION (CLI_IN_STREAM & ~CLI_IN(logout))
 // The HTTP commands that take a password, and those that authenticate with it.

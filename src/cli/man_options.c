@@ -90,7 +90,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_with_settings] = "Moderators and room options are included too. When an admin imports the "
                                  "file, these are created unless they already exist.",
     [CLI_OPTION_dry_run] =
-        "The command prints the users that would be created or changed and the number that would be skipped.",
+        "An import prints the users that would be created or changed and the number that would be skipped.",
     [CLI_OPTION_update] =
         "This needs an admin. Passwords do not change, and an empty cell changes nothing. A disabled user is "
         "enabled only if the file says so explicitly. A user in the file is removed from the groups that the "
@@ -104,7 +104,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "this option the line is refused. A new name with only another address, a new group or a later "
         "expiry date is refused even with this option, until you change the name or disable the account.",
     [CLI_OPTION_allow_self_registered] = "This accepts lines that give a self-registered account access to "
-                                         "an application, or make it a moderator.",
+                                         "an application, or make it a moderator. Without it, `apply` "
+                                         "refuses every entry that names such an account.",
     [CLI_OPTION_disable_missing] =
         "No user is deleted. Admins, bots and applications' accounts are not disabled. If a line is "
         "unreadable, or is refused and matches no account, no user is disabled.",

@@ -73,7 +73,10 @@
       "leave out the uploaded files")                                                                        \
     X(deadline, "--timeout", NULL, "TIME", ONE, CLI_IN(backup),                                              \
       "time limit, such as 1h; the default is no limit")                                                     \
-    X(patience, "--timeout", NULL, "TIME", ONE, CLI_IN_ROLL & ~(CLI_IN(backup) | CLI_IN_OFFLINE),            \
+    X(wait, "--timeout", NULL, "TIME", ONE, CLI_IN(apply),                                                   \
+      "how long to wait for the server and for quorum (60s)")                                                \
+    X(patience, "--timeout", NULL, "TIME", ONE,                                                              \
+      CLI_IN_ROLL & ~(CLI_IN(backup) | CLI_IN(apply) | CLI_IN_OFFLINE),                                      \
       "total time limit, such as 1m (15s; import: 30s without progress)")                                    \
     X(forget, "--forget", NULL, NULL, NONE, CLI_IN_HTTP,                                                     \
       "forget the last seen revision; use after the servers' data was replaced")                             \
@@ -90,7 +93,7 @@
       "map fields to columns, such as login=Email,name='Full name'")                                         \
     X(table, "--columns", NULL, "LIST", ONE, CLI_IN(export),                                                 \
       "CSV columns to write, such as login,email,groups")                                                    \
-    X(dry_run, "--dry-run", NULL, NULL, NONE, CLI_IN(import),                                                \
+    X(dry_run, "--dry-run", NULL, NULL, NONE, CLI_IN(import) | CLI_IN(apply),                                \
       "show what would change without changing anything")                                                    \
     X(update, "--update", NULL, NULL, NONE, CLI_IN(import),                                                  \
       "also update existing users: full name, e-mail, groups and status")                                    \
@@ -100,7 +103,7 @@
       "--update, and enable disabled users who are in the file")                                             \
     X(reassign, "--reassign", NULL, NULL, NONE, CLI_IN(import),                                              \
       "--update, and a login with a new owner gets a new account")                                           \
-    X(allow_self_registered, "--allow-self-registered", NULL, NULL, NONE, CLI_IN(import),                    \
+    X(allow_self_registered, "--allow-self-registered", NULL, NULL, NONE, CLI_IN(import) | CLI_IN(apply),    \
       "let self-registered accounts gain access")                                                            \
     X(disable_missing, "--disable-missing", NULL, NULL, NONE, CLI_IN(import),                                \
       "list users who are not in the file; with --yes, disable them")                                        \

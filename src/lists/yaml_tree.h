@@ -43,7 +43,7 @@ void yaml_tree_fini(struct yaml_tree *tree); // wipes the texts
 // every key is a text.
 const struct tree_node *yaml_tree_first(const struct yaml_tree *tree, const struct tree_node *node);
 const struct tree_node *yaml_tree_next(const struct yaml_tree *tree, const struct tree_node *node);
-// Returns the text as written, which has no NUL. It is empty for a sequence or mapping.
+// Returns the text as written, which has no NUL and is terminated. It is empty for a sequence or mapping.
 struct str yaml_tree_text(const struct yaml_tree *tree, const struct tree_node *node);
 bool yaml_tree_is_null(const struct yaml_tree *tree, const struct tree_node *node);
 bool yaml_tree_is_merge(const struct yaml_tree *tree, const struct tree_node *key);

@@ -14,6 +14,7 @@ import pytest
 from herald_harness import Deadline, eventually, reserve_port
 from herald_harness.cluster import ask
 from herald_harness.command import herald_run
+from herald_harness.daemons import code_block
 from herald_harness.demonstrations import Reader, sections
 from herald_harness.machine import debian
 from herald_harness.network import HOME, network
@@ -305,7 +306,7 @@ def test_the_production_page_works_with_containers(podman, tmp_path):
     (tmp_path / "caddy" / "Containerfile").write_text(CADDY)
     podman(*BUILD, "-t", "docker.io/library/caddy:2", tmp_path / "caddy")
     project = tmp_path / "examples/production"
-    shutil.copytree(ROOT / "examples/production", project, ignore=shutil.ignore_patterns(".env", "*.caddy"))
+    shutil.copytree(ROOT / "examples/production", project, ignore=shutil.ignore_patterns(".env", "*.caddy", "secrets"))
     steps = numbered_steps()
     start, define, pass_files, try_restore, list_backups, restore, *protect, upgrade = page_sections()["With containers"]
     herald, caddy = "herald-production_herald_1", "herald-production_caddy_1"
@@ -370,6 +371,13 @@ def test_the_production_page_works_with_containers(podman, tmp_path):
             assert podman("inspect", "--format={{.Config.Labels.newer}}", herald) == "yes"
             eventually(visitor.is_ready, lambda: podman.logs(herald))
             visitor.check_application(application)
+
+            create_secrets = code_block("admin/site-file.md", "sh", "(umask").replace("herald apply site.yaml", "")
+            follow(dataclasses.replace(define, text=create_secrets))
+            (apply,) = page_sections("admin/site-file.md")["Docker Compose"]
+            assert "token prometheus: created" in follow(apply)
+            assert "changed 0" in follow(apply).splitlines()
+            assert visitor.request("GET", "/metrics", token=(project / "secrets/prometheus").read_text().strip()).status == 200
         finally:
             podman("rm", "--force", "--time=0", "--ignore", herald, caddy)
             for name in "proxy", "ldap":  # podman keeps networks outside its store.

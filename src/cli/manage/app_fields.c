@@ -5,13 +5,7 @@
 
 #include <string.h>
 
-enum field_type { FIELD_LIST, FIELD_TEXT, FIELD_FLAG };
-
-static const struct app_field {
-    enum cli_option option;
-    enum field_type type;
-    const char *name; // in JSON
-} fields[] = {
+const struct option_field app_fields[] = {
     {CLI_OPTION_display_name, FIELD_TEXT, "display_name"},
     {CLI_OPTION_app_url, FIELD_TEXT, "url"},
     {CLI_OPTION_forward, FIELD_TEXT, "forward"},
@@ -33,11 +27,12 @@ static const struct app_field {
     {CLI_OPTION_second_factor, FIELD_FLAG, "second_factor"},
     {CLI_OPTION_app_passwords, FIELD_FLAG, "app_passwords"},
     {CLI_OPTION_groups_from_rules, FIELD_FLAG, "groups_from_rules"},
+    {0},
 };
-#define FIELDS (sizeof fields / sizeof *fields)
+#define FIELDS (sizeof app_fields / sizeof *app_fields - 1)
 
 // Returns the name of a field's option without its dashes, which is how --unset and `show` spell it.
-static const char *label_of(const struct app_field *field) {
+static const char *label_of(const struct option_field *field) {
     return cli_option(field->option)->long_form + 2;
 }
 
@@ -50,8 +45,8 @@ bool app_fields_is_unset(const struct args *args, const char *label) {
 
 bool app_fields_check_unset(const struct args *args, const char *label) {
     for (size_t i = 0; i < FIELDS; i++) {
-        if (strcmp(label, label_of(&fields[i])) != 0) continue;
-        if (args_listed(args, fields[i].option) == NULL) return true;
+        if (strcmp(label, label_of(&app_fields[i])) != 0) continue;
+        if (args_listed(args, app_fields[i].option) == NULL) return true;
         say("--%s and --unset %s contradict each other; use only one", label, label);
         return false;
     }
@@ -60,9 +55,9 @@ bool app_fields_check_unset(const struct args *args, const char *label) {
 }
 
 // Commas and spaces separate scopes. A value without any scope is sent as it is, and the server refuses it.
-static void put_items(struct json_writer *json, enum cli_option option, const char *value) {
+void option_put_items(struct json_writer *json, enum cli_option option, const char *value) {
     const char *item = value + strspn(value, ", ");
-    if (option != CLI_OPTION_app_scope || item[0] == '\0') {
+    if ((option != CLI_OPTION_app_scope && option != CLI_OPTION_scope) || item[0] == '\0') {
         json_put_text(json, NULL, value);
         return;
     }
@@ -73,7 +68,7 @@ static void put_items(struct json_writer *json, enum cli_option option, const ch
     }
 }
 
-static void put_field(struct json_writer *json, const struct args *args, const struct app_field *field) {
+static void put_field(struct json_writer *json, const struct args *args, const struct option_field *field) {
     const char *value = args_listed(args, field->option);
     if (value == NULL && !app_fields_is_unset(args, label_of(field))) return;
     if (field->type == FIELD_FLAG) json_put_bool(json, field->name, value != NULL);
@@ -83,7 +78,8 @@ static void put_field(struct json_writer *json, const struct args *args, const s
     if (field->type != FIELD_LIST || is_null) return;
     json_begin_array(json, field->name);
     for (size_t i = 0; i < args->listed_count; i++)
-        if (args->listed[i].option == field->option) put_items(json, field->option, args->listed[i].value);
+        if (args->listed[i].option == field->option)
+            option_put_items(json, field->option, args->listed[i].value);
     json_end_array(json);
 }
 
@@ -95,7 +91,7 @@ int app_fields_add_row(struct buf *out, const char *label, struct str value) {
     return value.len > 0 && (app_fields_add_label(out, label) || plain_append(out, value));
 }
 
-static int add_field(struct buf *out, const struct app_field *field, const struct value *app) {
+static int add_field(struct buf *out, const struct option_field *field, const struct value *app) {
     const struct value *value = value_member(app, field->name), *item;
     struct value_walk walk = value_walk(value);
     if (field->option == CLI_OPTION_app_room && value != NULL && value_count(value) == 0)
@@ -108,11 +104,11 @@ static int add_field(struct buf *out, const struct app_field *field, const struc
 }
 
 void app_fields_put(struct json_writer *json, const struct args *args) {
-    for (size_t i = 0; i < FIELDS; i++) put_field(json, args, &fields[i]);
+    for (size_t i = 0; i < FIELDS; i++) put_field(json, args, &app_fields[i]);
 }
 
 int app_fields_describe(struct buf *out, const struct value *app) {
     int status = 0;
-    for (size_t i = 0; i < FIELDS && !status; i++) status = add_field(out, &fields[i], app);
+    for (size_t i = 0; i < FIELDS && !status; i++) status = add_field(out, &app_fields[i], app);
     return status;
 }

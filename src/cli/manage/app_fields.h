@@ -5,6 +5,18 @@
 #include "wire/json_writer.h"
 #include "wire/value.h"
 
+enum field_type { FIELD_LIST, FIELD_TEXT, FIELD_FLAG };
+
+struct option_field {
+    enum cli_option option;
+    enum field_type type;
+    const char *name; // in JSON
+};
+extern const struct option_field app_fields[]; // ends with a row that has no name
+
+// Adds one value of a repeatable option to the current array.
+void option_put_items(struct json_writer *json, enum cli_option option, const char *value);
+
 // `label` is the name of an option without its dashes.
 bool app_fields_is_unset(const struct args *args, const char *label);
 // Prints the cause and returns false if `--unset label` is wrong.

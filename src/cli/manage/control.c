@@ -93,9 +93,15 @@ static int connect_to(const char *path) {
     return -1;
 }
 
-bool control_is_reachable(const struct args *args) {
+int control_connect(const struct args *args) {
     char path[PLACE_MAX];
-    int fd = socket_path(args, path, NULL) == 0 ? connect_to(path) : -1;
+    if (socket_path(args, path, NULL) == 0) return connect_to(path);
+    errno = EINVAL;
+    return -1;
+}
+
+bool control_is_reachable(const struct args *args) {
+    int fd = control_connect(args);
     if (fd >= 0) close(fd);
     return fd >= 0;
 }
@@ -128,6 +134,15 @@ static bool await(int fd, uint64_t until, struct buf *answer) {
         if (answer->data[answer->len - 1] == '\n') return true;
     }
     return false;
+}
+
+void control_exchange(const struct args *args, int fd, struct str line, struct control_response *response) {
+    struct err err;
+    response->value = NULL;
+    buf_truncate(&response->text, 0);
+    if (response->parser == NULL) response->parser = parser_open(CONTROL_ANSWER_MOST + 65536, 16);
+    if (response->parser != NULL && say_raw(fd, line) == 0 && await(fd, deadline(args), &response->text))
+        response->value = value_read(response->parser, buf_str(&response->text), &err);
 }
 
 // The server closes a connection at once while it has too many, so this function tries again.

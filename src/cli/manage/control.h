@@ -8,7 +8,7 @@
 #include "cli/say.h"
 #include "wire/value.h"
 
-#define CONTROL_LINE_MOST   4096u       // bytes of a command, with its newline
+#define CONTROL_LINE_MOST   16384u      // bytes of a command, with its newline
 #define CONTROL_ANSWER_MOST (20u << 20) // bytes
 
 #define CONTROL_UNKNOWN_COMMAND "unknown control command"
@@ -54,3 +54,8 @@ enum exits control_command(const struct args *args, const char *command, struct 
 int control_try(const struct args *args, const char *command, struct control_response *response,
                 int *unreachable, struct err *err);
 void control_response_fini(struct control_response *response);
+
+// These two are for several commands on one connection, and print nothing. control_connect returns the socket, or -1
+// and sets errno. control_exchange sends a complete line, and leaves response->value NULL if no valid response arrives.
+int control_connect(const struct args *args);
+void control_exchange(const struct args *args, int fd, struct str line, struct control_response *response);

@@ -1,0 +1,192 @@
+"""Which changes by hand a site file undoes, and what never follows from a file."""
+
+import base64
+import hmac
+import re
+import shlex
+
+import pytest
+from herald_harness.backups import restore
+from herald_harness.command import DONE, herald_run, url
+from herald_harness.expiry import after, await_disabled
+from herald_harness.http import control
+from herald_harness.openid import Provider, User
+from herald_harness.receiver import Receiver
+from herald_harness.signups import Link
+from herald_harness.site_files import Site, secret, signing_secret
+
+PASSWORD = secret("password")
+ADMIN = {"admin": True, "initial-password": PASSWORD}
+WIKI = {"redirect": ["https://wiki.example/cb"], "group": ["family"], "client-secret": secret("wiki")}
+ALERTS = {"to": "family", "as": "monitoring", "webhook-secret": secret("alerts")}
+PROMETHEUS = {"scope": ["metrics"], "token-secret": secret("prometheus")}
+FILE = {"settings": {"herald.name": "Home", "shop/key": "none"},
+        "users": {"ida": ADMIN, "tom": {"name": "Tom", "admin": False, "initial-password": PASSWORD}},
+        "groups": {"family": {"members": ["tom", "monitoring"], "past": "all"}},
+        "apps": {"wiki": WIKI}, "webhooks": {"alerts": ALERTS}, "tokens": {"prometheus": PROMETHEUS}}
+
+
+@pytest.fixture
+def site(start, home):
+    site = Site(start(), home)
+    site.apply(FILE)
+    return site
+
+
+def test_each_change_by_hand_is_undone_and_printed(site):
+    state = site.state()
+    (token,) = control(site.server, command="token_list")["tokens"]
+    for command in ("settings set herald.name Away", f"settings set shop/key {secret('shop')}", "user modify tom --name Tommy",
+                    "admin add tom", "group options family --past joined", "group remove family tom", "group add family ida",
+                    "app modify wiki --unset group --everyone", "app claim add wiki role 1", "app secret wiki",
+                    "webhook delete alerts", f"admin token revoke {token['id']}"):
+        site.by_hand(*command.split())
+    assert site.converge(FILE) == [
+        'setting herald.name: changed (was "Away")', "setting shop/key: changed",
+        'user tom: changed name (was "Tommy"), admin (was yes)',
+        'group family: changed past (was "joined")', "group family: added tom", "group family: removed ida",
+        'app wiki: changed group (was []), claims (was [{"name":"role","value":1}]), everyone (was yes)',
+        "app wiki: changed client-secret", "webhook alerts: created", "token prometheus: created"]
+    assert site.state() == state
+    site.server.wait_log(r"event=member_removed .*login=ida .*via=control_socket")
+
+
+def test_unlisted_objects_and_keys_and_a_changed_password_stay(site):
+    for command in ("user add guest", "group add guests tom", "group promote family tom", "group options family --notify all",
+                    f"user modify tom --email tom@example.org --new-password {secret('new')}", "admin token add laptop"):
+        site.by_hand(*command.split())
+    assert site.converge(FILE) == site.converge({"groups": {"family": None}, "users": None}) == []
+    assert site.apply({"users": {"tom": {"name": "Thomas", "initial-password": PASSWORD}}}) == ['user tom: changed name (was "Tom")']
+    assert site.server.lets_in("tom", secret("new"))
+
+
+def test_only_an_explicit_key_enables_a_user(site):
+    site.by_hand("user", "disable", "tom", "monitoring")
+    assert site.converge(FILE) == []
+    assert "its bot is disabled" in site.attempt(FILE).stderr
+    assert site.converge({"users": {"tom": {"name": "Thomas", "expires": "2090-01-01"}}})
+    assert not site.server.lets_in("tom", PASSWORD)
+    done = site.attempt({"users": {"tom": {"disabled": False}}})
+    assert done.stdout == "user tom: changed disabled (was yes)\nchanged 1\n" and "remove disabled: no" in done.stderr
+    assert site.server.lets_in("tom", PASSWORD)
+
+
+def test_a_file_stays_valid_when_its_expiry_date_has_passed(site):
+    provider, date = Provider(site.server), after(-1)
+    tom = User(site.user("tom")["uuid"], "tom", PASSWORD)
+    provider.change_user(tom, expires_at=date)
+    await_disabled(provider, tom)
+    assert site.converge({"users": {"tom": {"expires": date}}}) == []
+    assert "in the past" in site.refusal({"users": {"tom": {"expires": date, "disabled": False}}})
+
+
+@pytest.mark.parametrize("command", ["delete tom", "modify tom --login thomas", "delete monitoring"])
+def test_no_account_is_created_with_a_reserved_login(site, command):
+    site.by_hand("user", *command.split())
+    error, _ = site.refusal(FILE).splitlines()
+    assert "the login is reserved" in error
+    site.by_hand(*error.split(": herald ")[-1].split())
+    assert f"user {command.split()[1]}: created" in site.apply(FILE)
+
+
+@pytest.mark.parametrize("way", ["registration", "link"])
+def test_a_self_registered_account_is_refused_wherever_it_is_named(site, way):
+    if way == "link":
+        assert Link(Provider(site.server), approve=False).use("eve").status == 201
+    else:
+        assert site.server.registers("eve", PASSWORD)
+    assert "self-registered" in site.refusal({"webhooks": {"alerts": ALERTS | {"as": "eve"}}})
+    for file in ({"groups": {"family": {"members": ["EVE"]}}}, {"apps": {"wiki": WIKI | {"account": "eve"}}},
+                 {"users": {"eve": {"admin": True}}}):
+        assert "the account eve is self-registered" in site.refusal(file)
+        assert site.apply(file, "--allow-self-registered")
+
+
+def test_an_address_is_verified_only_together_with_the_address(site):
+    verified = {"email": "tom@example.org", "email-verified": True}
+    site.by_hand("user", "modify", "tom", "--email", "boss@example.org")
+    assert "email-verified: this needs the key email" in site.refusal({"users": {"tom": {"email-verified": True}}})
+    site.apply({"users": {"tom": verified}})
+    assert site.apply({"users": {"tom": {"email": "tom@example.org"}}}) == []
+    assert "the verified e-mail address of tom" in site.refusal({"users": {"ida": verified}})
+    assert site.converge({"users": {"tom": {"email": "new@example.org"}, "ida": verified}})[0] == (
+        'user tom: changed email (was "tom@example.org"), email-verified (was yes)')
+
+
+def test_lower_retention_and_an_open_server_need_the_printed_command(site):
+    def confirm(file):
+        site.by_hand(*shlex.split(re.search(r"first run: herald (.*)", site.refusal(file))[1]))
+        site.apply(file)
+    for key, value in ("herald.history.age", "90 days"), ("herald.files.age", "30d"), ("herald.history.size", "500MB"):
+        confirm({"settings": {key: value}})
+    assert len(site.converge({"settings": {"herald.history.size": "2GiB", "herald.files.age": {"absent": True}},
+                              "groups": {"family": {"max-age": "120d"}, "new": {"max-age": "1d"}}})) == 4
+    confirm({"settings": {"herald.history.size": {"absent": True}}})
+    for age in "default", "30d":
+        confirm({"groups": {"family": {"max-age": age}}})
+    for value in "off", {"absent": True}:
+        site.apply({"settings": {"herald.private": True}})
+        confirm({"settings": {"herald.private": value}})
+
+
+def test_the_last_admin_stays_and_can_hand_over_in_any_order(site):
+    for keys in {"admin": False}, {"disabled": True}:
+        assert "no other admin has a password" in site.refusal({"users": {"ida": keys, "new": {"admin": True}}})
+    assert site.converge({"users": {"ida": {"admin": False}, "new": ADMIN}}) == [
+        "user new: created", "user ida: changed admin (was yes)"]
+
+
+def test_a_replaced_or_deleted_secret_stops_working(site):
+    def works(hook, token):
+        return [provider.request("POST", f"/hooks/{secret(hook)}", {"text": "x"}).status == 200,
+                provider.request("GET", "/metrics", token=secret(token)).status == 200]
+    site.by_hand("admin", "private", "on")  # Otherwise the metrics are public.
+    provider, absent = Provider(site.server), {"absent": True}
+    hook, token = ALERTS | {"webhook-secret": secret("new")}, PROMETHEUS | {"token-secret": secret("new")}
+    assert site.converge({"webhooks": {"alerts": hook}, "tokens": {"prometheus": token}}) == [
+        "webhook alerts: changed webhook-secret", "token prometheus: changed token-secret"]
+    assert not any(works("alerts", "prometheus"))
+    assert site.refusal({"webhooks": {"renamed": hook}, "tokens": {"renamed": token}}).count("has this secret") == 2
+    site.converge({"webhooks": {"renamed": hook, "alerts": absent}, "tokens": {"renamed": token, "prometheus": absent}})
+    assert all(works("new", "new"))
+    assert site.converge({"webhooks": {"renamed": absent}, "tokens": {"renamed": absent | {"token-secret-file": "gone"}}}) == [
+        "webhook renamed: deleted", "token renamed: deleted"]
+    assert not any(works("new", "new"))
+
+
+def test_a_duplicate_label_and_a_client_id_in_another_case_are_refused(site):
+    site.by_hand("admin", "token", "add", "prometheus")
+    assert "2 tokens have this label" in site.refusal(FILE)
+    assert "its case cannot change; write wiki" in site.refusal({"apps": {"Wiki": WIKI}})
+
+
+def test_a_private_room_gets_no_webhook(site, home):
+    done = herald_run(home, "room", "create", "plans", "--private", "-u", "tom", "-p", PASSWORD, "--server", url(site.server))
+    assert done.returncode == DONE, done
+    outgoing = {"url": "http://127.0.0.1:9/", "webhook-secret": signing_secret("log")}
+    for keys in ALERTS, outgoing:
+        assert "private room needs an admin who is a member" in site.refusal({"webhooks": {"alerts": keys | {"to": "@plans"}}})
+
+
+def test_a_restored_server_matches_the_file_and_its_outgoing_webhook_stays_paused(site, start, home, tmp_path):
+    receiver = start.keep(Receiver())
+    log = {"to": "family", "url": receiver.url(), "webhook-secret": signing_secret("log")}
+    site.apply({"webhooks": {"log": log}})
+    Provider(site.server).request("POST", "/v1/activities?to=family", {"type": "Note", "content": "hi"}, user=("tom", PASSWORD))
+    (request,) = receiver.wait()
+    signed = f"{request.headers['webhook-id']}.{request.headers['webhook-timestamp']}.".encode() + request.body
+    signature = hmac.digest(base64.b64decode(signing_secret("log").removeprefix("whsec_")), signed, "sha256")
+    assert request.headers["webhook-signature"] == "v1," + base64.b64encode(signature).decode()
+    site.by_hand("backup", tmp_path / "site.backup")
+    restore(home, tmp_path / "site.backup", tmp_path / "copy")
+    copy = Site(start(data=tmp_path / "copy"), home)
+    assert copy.converge(FILE) == []
+    for keys in {}, {"url": receiver.url("/moved")}, {"webhook-secret": signing_secret("new")}:
+        assert "warning: webhook log: it stays paused" in copy.attempt({"webhooks": {"log": log | keys}}).stderr
+        assert "paused" in copy.by_hand("webhook", "list")
+
+
+def test_the_warnings_of_the_commands_are_printed(site):
+    assert "including direct messages" in site.attempt({"apps": {"wiki": WIKI | {"stream": True, "unix": True}}}).stderr
+    for keys in {"unix": True, "client-secret": secret("new")}, {"absent": True}, {}:
+        assert "Linux hosts keep admitting" in site.attempt({"apps": {"wiki": WIKI | keys}}, "--dry-run").stderr
