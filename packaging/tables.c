@@ -74,9 +74,9 @@ static bool takes_files(int command) {
     return names_file(cli_command((enum cli_command)command));
 }
 
-enum value { NONE, FILES, CHOICE, ANY };
+enum value_form { NONE, FILES, CHOICE, ANY };
 
-static enum value value_of(const struct typed *typed) {
+static enum value_form value_of(const struct typed *typed) {
     if (!typed->word) return NONE;
     if (strcmp(typed->word, "FILE") == 0 || strcmp(typed->word, "PATH") == 0 ||
         strcmp(typed->word, "DIR") == 0)
@@ -166,7 +166,7 @@ static bool is_again(const struct program *program, const struct typed *typed, c
 }
 
 // Prints the options with this kind of value as a pattern for `case`. `maybe` includes those whose value is optional.
-static void option_patterns(const struct program *program, enum value value, bool maybe) {
+static void option_patterns(const struct program *program, enum value_form value, bool maybe) {
     const char *before = "";
     for (size_t i = 0; i < program->count; i++) {
         const struct typed *typed = &program->options[i];

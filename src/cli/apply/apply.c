@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #define WAIT_MS        60000u // the default of --timeout
@@ -26,6 +27,7 @@ struct run {
     struct buf steps;    // a line for each step of the current plan
     struct buf warnings; // the distinct lines of all plans
     unsigned changed;
+    bool has_written;     // Even a failed step may have deleted the object that it replaces.
     uint64_t progress_ms; // the time of the start or of the last written step
     struct err obstacle;  // why the last attempt has returned EXIT_UNREACHABLE
     int unreachable;      // the errno of a failed connection, or 0
@@ -145,6 +147,7 @@ static enum exits plan(struct run *run) {
 // --- writing -----------------------------------------------------------------------------------------------
 
 static enum exits write_step(struct run *run, struct str line) {
+    run->has_written = true;
     control_exchange(run->args, run->fd, STR("{\"command\":\"apply_step\"}\n"), &run->response);
     if (run->response.value == NULL || has_code(run, "outcome_unknown")) {
         say("outcome unknown: the server did not confirm this change: %.*s", (int)line.len, line.ptr);
@@ -190,6 +193,7 @@ static enum exits attempt(struct run *run) {
                          : EXIT_REFUSED;
     }
     enum exits outcome = plan(run);
+    if (run->args->dry_run) (void)shutdown(run->fd, SHUT_WR); // A pager must not keep the plan open.
     if (outcome == EXIT_DONE) outcome = write_steps(run);
     close(run->fd);
     return outcome;
@@ -213,13 +217,12 @@ static enum exits apply(struct run *run) {
 
 static enum exits conclude(const struct run *run, enum exits outcome) {
     struct buf out = {0};
-    bool has_written = !run->args->dry_run && (run->changed > 0 || outcome == EXIT_UNKNOWN);
     for (struct str rest = buf_str(&run->warnings), line;
-         (outcome == EXIT_DONE || has_written) && text_line(&rest, &line);)
+         (outcome == EXIT_DONE || run->has_written) && text_line(&rest, &line);)
         say("warning: %.*s", (int)line.len, line.ptr);
     if (outcome != EXIT_DONE) {
-        say(has_written ? "the file was applied only in part; run the command again to continue"
-                        : "nothing was changed");
+        say(run->has_written ? "the file was applied only in part; run the command again to continue"
+                             : "nothing was changed");
         return outcome;
     }
     outcome = output_line(

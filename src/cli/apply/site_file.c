@@ -35,6 +35,34 @@ bool site_mistake(struct site_file *file, uint32_t line, const struct site_objec
 
 // --- the text ----------------------------------------------------------------------------------------------
 
+// JSON escapes an emoji as two surrogates, such as \ud83c\udfe0, which YAML reads only as \U0001f3e0.
+static void join_surrogates(struct buf *text) {
+    struct parser *parser = parser_open(SITE_FILE_MAX, YAML_DEPTH_MAX);
+    bool is_json =
+        parser != NULL && value_read(parser, decode_unmarked(buf_str(text)), &(struct err){0}) != NULL;
+    size_t kept = 0;
+    parser_close(parser);
+    if (!is_json) return;
+    for (struct str rest = buf_str(text); rest.len > 0;) {
+        char high[5] = "", low[5] = "";
+        if (str_starts_with(rest, "\\u")) memcpy(high, rest.ptr + 2, 4);
+        size_t taken = rest.ptr[0] == '\\' ? 2 : 1;
+        if (high[0] != '\0' &&
+            (strtoul(high, NULL, 16) & 0xfc00) == 0xd800) { // Valid JSON has the other half too.
+            memcpy(low, rest.ptr + 8, 4);
+            taken = 12;
+            kept += (size_t)snprintf(
+                text->data + kept, taken, "\\U%08lx",
+                0x10000 + ((strtoul(high, NULL, 16) & 0x3ff) << 10 | (strtoul(low, NULL, 16) & 0x3ff)));
+        } else {
+            memmove(text->data + kept, rest.ptr, taken);
+            kept += taken;
+        }
+        rest = (struct str){rest.ptr + taken, rest.len - taken};
+    }
+    buf_truncate(text, kept);
+}
+
 // In a container, /dev/stdin may belong to another user, so this function reads the descriptor.
 static int read_text(const char *path, struct buf *text, struct err *err) {
     bool is_input = strcmp(path, "-") == 0;
@@ -50,6 +78,8 @@ static int read_text(const char *path, struct buf *text, struct err *err) {
                    ? err_set(err, ERR_INVALID, "this is not plain text; save the file as UTF-8")
                    : -1;
     if (text->len > SITE_FILE_MAX) return err_set(err, ERR_LIMIT, "the limit is 4 MiB; split the file");
+    if (str_starts_with(buf_str(text), SITE_VAULT_MARK)) return err_set(err, ERR_INVALID, SITE_IS_ENCRYPTED);
+    join_surrogates(text);
     struct str rest = buf_str(text), line;
     for (unsigned number = 1; text_line(&rest, &line); number++)
         if (!text_is_utf8(line))
@@ -78,6 +108,8 @@ static const struct tree_node *read_document(struct site_file *file) {
     if (document == NULL)
         say("%s: %s", title_of(file),
             root == NULL ? err.text : "the file is empty; herald apply --help shows an example");
+    if (root == NULL && strstr(err.text, "cannot start any token") != NULL)
+        say("a name that starts with @ needs quotes, as in \"@general\"");
     return document;
 }
 
@@ -151,9 +183,9 @@ static void add_bots(struct site_file *file) {
     }
 }
 
-// Deletions come first, so that a renamed object can keep its secret.
+// Deletions come first, so that a renamed object can keep its secret. So do admins, so that the last one can hand over.
 static size_t rank_of(const struct site_object *object) {
-    return (size_t)object->kind * 3 + (object->absent ? 0u : object->loses_rights ? 2u : 1u);
+    return (size_t)object->kind * 2 + (object->absent || object->gains_rights ? 0u : 1u);
 }
 
 static int compare_objects(const void *left, const void *right) {

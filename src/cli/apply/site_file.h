@@ -17,6 +17,9 @@
 #define SITE_ENTRIES_MAX 1000u
 #define SITE_TOO_MANY    "the limit is 1000 entries in a file; split it, or add users with herald user import"
 
+#define SITE_VAULT_MARK   "$ANSIBLE_VAULT;"
+#define SITE_IS_ENCRYPTED "the file is encrypted; decrypt it with ansible-vault, or let Ansible copy it"
+
 // The sections are written in this order, so that an entry can name those of earlier sections.
 enum site_kind { SITE_SETTING, SITE_USER, SITE_GROUP, SITE_APP, SITE_WEBHOOK, SITE_TOKEN, SITE_KIND_COUNT };
 
@@ -52,7 +55,7 @@ struct site_object {
     const struct tree_node *members; // NULL if the entry has no such key
     bool absent;
     bool posts;        // A webhook names this user, who may have no entry in the file.
-    bool loses_rights; // This user must come after any user who becomes an admin.
+    bool gains_rights; // This user may become an enabled admin.
 };
 
 struct site_file {    // Start with all zeros.

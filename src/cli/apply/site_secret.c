@@ -12,18 +12,31 @@
 
 #define SECRET_FILE_MAX 4200 // bytes, which hold the longest password in any encoding
 
-// A relative path starts at the folder of the site file, so that the working directory does not matter.
-static int read_file(const struct site_file *file, const char *name, struct buf *text, struct err *err) {
+// A relative path starts at the folder of the site file, so that the working directory does not matter. Sets errno.
+static bool is_readable(const struct site_file *file, const char *name, char path[PLACE_MAX]) {
     const char *slash = name[0] != '/' ? strrchr(file->path, '/') : NULL;
-    char path[PLACE_MAX];
-    int len = snprintf(path, sizeof path, "%.*s%s", slash != NULL ? (int)(slash + 1 - file->path) : 0,
+    int len = snprintf(path, PLACE_MAX, "%.*s%s", slash != NULL ? (int)(slash + 1 - file->path) : 0,
                        file->path, name);
     errno = ENAMETOOLONG;
-    if (len >= PLACE_MAX || access(path, R_OK) != 0)
+    return len < PLACE_MAX && access(path, R_OK) == 0;
+}
+
+// Everybody who reads the file would know such a password, and correcting the file would not change it.
+static bool is_placeholder(const struct site_file *file, const char *value) {
+    char path[PLACE_MAX];
+    return (strstr(value, "{{") != NULL && strstr(value, "}}") != NULL) ||
+           str_starts_with(str_of(value), "${") || strstr(value, "secrets/") != NULL ||
+           (value[0] != '\0' && is_readable(file, value, path));
+}
+
+static int read_file(const struct site_file *file, const char *name, struct buf *text, struct err *err) {
+    char path[PLACE_MAX];
+    if (!is_readable(file, name, path))
         return err_set(err, ERR_SYSTEM, "cannot open the secret file (%s); %s", strerror(errno),
                        errno == EACCES ? "give it to the user who runs this command"
                                        : "create it, or correct the path");
     if (place_read(path, SECRET_FILE_MAX, 1, text, err) != 0) return -1;
+    if (str_starts_with(buf_str(text), SITE_VAULT_MARK)) return err_set(err, ERR_INVALID, SITE_IS_ENCRYPTED);
     return decode_whole(text, err) == 0
                ? 0
                : err_set(err, ERR_INVALID, "%s is not plain text; save it as UTF-8", path);
@@ -41,6 +54,10 @@ void site_put_secret(struct site_file *file, const struct site_object *object, c
     if (is_path && site_find_pair(&object->keys, section->secret_key) != NULL) {
         site_mistake(file, pair->line, object, pair->key, "the entry also has %s; keep only one",
                      section->secret_key);
+    } else if (!is_path && is_placeholder(file, value)) {
+        site_mistake(file, pair->line, object, pair->key,
+                     "this looks like a path or an unfilled template; write %s, or the secret itself",
+                     section->secret_file_key);
     } else if (is_path && read_file(file, value, &text, &err) != 0) {
         site_mistake(file, pair->line, object, pair->key, "%s", err.text);
     } else {

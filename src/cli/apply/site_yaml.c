@@ -26,7 +26,9 @@ const char *site_read_text(struct site_file *file, const struct site_object *obj
         site_mistake(file, node->line, object, key,
                      "expected one value; put quotes around a text that has a colon or brackets");
     else if (yaml_tree_is_null(&file->tree, node))
-        site_mistake(file, node->line, object, key, "the value is missing; for none, write \"\" or []");
+        site_mistake(file, node->line, object, key,
+                     "the value is missing; leave out the key, or write [] for an empty list or \"\" for an "
+                     "empty text");
     else
         return yaml_tree_text(&file->tree, node).ptr;
     return NULL;

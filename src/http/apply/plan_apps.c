@@ -100,6 +100,20 @@ static bool needs_secret(const struct app_settings *settings) {
             settings->flags & (APP_DIRECTORY | APP_UNIX));
 }
 
+// Adapts a refusal of app_prepare to a file, whose output may end up in the logs of other programs.
+static bool reword(struct site_entry *entry) {
+    char detail[sizeof entry->refusal->detail];
+    memcpy(detail, entry->refusal->detail, sizeof detail);
+    const char *after_url = detail[0] == '"' ? strrchr(detail, '"') : NULL,
+               *advice = strstr(detail, "let Herald generate");
+    if (after_url != NULL && strcmp(entry->refusal->field, "backchannel_logout_uri") == 0)
+        return SITE_REFUSE(entry, "backchannel_logout_uri", "%s", after_url + strspn(after_url, "\": "));
+    if (advice != NULL && strcmp(entry->refusal->field, "client_secret") == 0)
+        return SITE_REFUSE(entry, "client_secret", "%.*screate one with: openssl rand -hex 32",
+                           (int)(advice - detail), detail);
+    return false;
+}
+
 // `before` is NULL for a new application.
 static bool plan_present(struct site_entry *entry, const struct app *before, struct app_edit *edit) {
     struct site_plan *plan = entry->plan;
@@ -113,10 +127,11 @@ static bool plan_present(struct site_entry *entry, const struct app *before, str
     (void)str_copy(entry->name, edit->app.name, sizeof edit->app.name);
     if (value_member(entry->body, "account") != NULL && !site_find_account(entry, "account", &account))
         return false;
-    if (!app_prepare(&server, &request, edit, &change, entry->refusal)) return false;
+    if (!app_prepare(&server, &request, edit, &change, entry->refusal)) return reword(entry);
     if (!has_secret && needs_secret(&edit->app.settings))
         return SITE_REFUSE(entry, "client_secret",
-                           "this application needs a secret; create one with: openssl rand -hex 32");
+                           "this application needs a secret; supply its present one, or create one with: "
+                           "openssl rand -hex 32");
     if (before == NULL)
         return plan->apps++ < APPS_MOST
                    ? site_add_step(entry, &change, "created", NULL)

@@ -24,6 +24,7 @@ static bool read_options(struct site_entry *entry, struct room_options *options)
            SITE_REFUSE(entry, "max_age", "must be a duration from 1s to 36500d, such as 90d, or default");
 }
 
+// The former limit uses the planned setting too, so that a repeat after an interruption decides alike.
 static uint64_t age_limit(const struct site_entry *entry, const struct room_options *options) {
     return options->max_age_ms != 0 ? options->max_age_ms : entry->plan->history_age_ms;
 }
@@ -44,11 +45,14 @@ static bool modify(struct site_entry *entry, const struct group *group, const st
     if (before->max_age_ms != after->max_age_ms)
         site_note_text(entry, "max_age",
                        before->max_age_ms != 0 ? room_age_format(before->max_age_ms, text) : "default");
+    unsigned sets = (before->live_only != after->live_only ? ROOM_SETS_HISTORY : 0u) |
+                    (before->past_all != after->past_all ? ROOM_SETS_PAST : 0u) |
+                    (before->max_age_ms != after->max_age_ms ? ROOM_SETS_MAX_AGE : 0u);
     struct change change = {.kind = CHANGE_GROUP_MODIFY,
                             .uuid = group->uuid,
                             .expects = true,
                             .expected = group->version,
-                            .room = {.sets = ROOM_SETS_OPTIONS, .options = *after}};
+                            .room = {.sets = sets, .options = *after}};
     return !site_has_notes(entry) || site_add_step(entry, &change, "changed", NULL);
 }
 

@@ -36,6 +36,8 @@ bool site_find_account(struct site_entry *entry, const char *field, struct accou
     int found = planned_account(&entry->plan->planned, entry->plan->store, login, account, &entry->err);
     if (found < 0) return site_refuse_storage(entry);
     if (found == 1) return permit_creator(entry, field, account);
+    if (login.len > 0 && memchr(login.ptr, ',', login.len) != NULL && strcmp(field, "login") == 0)
+        return SITE_REFUSE(entry, field, "there is no such user; put a list into brackets, as in [ida, tom]");
     return SITE_REFUSE(entry, field,
                        "\"%.*s\": there is no such user; check the login, or add it under users",
                        (int)login.len, login.ptr);
@@ -191,6 +193,19 @@ static bool create(struct site_entry *entry, struct user *user) {
     return true;
 }
 
+static const char *warning_for(const struct site_entry *entry, const struct account *before,
+                               const struct account *after) {
+    if (before->disabled && !after->disabled)
+        return "remove disabled: no after this run, or every run enables the account again";
+    if (!before->disabled && after->disabled)
+        return "some access may remain; herald user disable LOGIN lists it";
+    if (before->admin && !after->admin)
+        return "any outgoing webhook that this admin has configured is paused; check herald webhook list";
+    if (before->has_secret || value_member(entry->body, "password") == NULL) return NULL;
+    return "the account has no password, because the initial one applies only to a new user; use herald user "
+           "link LOGIN";
+}
+
 static bool modify(struct site_entry *entry, struct user *user) {
     const struct account *before = &user->before, *after = &user->after;
     char text[USER_VALUE_MAX + 1];
@@ -206,8 +221,7 @@ static bool modify(struct site_entry *entry, struct user *user) {
     if (before->disabled != after->disabled) site_note_bool(entry, "disabled", before->disabled);
     if (before->expires_ms != after->expires_ms)
         site_note_text(entry, "expires", expiry_format(before->expires_ms, text));
-    if (before->disabled && !after->disabled)
-        entry->warning = "remove disabled: no after this run, or every run enables the account again";
+    entry->warning = warning_for(entry, before, after);
     user->change.expects = true;
     user->change.expected = before->version;
     return !site_has_notes(entry) || site_add_step(entry, &user->change, "changed", NULL);

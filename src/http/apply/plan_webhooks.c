@@ -42,7 +42,9 @@ static bool read_incoming(struct site_entry *entry, struct hook *hook) {
         return SITE_REFUSE(entry, "as",
                            "a webhook cannot post as a person or an admin; choose another login");
     if (!site_read_secret(entry, &digest)) return false;
-    if (hook->bot.disabled) entry->warning = "it cannot post, because its bot is disabled";
+    if (hook->bot.disabled)
+        entry->warning = "it cannot post, because its bot is disabled; see the login with herald webhook "
+                         "list, and use herald user enable";
     hook->after.bot = hook->bot.uuid;
     memcpy(hook->after.secret, digest.bytes, sizeof digest.bytes);
     return true;
@@ -102,7 +104,6 @@ static bool add(struct site_entry *entry, struct hook *hook) {
     if (!site_mark_once(entry, "webhook secret", SITE_BYTES(hook->after.secret), "secret", taken))
         return false;
     if (entry->plan->webhooks++ >= WEBHOOKS_MOST) return SITE_REFUSE(entry, "", WEBHOOKS_ARE_FULL);
-    hook->after.pause = hook->before.settings.pause;
     if (webhook_settings_encode(&hook->after, &hook->value) != 0) return site_refuse_memory(entry);
     uuid_timed(&change.uuid, clock_wall_ms());
     (void)str_copy(entry->name, change.label, sizeof change.label);
@@ -162,6 +163,12 @@ static bool plan_present(struct site_entry *entry, struct hook *hook) {
             "a webhook of a private room needs an admin who is a member; remove it from the file, and use "
             "herald webhook add --user ADMIN");
     if (hook->exists && !replaces) return change_url(entry, hook);
+    // A run that ends between the two writes of a replacement would forget the pause.
+    if (hook->before.settings.pause != WEBHOOK_ACTIVE)
+        return SITE_REFUSE(entry, "",
+                           "this change would replace a paused webhook with an active one; if you mean it, "
+                           "first run: herald webhook delete %s",
+                           hook->before.name);
     return (!replaces || delete_former(entry, &hook->before)) && add(entry, hook);
 }
 

@@ -8,7 +8,7 @@
 
 struct site_plan {
     const struct http_server *server;
-    struct store *store;
+    struct store *store; // NULL once the writing has begun
     bool allow_self_registered, refused;
     struct site_write *writes;
     unsigned write_count;

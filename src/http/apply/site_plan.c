@@ -80,6 +80,8 @@ void site_note_bool(struct site_entry *entry, const char *field, bool was) {
 
 struct site_write *site_plan_take(struct site_plan *plan) {
     struct site_write *write = plan->refused ? NULL : plan->writes;
+    store_close(plan->store);
+    plan->store = NULL;
     if (write != NULL) DL_DELETE(plan->writes, write);
     return write;
 }
@@ -148,6 +150,8 @@ bool site_read_secret(struct site_entry *entry, struct secret_digest *digest) {
     bool valid = text.len >= SECRET_MIN && text.len <= SECRET_MAX;
     for (size_t i = 0; i < text.len; i++)
         valid &= isalnum((unsigned char)text.ptr[i]) || text.ptr[i] == '-' || text.ptr[i] == '_';
+    if (!valid && text.len > 0 && memmem(text.ptr, text.len, "/hooks/", strlen("/hooks/")) != NULL)
+        return SITE_REFUSE(entry, "secret", "this is a whole URL; give only the part after /hooks/");
     if (!valid)
         return SITE_REFUSE(
             entry, "secret",
@@ -155,9 +159,10 @@ bool site_read_secret(struct site_entry *entry, struct secret_digest *digest) {
             "openssl rand -hex 32",
             SECRET_MIN, SECRET_MAX);
     if (str_starts_with(text, "herald_") || str_starts_with(text, WEBHOOK_KEY_PREFIX))
-        return SITE_REFUSE(entry, "secret",
-                           "the prefixes herald_ and " WEBHOOK_KEY_PREFIX
-                           " are reserved; create a secret with: openssl rand -hex 32");
+        return SITE_REFUSE(
+            entry, "secret",
+            "the prefixes herald_ and " WEBHOOK_KEY_PREFIX
+            " are reserved; create a secret with openssl rand -hex 32, and give it to the client too");
     token_digest(text, digest);
     return true;
 }
@@ -189,6 +194,7 @@ static bool knows_fields(const struct entry_kind *kind, const struct value *body
 }
 
 static bool plan_entry(struct site_entry *entry, struct str kind) {
+    if (entry->plan->store == NULL) return SITE_REFUSE(entry, "", "the plan is already being written");
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
         if (str_equal_text(kind, kinds[i].name) && knows_fields(&kinds[i], entry->body))
             return kinds[i].plan(entry);
@@ -221,25 +227,29 @@ static bool skip_app(const struct app *app, void *context) {
     return true;
 }
 
-struct site_plan *site_plan_open(const struct http_server *server, struct store *store,
-                                 bool allow_self_registered, struct err *err) {
+static bool read_totals(struct site_plan *plan, struct err *err) {
     struct room_settings settings;
-    struct site_plan start = {.server = server,
-                              .store = store,
-                              .allow_self_registered = allow_self_registered,
-                              .admins = store_count_admins(store, err),
-                              .apps = store_apps(store, 0, APPS_MOST, skip_app, NULL, err),
-                              .webhooks = store_count_webhooks(store, err)};
-    if (start.admins < 0 || start.apps < 0 || start.webhooks < 0 ||
-        store_room_settings(store, &settings, err) != 0)
-        return NULL;
-    start.history_age_ms = settings.age_ms != 0 ? settings.age_ms : UINT64_MAX;
+    if (store_room_settings(plan->store, &settings, err) != 0) return false;
+    plan->history_age_ms = settings.age_ms != 0 ? settings.age_ms : UINT64_MAX;
+    plan->admins = store_count_admins(plan->store, err);
+    plan->apps = store_apps(plan->store, 0, APPS_MOST, skip_app, NULL, err);
+    plan->webhooks = store_count_webhooks(plan->store, err);
+    return plan->admins >= 0 && plan->apps >= 0 && plan->webhooks >= 0;
+}
+
+struct site_plan *site_plan_open(const struct http_server *server, bool allow_self_registered,
+                                 struct err *err) {
     struct site_plan *plan = malloc(sizeof *plan);
-    if (plan == NULL)
+    if (plan == NULL) {
         (void)err_set(err, ERR_MEMORY, "out of memory");
-    else
-        *plan = start;
-    return plan;
+        return NULL;
+    }
+    *plan = (struct site_plan){.server = server,
+                               .store = store_open_reader(server->on.directory, err),
+                               .allow_self_registered = allow_self_registered};
+    if (plan->store != NULL && store_hold(plan->store, 0, err) == 0 && read_totals(plan, err)) return plan;
+    site_plan_close(plan);
+    return NULL;
 }
 
 void site_plan_close(struct site_plan *plan) {
@@ -252,6 +262,7 @@ void site_plan_close(struct site_plan *plan) {
         next_mark = mark->hh.next;
         free(mark);
     }
+    store_close(plan->store);
     planned_fini(&plan->planned);
     free(plan);
 }

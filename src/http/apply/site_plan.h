@@ -25,9 +25,10 @@ struct site_write {
 struct http_server;
 struct site_plan;
 
-// The plan borrows `server` and `store`, and only the main thread may use it. Returns NULL and sets `err` on failure.
-struct site_plan *site_plan_open(const struct http_server *server, struct store *store,
-                                 bool allow_self_registered, struct err *err);
+// All entries are compared with the database as it is now, which the plan holds until its first write is taken. It
+// borrows `server`, and only the main thread may use it. Returns NULL and sets `err` on failure.
+struct site_plan *site_plan_open(const struct http_server *server, bool allow_self_registered,
+                                 struct err *err);
 void site_plan_close(struct site_plan *plan); // accepts NULL
 
 // Plans one entry, {"kind":KIND,"name":NAME,"body":{...},"absent":BOOL,"posts":BOOL}, which `parser` holds.

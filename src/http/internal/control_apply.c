@@ -74,7 +74,7 @@ static void open_plan(struct apply_command *command) {
         return;
     }
     site_plan_close(talk->plan);
-    talk->plan = site_plan_open(control->server, control->store, command->allow_self_registered, &err);
+    talk->plan = site_plan_open(control->server, command->allow_self_registered, &err);
     if (talk->plan == NULL) {
         fail(command, "storage", err.text);
         return;
@@ -157,7 +157,8 @@ static void on_completed(struct mail *mail, void *context) {
     struct apply_command *command = command_of((struct job *)mail);
     struct talk *talk = command->talk;
     (void)context;
-    if (command->completed)
+    if (command->completed ||
+        talk->control->listening == NULL) // A stopping server skips its jobs, and writes nothing.
         submit(command);
     else
         fail(command, "memory", "out of memory");

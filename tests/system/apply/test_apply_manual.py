@@ -65,9 +65,11 @@ def test_the_commands_print_what_the_page_shows_and_an_edited_role_reaches_the_t
 
 
 @pytest.mark.skipif(not shutil.which("ansible-playbook"), reason="ansible-core is not installed")
-def test_the_ansible_tasks_set_the_site_up_and_then_change_nothing(site, tmp_path):
-    def changed_tasks():
-        return int(re.search(r"ok=2 +changed=(\d)", shell(site, "ansible-playbook -v --diff -i localhost, -c local play.yaml"))[1])
+@pytest.mark.parametrize("with_check", [False, pytest.param(True, marks=pytest.mark.long)])
+def test_the_ansible_tasks_set_the_site_up_and_then_change_nothing(site, tmp_path, with_check):
+    def changed_tasks(option=""):
+        output = shell(site, f"ansible-playbook -v --diff -i localhost, -c local play.yaml {option}")
+        return int(re.search(r"ok=2 +changed=(\d)", output)[1])
     tasks = code_block(PAGE, "yaml").replace("/etc/herald", str(tmp_path))
     variables = f"ansible_python_interpreter: python3, ansible_pipelining: true, ansible_remote_tmp: {tmp_path}/ansible"
     (site.home / "play.yaml").write_text(
@@ -78,3 +80,6 @@ def test_the_ansible_tasks_set_the_site_up_and_then_change_nothing(site, tmp_pat
     revision = site.revision()
     assert changed_tasks() == 0
     assert site.revision() == revision
+    if with_check:
+        site.by_hand("user", "modify", "tom", "--name", "Tommy")
+        assert changed_tasks("--check") == 1 and site.user("tom")["name"] == "Tommy"

@@ -23,7 +23,10 @@ READER_MISTAKES = {
     "users:\n  ida:\n  IDA:": "duplicate key, because names ignore case",
     "users: {}\nusers: {}": "duplicate key",
     "users:\n  - ida": "expected lines of the form KEY: VALUE",
-    "users:\n\tida: {}": "indent with spaces",
+    "users:\n  ida: {<<: {}, <<: {}}": "to merge several mappings",
+    "users:\n  ida: " + "{<<: " * 9 + "{}" + "}" * 9: "8 levels of merge keys",
+    **{f"users:\n  ida: {{initial-password: '{text}'}}": "a path or an unfilled template"
+       for text in ("{{ vault_password }}", "${PASSWORD}", "secrets/ida", "/etc/passwd")},
     "users:\n  ida: {name: {{ name }} }": "template",
     "users:\n  ida: {name: !vault x}": "YAML tag",
     "---\nusers: {}": "a second document",
@@ -49,6 +52,12 @@ SERVER_MISTAKES = {
     "users:\n  ida:\ngroups:\n  g:\n    members:\n      - ida\n      - tmo": 'members: "tmo": there is no such user',
     "webhooks:\n  w:\n    as: bot\n    to: nowhere": "to: there is no such room",
     "tokens:\n  t:\n    scope: act-as\n    act-for: nobody": "act-for: there is no such group",
+    "groups:\n  g:\n    members: ida, tom": "into brackets",
+    f"users:\n  ida: {{initial-password: {'x' * 1025}}}": "the limit is 1024 bytes",
+    f"apps:\n  a: {{{APP}, backchannel-logout: 'http://a.example/{SECRET}'}}": "backchannel-logout: http would expose",
+    f"apps:\n  a: {{{APP[:-1]}}}": "32 characters; create one with: openssl",
+    f"webhooks:\n  w: {{{HOOK.replace(SECRET, 'https://a.example/hooks/' + SECRET)}}}": "only the part after /hooks/",
+    "webhooks:" + "".join(f"\n  w{number}: {{{HOOK}{number}}}" for number in range(201)): "the limit is 200 webhooks",
     "users:\n  anonymous:": "this login is reserved",
     "users:\n  ida roth:": "user ida roth: ",
     'users:\n  ida:\n    name: "a\\nb"': "one line",
@@ -109,21 +118,30 @@ def test_a_missing_empty_binary_or_huge_file_names_the_cause(site):
     assert "cannot open the file: No such file" in site.run("apply", "nowhere.yaml").stderr
     assert "the file is empty" in site.refusal("# nothing\n", USAGE)
     assert "line 2: this is not UTF-8" in site.refusal("users:\n  jörg:\n".encode("cp1252"), USAGE)
+    assert re.search("line 2: .* indent with spaces", site.refusal("users:\n\tida:", USAGE))
+    assert "starts with @ needs quotes" in site.refusal("groups:\n  @general:", USAGE)
+    assert "ansible-vault" in site.refusal("$ANSIBLE_VAULT;1.1;AES256\n6162", USAGE)
     assert "not plain text" in site.refusal(b"PK\3\4" + bytes(100), USAGE)
     assert "the limit is 4 MiB" in site.refusal("#" * (5 << 20), USAGE)
 
 
 def test_files_as_people_save_them_give_the_same_result(site):
-    text = "users:\n  jörg:\n    name: Jörg Roth\n    admin: yes\ngroups:\n  7:\n    members: [jörg]\n"
+    text = "users:\n  jörg:\n    name: Jörg 🏠\n    admin: yes\ngroups:\n  7:\n    members: [jörg]\n"
     lines = site.apply(text, "--dry-run")
     forms = [text.replace("\n", "\r\n"), text.replace("\n", "\r"), text.encode("utf-8-sig"), text.encode("utf-16"), text.rstrip(),
              "# Home\n---\n" + text.replace("\n", "  # a comment\n") + "---\n", text.replace(": ", ":\t"),
-             text.replace("Jörg Roth", '"Jörg Roth"').replace("yes", "'True'").replace("[jörg]", "jörg"),
+             text.replace("Jörg 🏠", '"Jörg 🏠"').replace("yes", "'True'").replace("[jörg]", "jörg"),
              text.replace("admin: yes", "<<: {admin: on, name: Other}").replace("[jörg]", "[jörg, JÖRG]"),
              json.dumps(yaml.safe_load(text), indent="\t", sort_keys=True)]
     assert [site.apply(form, "--dry-run") for form in forms] == [lines] * len(forms)
     assert site.apply(text) == ["user jörg: created", "group 7: created", "group 7: added jörg"]
     assert [site.apply(form) for form in forms] == [[]] * len(forms)
+
+
+def test_json_keeps_a_backslash_before_an_escape(site):
+    value = "\\ud83c\\🏠🏠\"é"
+    site.apply(json.dumps({"settings": {"shop/sign": value}}))
+    assert site.by_hand("settings", "get", "shop/sign") == value
 
 
 def test_secret_files_may_come_from_windows_and_must_be_private(site, tmp_path):

@@ -2,8 +2,10 @@
 
 import contextlib
 import fcntl
+import json
 import os
 import signal
+import socket
 
 import pytest
 from herald_harness.cluster import Cluster
@@ -86,9 +88,10 @@ def begin(start, home, directory, file, **more):
 def halfway(start, site, file):
     """Yields a run that has begun to write. It cannot print more than PIPE_SIZE bytes until the block ends."""
     reading, writing = os.pipe()
-    fcntl.fcntl(writing, fcntl.F_SETPIPE_SZ, PIPE_SIZE)
     with open(reading, "rb", buffering=0) as output:
         with open(writing, "wb") as pipe:
+            if fcntl.fcntl(pipe, fcntl.F_SETPIPE_SZ, PIPE_SIZE) != PIPE_SIZE:
+                pytest.skip("the smallest pipe of this kernel holds all the output")
             command = begin(start, site.home, site.server.directory, file, stdout=pipe)
         assert output.read(1)
         yield command
@@ -112,8 +115,8 @@ def test_a_repeat_completes_a_run_that_was_killed_or_has_lost_its_server(start, 
 
 
 def test_a_visitor_who_registers_a_planned_login_during_the_run_gets_nothing(start, home):
-    file, site = large_file(250), Site(start(), home)
-    file["users"]["ida"] = {"admin": True}
+    file = {"settings": {f"key{number}": "x" for number in range(250)}, "users": {"ida": {"admin": True}}}
+    site = Site(start(), home)
     with halfway(start, site, file) as command:
         assert site.server.registers("ida", secret("visitor"))
     command.expect_exit(REFUSED)
@@ -129,6 +132,19 @@ def test_a_change_by_hand_during_the_run_is_reported(start, home):
         site.by_hand("user", "modify", "ida", "--name", "Meanwhile")
     command.expect_exit(DONE)
     assert 'user ida: changed name (was "Meanwhile")' in command.out and command.out[-1] == f"changed {len(command.out) - 1}"
+
+
+def test_a_plan_sees_one_state_of_the_database_and_its_outdated_step_is_a_conflict(start, home):
+    def ask(**request):
+        connection.sendall(json.dumps(request).encode() + b"\n")
+        return json.loads(lines.readline())
+    site = Site(start(), home)
+    with socket.socket(socket.AF_UNIX) as connection, connection.makefile() as lines:
+        connection.connect(str(site.server.directory / "control.sock"))
+        assert ask(command="apply_begin")["ok"]
+        site.by_hand("user", "add", "ida")
+        assert ask(command="apply_plan", kind="user", name="ida")["result"] == {"steps": [{"action": "created"}]}
+        assert ask(command="apply_step")["code"] == "conflict"
 
 
 def test_it_waits_for_the_server_and_ignores_other_servers_and_tokens(start, home):

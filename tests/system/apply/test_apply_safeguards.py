@@ -109,7 +109,7 @@ def test_an_address_is_verified_only_together_with_the_address(site):
     site.apply({"users": {"tom": verified}})
     assert site.apply({"users": {"tom": {"email": "tom@example.org"}}}) == []
     assert "the verified e-mail address of tom" in site.refusal({"users": {"ida": verified}})
-    assert site.converge({"users": {"tom": {"email": "new@example.org"}, "ida": verified}})[0] == (
+    assert site.converge({"users": {"tom": {"email": "new@example.org", "admin": False}, "ida": verified}})[0] == (
         'user tom: changed email (was "tom@example.org"), email-verified (was yes)')
 
 
@@ -181,12 +181,27 @@ def test_a_restored_server_matches_the_file_and_its_outgoing_webhook_stays_pause
     restore(home, tmp_path / "site.backup", tmp_path / "copy")
     copy = Site(start(data=tmp_path / "copy"), home)
     assert copy.converge(FILE) == []
-    for keys in {}, {"url": receiver.url("/moved")}, {"webhook-secret": signing_secret("new")}:
+    for keys in {}, {"url": receiver.url("/moved")}:
         assert "warning: webhook log: it stays paused" in copy.attempt({"webhooks": {"log": log | keys}}).stderr
         assert "paused" in copy.by_hand("webhook", "list")
+    assert "replace a paused webhook" in copy.refusal({"webhooks": {"log": log | {"webhook-secret": signing_secret("new")}}})
 
 
 def test_the_warnings_of_the_commands_are_printed(site):
     assert "including direct messages" in site.attempt({"apps": {"wiki": WIKI | {"stream": True, "unix": True}}}).stderr
     for keys in {"unix": True, "client-secret": secret("new")}, {"absent": True}, {}:
         assert "Linux hosts keep admitting" in site.attempt({"apps": {"wiki": WIKI | keys}}, "--dry-run").stderr
+    for login, keys, warning in (("monitoring", {"initial-password": PASSWORD}, "the account has no password"),
+                                 ("ida", {"admin": False}, "any outgoing webhook"), ("tom", {"disabled": True}, "some access")):
+        assert f"warning: user {login}: {warning}" in site.attempt({"users": {login: keys, "new": ADMIN}}).stderr
+
+
+def test_without_an_application_a_deleted_user_is_created_again_and_printed(start, home):
+    site, file = Site(start(), home), {"users": {"tom": None}}
+    site.apply(file)
+    site.by_hand("user", "delete", "tom")
+    assert site.apply(file) == ["user tom: created"]
+
+
+def test_a_file_cannot_contradict_the_option_private(start, home):
+    assert "the option private" in Site(start(private="yes"), home).refusal({"settings": {"herald.private": False}})
