@@ -21,7 +21,8 @@ SITE = {
     "apps": {f"app{number}": {"redirect": f"https://app{number}.example/callback", "group": f"team{number}",
                               "client-secret": f"{number:032}", "claims": [{"name": "role", "value": "Viewer"}]}
              for number in range(100)},
-    "webhooks": {f"hook{number}": {"to": f"team{number}", "as": "bot", "webhook-secret": f"{number:032}"} for number in range(100)},
+    "webhooks": {f"hook{number}": {"to": f"team{number}", "as": "bot", "webhook-secret": f"{number:032}"}
+                 for number in range(100)},
     "tokens": {f"token{number}": {"scope": "metrics", "token-secret": f"{number:032}"} for number in range(50)},
 }
 

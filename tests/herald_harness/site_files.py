@@ -89,13 +89,14 @@ class Site:
 
         def lasting(entry: dict[str, Any]) -> dict[str, Any]:
             return {key: entry[key] for key in entry.keys() - {"id", "issuer", "created_at", "modified_at", "warnings"}}
-        secrets, digests = dict(self.select("SELECT name, secret FROM apps")), dict(self.select("SELECT label, token FROM tokens"))
+        secrets = dict(self.select("SELECT name, secret FROM apps"))
+        digests = dict(self.select("SELECT label, token FROM tokens"))
         return {
             "settings": named(self.select("SELECT key, value FROM settings")),
             "users": named(self.select("SELECT login, name, email, verified, admin, disabled, bot FROM accounts")),
             "groups": named(self.select(
-                "SELECT name, (SELECT group_concat(login) FROM (SELECT login FROM membership JOIN accounts a ON account = a.created "
-                "WHERE grp = g.created ORDER BY login)) FROM groups g")),
+                "SELECT name, (SELECT group_concat(login) FROM (SELECT login FROM membership "
+                "JOIN accounts a ON account = a.created WHERE grp = g.created ORDER BY login)) FROM groups g")),
             "apps": {app["name"]: (lasting(app), app["redirect_uris"] and not app["public"] and secrets[app["name"]])
                      for app in control(self.server, command="app_list")["result"]["apps"]},
             "webhooks": named(self.select(

@@ -42,7 +42,7 @@ static void join_surrogates(struct buf *text) {
         parser != NULL && value_read(parser, decode_unmarked(buf_str(text)), &(struct err){0}) != NULL;
     size_t kept = 0;
     parser_close(parser);
-    if (!is_json) return;
+    if (!is_json || text->data == NULL) return;
     for (struct str rest = buf_str(text); rest.len > 0;) {
         char high[5] = "", low[5] = "";
         if (str_starts_with(rest, "\\u")) memcpy(high, rest.ptr + 2, 4);

@@ -54,7 +54,7 @@ struct site_object {
     struct buf body;
     const struct tree_node *members; // NULL if the entry has no such key
     bool absent;
-    bool posts;        // A webhook names this user, who may have no entry in the file.
+    bool posts;        // A webhook names this user. The file need not have an entry for it.
     bool gains_rights; // This user may become an enabled admin.
 };
 

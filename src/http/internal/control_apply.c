@@ -138,7 +138,7 @@ static void complete_change(struct job *job) {
         change->secret_key = command->write->password_key;
         command->completed = secret_hash(&command->write->password, change->secret_hash) == 0;
     } else {
-        *change = (struct change){0};
+        *change = (struct change){.kind = CHANGE_KEYS_ADD};
         command->completed = key_maker_fill(change, &command->private_key, KEYS_FIRST) == 0;
     }
 }

@@ -163,7 +163,8 @@ def test_secret_files_may_come_from_windows_and_must_be_private(site, tmp_path):
 
 
 def test_an_unquoted_claim_keeps_its_json_type(site):
-    site.converge(f"""apps:\n  a: {{{APP}, claims: [{{name: 1, value: [true, "true", 5, '5', 007, 1.5, null, no, {{'"': x}}]}}]}}""")
+    value = """[true, "true", 5, '5', 007, 1.5, null, no, {'"': x}]"""
+    site.converge(f"apps:\n  a: {{{APP}, claims: [{{name: 1, value: {value}}}]}}")
     assert json.loads(site.by_hand("app", "claim", "list", "a", "--json")) == {
         "name": "1", "value": [True, "true", 5, "5", "007", 1.5, None, "no", {'"': "x"}]}
 
@@ -188,7 +189,8 @@ SAMPLES = {
         **dict.fromkeys(["name", "first-name", "last-name"], ({}, NAMES)), "disabled": ({}, FLAG), "admin": ({}, FLAG[::-1]),
         "email": ({}, ("", "a@a.example")), "email-verified": ({"email": "a@a.example"}, FLAG), "expires": ({}, DATES)},
     ("groups", "group options"): {
-        "history": ({}, FLAG), "past": ({}, ("joined", "all")), "max-age": ({}, ("30d", "default")), "notify": ({}, ("all", "none"))},
+        "history": ({}, FLAG), "past": ({}, ("joined", "all")), "max-age": ({}, ("30d", "default")),
+        "notify": ({}, ("all", "none"))},
     ("apps", "app add"): {
         **dict.fromkeys(["redirect", "after-logout", "backchannel-logout", "forward", "url"], (OIDC, URLS)),
         **dict.fromkeys(["display-name", "group", "account"], (OIDC, NAMES)),

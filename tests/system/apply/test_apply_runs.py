@@ -48,7 +48,8 @@ def random_file(dice):
 
     def webhook(name):
         outgoing = {"url": f"http://127.0.0.1:9/{version(name)}", "webhook-secret": signing_secret(version(name))}
-        incoming, room = {"as": version("bot"), "webhook-secret": secret(version(name))}, {"to": dice.choice(["@general", *groups])}
+        incoming = {"as": version("bot"), "webhook-secret": secret(version(name))}
+        room = {"to": dice.choice(["@general", *groups])}
         return dice.choice([incoming | room, outgoing | room, outgoing | {"accounts": True}])
 
     def token(name):

@@ -56,7 +56,8 @@ def test_unlisted_objects_and_keys_and_a_changed_password_stay(site):
                     f"user modify tom --email tom@example.org --new-password {secret('new')}", "admin token add laptop"):
         site.by_hand(*command.split())
     assert site.converge(FILE) == site.converge({"groups": {"family": None}, "users": None}) == []
-    assert site.apply({"users": {"tom": {"name": "Thomas", "initial-password": PASSWORD}}}) == ['user tom: changed name (was "Tom")']
+    assert site.apply({"users": {"tom": {"name": "Thomas", "initial-password": PASSWORD}}}) == [
+        'user tom: changed name (was "Tom")']
     assert site.server.lets_in("tom", secret("new"))
 
 
