@@ -6,7 +6,13 @@ from herald_harness.pages import MANUAL
 from herald_harness.server import ROOT
 
 CHANGELOG = (ROOT / "CHANGES.md").read_text()
+RELEASES = {release.split()[0]: release for release in CHANGELOG.split("\n## ")[1:]}
 PAGES_ABOUT_OLD_RELEASES = {"upgrading.md", "upgrading-0.1.md", "client-protocol.md", "server-protocol.md"}
+
+
+def releases_since(version):
+    names = list(RELEASES)
+    return names[:names.index(version) + 1]
 
 
 def test_the_headings_of_the_changelog_are_unique():
@@ -15,24 +21,32 @@ def test_the_headings_of_the_changelog_are_unique():
 
 
 def test_each_release_begins_with_at_most_ten_lines_of_highlights_and_then_its_required_actions():
-    releases = CHANGELOG.split("\n## ")[1:]
-    assert releases
-    for release in releases:
+    assert RELEASES
+    for release in RELEASES.values():
         highlights, *sections = release.split("\n### ")
         name, *lines = filter(None, highlights.splitlines())
         assert 1 <= len(lines) <= 10, name
         assert not any(section.startswith("Required actions") for section in sections[1:]), name
 
 
-def test_each_release_has_at_most_1200_words():
-    words = {release.split()[0]: len(release.split()) for release in CHANGELOG.split("\n## ")[1:]}
-    assert max(words.values()) <= 1200, f"{words}: list a correction singly only if a program or an admin must react"
+def test_each_release_stays_within_its_limit_of_words():
+    for name, release in RELEASES.items():
+        limit = 700 if name in releases_since("0.5.0") else 1200
+        assert len(release.split()) <= limit, f"{name}: list a correction singly only if a program or an admin must react"
 
 
 def test_security_actions_come_before_the_other_required_actions():
-    sections = re.findall(r"(?ms)^### Required actions(.*?)^#", CHANGELOG)
+    sections = re.findall(r"(?ms)^### Required actions(.*?)^#{2,3} ", CHANGELOG)
     marks = [[action.startswith("**Security") for action in section.split("\n- ")[1:]] for section in sections]
     assert any(map(any, marks)) and all(one == sorted(one, reverse=True) for one in marks)
+
+
+def test_required_actions_are_under_a_heading_for_their_reader_unless_they_concern_security():
+    for name in releases_since("0.4.0"):
+        section = RELEASES[name].partition("\n### Required actions")[2].split("\n### ")[0]
+        ungrouped, _, grouped = section.partition("\n#### ")
+        assert all(action.startswith("**Security") for action in ungrouped.split("\n- ")[1:]), name
+        assert "\n- **Security" not in grouped, name
 
 
 def test_only_the_newest_version_can_be_unreleased():
