@@ -16,6 +16,7 @@ from backup.backup import fill
 from cluster.members import Members
 from cluster.power_loss import measure_power_losses, report
 from cluster.spread import spread, wipe
+from organization.organization_runs import SMALLEST
 from shared.common import BUILD, ROOT, Failed, build, describe, say, stoppable
 
 MEMBERS = 3
@@ -58,8 +59,10 @@ def main(words: list[str]) -> int:
     parser.add_argument("--kills", type=int, help="number of times to kill a node (default 20)")
     parser.add_argument("--accounts", type=int, help="accounts for the replication test (default 1000000); 0 skips it")
     parser.add_argument("--rate", type=int, help="accounts created per second during that test (default 1000)")
-    parser.add_argument("--power-losses", type=int, default=9,
-                        help="number of times that the holder of the floating address loses power (default 9); needs root")
+    parser.add_argument("--power-losses", type=int, default=5,
+                        help="number of times that the holder of the floating address loses power (default 5); needs root")
+    parser.add_argument("--users", type=int, default=5000,
+                        help="users during the power losses, of whom two fifths have a page open (default 5000)")
     parser.add_argument("--programs", metavar="FOLDER",
                         help="measure only the power losses, with the heraldd in this folder, and build nothing")
     arguments = parser.parse_args(words)
@@ -70,6 +73,8 @@ def main(words: list[str]) -> int:
             setattr(arguments, name, 0 if arguments.programs else default)
     if min(arguments.kills, arguments.accounts, arguments.power_losses) < 0:
         parser.error("--kills, --accounts and --power-losses must not be negative; 0 skips that part")
+    if arguments.users < SMALLEST:
+        parser.error(f"--users must be at least {SMALLEST}")
     try:
         with stoppable():
             if not arguments.programs:
@@ -80,7 +85,7 @@ def main(words: list[str]) -> int:
             if arguments.accounts:
                 measure_large(arguments.accounts, arguments.rate)
             if arguments.power_losses:
-                report(measure_power_losses(arguments.programs or BUILD, arguments.power_losses))
+                report(measure_power_losses(arguments.programs or BUILD, arguments.users, arguments.power_losses))
     except Failed as failure:
         print(f"scripts/bench: {failure}", file=sys.stderr)
         return 1

@@ -1,9 +1,12 @@
 """Light clients, which send the recorded requests as their own users and hold the subscriptions."""
 
+import contextlib
+import itertools
 import random
 import re
 import select
 import socket
+import ssl
 import threading
 import time
 import uuid
@@ -17,7 +20,6 @@ from shared.common import Failed
 IDENTIFIER = re.compile(r"[0-9a-f]{8}-[0-9a-f-]{27}|\d{16}|[a-z]{6,9}\d{5}")
 RANDOM_PAUSE = 1.0      # A longer pause is taken for the mean of a random delay.
 RETRY_SECONDS = 2.0
-TAIL = 300              # bytes of a stream that are kept, because a line can span two reads
 
 
 def personalize(request: str, identifiers: dict[str, str], cookie: str, cursor: str) -> bytes:
@@ -44,18 +46,21 @@ class Client:
         self.identifiers = dict(zip(recorded.identifiers(), user.identifiers(), strict=True))
         self.cookie = self.cursor = ""
         self.stream: socket.socket | None = None
-        self.tail = b""
+        self.chunks = self.events = b""     # the incomplete ends of the stream, with and without its framing
+        self.heard = 0.0
         self.response_bytes = self.stream_bytes = 0
 
 
 class Clients:
     """A thread reads all subscriptions, so that they never fill up while the main thread waits for the browser."""
+    busy_statuses: tuple[int, ...] = (503,)
+    passing_errors: tuple[type[Exception], ...] = ()
 
     def __init__(self, port: int, users: list[User], recorded: User) -> None:
         self.port, self.random = port, random.Random(1)
         self.all = [Client(index, user, recorded) for index, user in enumerate(users)]
         self.requests = self.retries = 0
-        self.last_event = self.last_reload = 0.0
+        self.last_event = self.last_reload = self.longest_wait = 0.0
         self.expected, self.unreached = re.compile(b""), set[Client]()
         self.streams: dict[int, Client] = {}
         self.poller, self.lock, self.closed = select.epoll(), threading.RLock(), threading.Event()
@@ -73,8 +78,6 @@ class Clients:
         """Keeps the audience, or every client, in `unreached` until its subscription receives the pattern."""
         with self.lock:
             self.expected, self.unreached = pattern, set(audience or self.all)
-            for client in self.all:
-                client.tail = client.tail.rpartition(b"\n\n")[2]
 
     def disconnect(self, client: Client) -> None:
         with self.lock:
@@ -91,7 +94,9 @@ class Clients:
                     client = self.streams[descriptor]
                     try:
                         data = client.stream and client.stream.recv(100_000)
-                    except ConnectionError:
+                    except ssl.SSLWantReadError:
+                        continue
+                    except OSError:
                         data = b""
                     if data:
                         self._receive(client, data)
@@ -100,21 +105,39 @@ class Clients:
 
     def _receive(self, client: Client, data: bytes) -> None:
         client.stream_bytes += len(data)
-        if b"data: " in data:
-            self.last_event = time.monotonic()
-            if b"event: changed" in data or b'"missed"' in data:
+        client.heard = time.monotonic()
+        client.chunks += data
+        size = None
+        while size != 0 and (start := client.chunks.find(b"\r\n") + 2) > 1:
+            if len(client.chunks) < start + (size := int(client.chunks[:start], 16)) + 2:
+                break
+            client.events += client.chunks[start:start + size]
+            client.chunks = client.chunks[start + size + 2:]
+        events, _, client.events = client.events.rpartition(b"\n\n")
+        self.take_events(client, b"\n" + events + b"\n")
+        if size == 0:
+            self.disconnect(client)
+
+    def take_events(self, client: Client, events: bytes) -> None:
+        if events.count(b"\ndata: ") > events.count(b"\nevent: heartbeat\n"):
+            self.last_event = client.heard
+            if b"event: changed" in events or b'"missed"' in events:
                 self.last_reload = self.last_event
-        data = client.tail + data
-        client.tail = data[-TAIL:]
-        if (start := data.rfind(b"\nid: ")) >= 0 and (end := data.find(b"\n", start + 1)) >= 0:
-            client.cursor = data[start + 5:end].decode()
-        if client in self.unreached and self.expected.search(data):
+        if (start := events.rfind(b"\nid: ")) >= 0:
+            client.cursor = events[start + 5:events.find(b"\n", start + 1)].decode()
+        if client in self.unreached and self.expected.search(events):
             self.unreached.remove(client)
+
+    def connect(self, client: Client, connection: Connection) -> Task[None]:
+        return connection.connect(client.address, self.port, None)
+
+    def pause_after(self, failures: int) -> float:
+        return RETRY_SECONDS * self.random.uniform(0.5, 1.5)
 
     def _hold(self, client: Client, connection: Connection) -> None:
         with self.lock:
             self.disconnect(client)
-            client.stream = connection.socket
+            client.stream, client.chunks, client.events = connection.socket, b"", b""
             self.streams[connection.socket.fileno()] = client
             self.poller.register(connection.socket, select.EPOLLIN)
             self._receive(client, connection.input)
@@ -124,8 +147,7 @@ class Clients:
         response = yield from connection.exchange(personalize(step.request, client.identifiers, client.cookie, client.cursor))
         self.requests += 1
         client.response_bytes += len(response.head) + 4 + len(response.body)
-        if response.status == 503:
-            self.retries += 1
+        if response.status in self.busy_statuses:
             return False
         # A recorded ETag can be out of date, or belong to the recorded user's own data.
         if response.status != step.status and {response.status, step.status} != {200, 304}:
@@ -146,18 +168,23 @@ class Clients:
                     due += step.pause * (self.random.uniform(0, 2) if step.pause > RANDOM_PAUSE else 1)
                 if (delay := due - time.monotonic()) > 0:
                     yield delay
-                while True:
-                    if connection is None:
-                        connection = Connection()
-                        yield from connection.connect(client.address, self.port, None)
-                    if (yield from self._send(client, connection, step)):
-                        break
-                    connection.close()
+                for failures in itertools.count(2):     # The end of a page's subscription is its first failure.
+                    with contextlib.suppress(*self.passing_errors):
+                        began = time.monotonic()
+                        if connection is None:
+                            connection = Connection()
+                            yield from self.connect(client, connection)
+                        if (yield from self._send(client, connection, step)):
+                            self.longest_wait = max(self.longest_wait, time.monotonic() - began)
+                            break
+                    if connection:
+                        connection.close()
                     connection = None
-                    yield RETRY_SECONDS * self.random.uniform(0.5, 1.5)
-                if step.is_stream:
+                    self.retries += 1
+                    yield self.pause_after(failures)
+                if step.is_stream and connection:
                     self._hold(client, connection)
-                    connection = None
+                    connection, due = None, max(due, time.monotonic())  # The page's later delays begin here.
         finally:
             if connection:
                 connection.close()

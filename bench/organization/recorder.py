@@ -20,6 +20,7 @@ from web.visits import OBSERVER, Relay, Request
 
 QUIET_SECONDS = 0.5
 DEADLINE = 120.0
+SILENCE_SECONDS = 11    # In a cluster, the page always has this timeout, after which it takes a connection for dead.
 ABSENCE_MS = 600_000    # A page that is not in use has had no input for this long.
 
 # Math.random() stays near its mean, so that a recording has the average of each random delay.
@@ -31,7 +32,7 @@ TIMERS = """{
   Math.random = () => 0.5 + random() / 1000;
   window.setTimeout = (action, ms = 0, ...values) => {
     const id = start(() => (timeouts.delete(id), action(...values)), ms);
-    if (ms <= 30000 && new Error().stack.includes(location.origin)) timeouts.add(id);
+    if (ms <= 30000 && ms !== %d && new Error().stack.includes(location.origin)) timeouts.add(id);
     return id;
   };
   window.setInterval = (action, ms) => {
@@ -40,7 +41,7 @@ TIMERS = """{
     return id;
   };
   window.clearTimeout = window.clearInterval = (id) => (timeouts.delete(id), intervals.delete(id), stop(id));
-}"""
+}""" % (SILENCE_SECONDS * 1000)
 PERIODS = "return [...new Set(Array.from(timers.intervals.values(), ({ ms }) => ms))]"
 POLL = "for (const { action, ms } of [...timers.intervals.values()]) if (ms === arguments[0]) action()"
 
@@ -106,7 +107,7 @@ class Recorder:
         self.settle()
         for request in self.relay.requests[first:]:
             # The page has repeated a request that found the server stopped or busy.
-            if request.received and (status := int(request.received[9:12])) != 503:
+            if request.received and (status := int(request.received[9:12])) not in (502, 503):
                 steps.append(Step(request.sent.decode(), status, request.began - previous, is_stream(request)))
                 previous = request.began
                 if status >= 400 and (status != 401 or "\nCookie:" in steps[-1].request):

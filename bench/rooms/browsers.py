@@ -7,6 +7,7 @@ import collections
 import dataclasses
 import heapq
 import json
+import os
 import re
 import select
 import socket
@@ -77,14 +78,17 @@ class Connection:
     def close(self) -> None:
         self.socket.close()
 
-    def connect(self, source: str, port: int, tls: ssl.SSLContext | None) -> Task[None]:
+    def connect(self, source: str, port: int, tls: ssl.SSLContext | None, target: str = "127.0.0.1",
+                name: str | None = None) -> Task[None]:
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.socket.bind((source, 0))
-        self.socket.connect_ex(("127.0.0.1", port))
+        self.socket.connect_ex((target, port))
         yield self.socket, select.EPOLLOUT
+        if error := self.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+            raise OSError(error, os.strerror(error))
         if tls is None:
             return
-        self.socket = tls.wrap_socket(self.socket, do_handshake_on_connect=False)
+        self.socket = tls.wrap_socket(self.socket, server_hostname=name, do_handshake_on_connect=False)
         while True:
             try:
                 return self.socket.do_handshake()

@@ -64,7 +64,7 @@ class Visit:
 
 class Relay:
     def __init__(self, upstream: str, round_trip: float) -> None:
-        self.upstream, self.round_trip = ("127.0.0.1", int(upstream.rpartition(":")[2])), round_trip
+        self.upstream, self.round_trip = (upstream.rpartition(":")[0], int(upstream.rpartition(":")[2])), round_trip
         self.requests: list[Request] = []
         self.sockets: list[socket.socket] = []
         self.listener = socket.create_server(("127.0.0.1", 0))

@@ -34,6 +34,7 @@ URL = f"https://{NAME}"
 USER = {"login": "ann", "password": "a long walk by the river"}
 PRODUCTION, SETUP, FEATURES = "admin/production.md", "cluster/setup.md", "cluster/features.md"
 SETTLE_SECONDS = 120
+PLAIN_PORT = 8080  # A FloatingSite also serves plain HTTP here, so that a benchmark can record a page's requests.
 
 
 def written_file(page: str, path: str) -> str:
@@ -56,7 +57,7 @@ def kill_group(process: subprocess.Popen[bytes]) -> None:
 class Site:
     """The cluster after the first two steps of the setup. The calling thread is at `home` until `stack` ends everything."""
 
-    def __init__(self, stack: ExitStack, home: str) -> None:
+    def __init__(self, stack: ExitStack, home: str, data: Path | None = None) -> None:
         self.stack, self.folder = stack, stack.enter_context(public_folder())
         self.machines = stack.enter_context(network(3, home))
         self.certificate, self.key = make_certificate(self.folder, names=f"DNS:{NAME}")
@@ -65,6 +66,8 @@ class Site:
         self.config = "".join(written_file(page, "/etc/herald/herald.conf") for page in (PRODUCTION, SETUP))
         self.nodes: dict[int, Server] = {}
         self.session: dict[str, str] = {}
+        if data:
+            shutil.copytree(data, self.folder / "data0")
         self.start_node(0)
         token = self.nodes[0].directory / "cluster.token"
         eventually(token.exists, "the first node writes the join token")
@@ -178,9 +181,10 @@ class BalancedSite(Site):
 
 
 class FloatingSite(Site):
-    def __init__(self, stack: ExitStack) -> None:
-        super().__init__(stack, "10.0.0.254")
+    def __init__(self, stack: ExitStack, data: Path | None = None) -> None:
+        super().__init__(stack, "10.0.0.254", data)
         sites = "".join(written_file(page, "/etc/caddy/herald.caddy") for page in (PRODUCTION, SETUP))
+        sites += f":{PLAIN_PORT} {{\n    reverse_proxy 127.0.0.1:3781\n}}\n"
         (self.folder / "Caddyfile").write_text(replaced("{\n admin off\n auto_https off\n}\n" + sites, {
             f"\n{NAME} {{\n": f"\n{NAME} {{\n    tls {self.certificate} {self.key}\n"}))
         (self.folder / "keepalived.conf").write_text(written_file(SETUP, "/etc/keepalived/keepalived.conf"))
