@@ -95,7 +95,7 @@ struct comparer {
     uint64_t log_before;              // size of the write-ahead log at the start, in bytes
     struct roster_roll roll;          // the digest that is reported
     char journal[STATE_JOURNAL_SIZE]; // log ID of the digest; those of other logs are not comparable
-    uint64_t named_ms;                // when a comparison was last requested; 0 if never
+    uint64_t named_ms;                // when a comparison was last requested or begun; 0 if never
     uint64_t again_ms;                // earliest retry after a failure
     uint64_t mended_ms;               // when the diverged database was abandoned
     uint64_t split_ms;                // since when no digest has had a majority; otherwise 0
@@ -132,12 +132,13 @@ static uint64_t log_size(const struct member *member) {
 }
 
 // Starts hashing a new read snapshot of the database, unless it belongs to another replicated log.
-static void begin(struct member *member, struct proposer *proposer) {
+static void begin(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     struct comparer *comparer = member->comparer;
     struct store_journal journal;
     struct err err;
     comparer->moment = proposer_moment(proposer);
     if (!comparer->moment) return;
+    comparer->named_ms = now_ms;
     bool ours = store_journal(comparer->moment, &journal, &err) == 0 &&
                 strcmp(journal.identity, member->state.journal) == 0;
     comparer->found = (struct roster_roll){.moment = journal.revision, .schema = store_moment_schema()};
@@ -297,7 +298,7 @@ void member_check_roll(struct member *member, struct proposer *proposer, uint64_
     if (comparer->runs)
         await(member);
     else
-        begin(member, proposer);
+        begin(member, proposer, now_ms);
     if (strcmp(comparer->journal, member->state.journal) != 0) {
         memcpy(comparer->journal, member->state.journal, sizeof comparer->journal);
         comparer->roll = (struct roster_roll){.schema = store_moment_schema()};

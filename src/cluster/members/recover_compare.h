@@ -12,7 +12,7 @@
 //  4. Without such a majority the wrong node cannot be identified. That is reported only after all online
 //     nodes have sent their digests.
 //  5. A comparison runs every COMPARE_MS, and soon if a node has had none since it started or installed a
-//     snapshot.
+//     snapshot. A new coordinator continues that schedule, because all clients may be reconnecting just then.
 //  6. A node whose database is corrupted needs no verdict, because it may be unable to apply the flagged batch. It
 //     installs a snapshot that is at least as recent as its database, and keeps its database if it cannot get one.
 #pragma once

@@ -11,6 +11,7 @@ from herald_harness.cluster import needs_etcd
 from herald_harness.faults import OnDisks
 from herald_harness.freezer import send_signal
 from herald_harness.openid import Provider
+from herald_harness.replicas import await_equal_digests, reports
 
 pytestmark = needs_etcd
 
@@ -40,6 +41,25 @@ def cluster(start, tmp_path):
     eventually(lambda: cluster.members[1].count_log(msg="this node is now the coordinator") and leader(cluster) == 1,
                "the etcd of the coordinator leads")
     return cluster
+
+
+@pytest.mark.long
+def test_a_new_coordinator_starts_no_comparison_of_the_databases_while_clients_fail_over(cluster):
+    def applied():
+        return sorted(report["applied"] for report in reports(survivor))[-2]
+    survivor = cluster.members[0]
+    await_equal_digests(cluster, 0)
+    moment, site = reports(survivor)[0]["moment"], Provider(survivor, ISSUER)
+    assert cluster.elect(f"chain {cluster.told(1)['name']},{cluster.told(2)['name']}").status < 300
+    cluster.kill(1)
+    cluster.members[2].wait_log(msg="this node is now the coordinator")
+    for _ in range(3):  # The survivors would report a new digest with their progress.
+        before = applied()
+        site.add_user()
+        eventually(lambda: applied() > before, "both survivors report their progress")
+    assert {report["moment"] for report in reports(survivor)} == {moment}
+    cluster.back(1)
+    await_equal_digests(cluster, moment)
 
 
 @pytest.mark.long
