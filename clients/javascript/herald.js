@@ -920,6 +920,8 @@ class Stream {
   #guest = false; // Rooms were refused to a client that has not signed in.
   /** @type {Set<string>} The causes that were reported since the last good connection. */
   #reported = new Set();
+  /** @type {string[] | undefined} The server's features if they cover all wanted events. They save each reconnect a request. */
+  #features;
   #recent = { message: new Set(), room: new Set() };
   /** @type {(cursor: string) => void} */
   #started = () => {};
@@ -993,11 +995,14 @@ class Stream {
     while (!this.#closed) {
       const { me } = this.#herald;
       const { signal } = (this.#attempt = new AbortController());
+      const assumesFeatures = this.#features;
       try {
         await this.#read(signal);
         this.#disconnect(null);
       } catch (why) {
-        if (!signal.aborted) await this.#recover(/** @type {Error} */ (why), me, signal);
+        // The server may have been rolled back to a release that refuses an event.
+        if (assumesFeatures && why instanceof Refused && why.status === 400) this.#features = undefined;
+        else if (!signal.aborted) await this.#recover(/** @type {Error} */ (why), me, signal);
       }
     }
   }
@@ -1150,12 +1155,13 @@ class Stream {
   async #optionalEvents(signal) {
     const wanted = Object.entries(OPTIONAL_EVENTS).filter(([name]) => this.#on[/** @type {keyof Listener} */ (name)]);
     if ((wanted.length === 0 && !/^\d{16}$/.test(this.cursor)) || this.#guest) return { warnings: [] };
-    const features = await featuresOf(this.#get("/v1/features", signal).then(readJson));
+    const features = this.#features ?? (await featuresOf(this.#get("/v1/features", signal).then(readJson)));
     const usable = wanted.filter(([, feature]) => features.includes(feature)).map(([name]) => name);
     const missing = wanted.map(([name]) => name).filter((name) => !usable.includes(name));
     const lacks = !features.includes("presence")
       ? "presence or members events, and cannot resume from a message's ID"
       : missing.length > 0 && `${features.includes("rooms") ? missing.join(" or ") : "updated or typing"} events`;
+    this.#features = lacks ? undefined : features;
     const requested = usable.filter((name) => !usable.includes("details") || !["presence", "members"].includes(name));
     return {
       events: requested.map((name) => (name === "thread" ? "threads" : name)).join() || undefined,

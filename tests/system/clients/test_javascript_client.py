@@ -359,6 +359,25 @@ def test_subscriptions_are_independent_and_start_where_the_caller_says(setup, we
         assert.equal(all[0].seen.length, 3);""", websocket=websocket)
 
 
+def test_a_reconnect_requests_the_features_only_if_the_server_lacks_an_event(setup):
+    setup.node("""
+        const ann = await signedIn("ann"), real = fetch, requested = [];
+        let isOlder = false, lists = 0;
+        globalThis.fetch = (url, options) => {
+          lists += url.includes("/v1/features");
+          return real(isOlder ? url.replace("/v1/features", "/v1/absent").replace("events=", "unknown=") : url, options);
+        };
+        const subscription = ann.subscribe({ to: "7b", room() {}, presence() {}, connected: () => requested.push(lists) });
+        await subscription.ready;
+        for (isOlder of [false, true, false, false]) {
+          const count = requested.length;
+          subscription.reconnect();
+          await until(() => requested.length > count);
+        }
+        assert.deepEqual(requested, [1, 1, 2, 3, 3]);
+        assert.deepEqual(errors.map(({ message }) => message.split(" ")[0]), ["Upgrade"]);""")
+
+
 def test_a_subscription_says_what_an_older_server_or_a_wrong_callback_would_hide(setup):
     setup.node("""
         const ann = await signedIn("ann"), real = fetch, { id } = await ann.publish("first", "7b");
