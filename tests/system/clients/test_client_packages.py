@@ -192,6 +192,8 @@ def test_the_python_package_installs_and_runs_the_bot(setup, repository, project
 def run_as_admin(server, home, commands, origin):
     """Runs printed commands on the server's machine, for a page at this origin."""
     environment = command_environment(home, PATH=f"{herald().parent}:{os.environ['PATH']}", HERALD_DATA=str(server.directory))
+    # Without --data, `user add` prefers a server at the default address, which may be that of another test.
+    commands = 'herald() { command herald "$@" --data "$HERALD_DATA"; }\n' + commands
     return run("sh", "-ec", commands.replace("http://localhost:8000", origin), cwd=home, env=environment)
 
 
