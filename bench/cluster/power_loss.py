@@ -195,11 +195,13 @@ def report(results: list[tuple[Outage, Outage]]) -> None:
 
     losses, restarts = zip(*results)
     say("\n".join(table(["Seconds", "Power loss", "Restart"], [
-        [name, *(spread([figures(outage)[name] for outage in kind]) for kind in (losses, restarts))] for name in figures(losses[0])])))
+        [name, *(spread([figures(outage)[name] for outage in kind]) for kind in (losses, restarts))]
+        for name in figures(losses[0])])))
     ratios = [loss.cpu["Herald"] / restart.cpu["Herald"] for loss, restart in results]
     say(f"Herald's CPU time for a power loss, as a multiple of that for a restart: {spread(ratios)}")
     targets = {"the time until writes resume": ([loss.written for loss in losses], WRITE_SECONDS),
                "the time until the pages show the message": ([loss.shown for loss in losses], SHOW_SECONDS),
                "Herald's CPU time": (ratios, CPU_RATIO)}
-    if missed := [f"{what} misses its target of {most}" for what, (values, most) in targets.items() if statistics.median(values) > most]:
+    if missed := [f"{what} misses its target of {most}" for what, (values, most) in targets.items()
+                  if statistics.median(values) > most]:
         raise Failed("; ".join(missed))

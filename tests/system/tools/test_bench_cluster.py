@@ -4,23 +4,37 @@ from contextlib import ExitStack
 
 import pytest
 from cluster import cluster, power_loss
+from herald_harness import binary
 from herald_harness.cluster import needs_etcd
 from herald_harness.one_host_name import FloatingSite
+from organization.population import populate
 from shared.common import Failed
 
 
 @needs_etcd
 @pytest.mark.long
-def test_a_page_shows_every_message_once_although_the_holder_of_the_address_loses_power():
+def test_each_page_gets_every_message_once_through_a_power_loss_and_a_restart(tmp_path):
+    users = populate(binary(), tmp_path / "prepared", 100)
     with ExitStack() as stack:
-        assert len(power_loss.lose_power(FloatingSite(stack), 1)) == 1
+        ((loss, restart),) = power_loss.run_rounds(FloatingSite(stack, tmp_path / "prepared/data"), users, 1)
+    assert all(outage.cpu[program] > 0 for outage in (loss, restart) for program in ("Herald", "etcd", "Caddy"))
 
 
-@pytest.mark.parametrize("slow, missed", [((5.1, 12), "writes"), ((5, 12.1), "a page")])
-def test_only_a_median_above_its_target_fails_the_run(slow, missed):
-    power_loss.report([(5, 12), (5, 12), slow])
-    with pytest.raises(Failed, match=f"^the time until {missed}[^;]*$"):
-        power_loss.report([(5, 12), slow, slow])
+@pytest.mark.parametrize("received", ["a", "aab", "abc"])
+def test_a_lost_doubled_or_unknown_message_fails_the_run(received):
+    power_loss.check_delivery("ann", list("ba"), list("ab"))
+    with pytest.raises(Failed, match="the page of ann"):
+        power_loss.check_delivery("ann", list(received), list("ab"))
+
+
+@pytest.mark.parametrize("figures, missed", [((5.1, 20, 4), "writes"), ((5, 20.1, 4), "pages"), ((5, 20, 4.1), "CPU")])
+def test_only_a_median_above_its_target_fails_the_run(figures, missed):
+    def result(written, shown, cpu):
+        return power_loss.Outage(written, shown, 1, 30, {"Herald": cpu}), power_loss.Outage(1, 1, 1, 9, {"Herald": 4})
+    fast, slow = result(5, 20, 4), result(*figures)
+    power_loss.report([fast, fast, slow])
+    with pytest.raises(Failed, match=f"^[^;]*{missed}[^;]*$"):
+        power_loss.report([fast, slow, slow])
 
 
 @pytest.fixture
