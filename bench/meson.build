@@ -1,8 +1,5 @@
 # Measurements, not tests: scripts/bench runs them. Here and not in their folders, so that they are build-bench/bench/NAME.
 executable('bench_hash', 'parts/hash.c', dependencies: base)
-executable('bench_reel', 'parts/reel.c', objects: stream_lib.extract_objects('ring/reel.c', 'ring/reel_file.c', 'ring/reel_save.c'),
-  dependencies: net)
-executable('bench_tls', 'parts/tls.c', dependencies: [net_tls])
 executable('limit', 'stream/limit.c', 'shared/door.c')
 executable('limit_lookup', 'identity/limit_lookup.c', 'identity/record.c', 'shared/door.c', dependencies: base)
 measuring = static_library('measuring', 'shared/argument.c', 'shared/connections.c', 'shared/gauge.c', 'shared/histogram.c',
@@ -13,11 +10,6 @@ executable('load',
   'stream/dialect_redis.c', 'stream/dialect_seed004.c', 'stream/ledger.c', 'stream/note.c', 'stream/options.c', 'stream/report.c',
   'stream/dialect_browser.c', 'stream/traffic.c', link_with: measuring,
   dependencies: [unoptimized, base, wire, openssl])
-# The one way of sending that needs a library which Herald itself does not have.
-uring = dependency('liburing', required: false)
-if uring.found()
-  executable('sends', 'parts/sends.c', dependencies: [threads, uring.as_system()])
-endif
 # What etcd speaks needs a library which Herald itself does not have.
 nghttp2 = dependency('libnghttp2')
 executable('inquire',

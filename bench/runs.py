@@ -1,6 +1,6 @@
 """Measures Herald on this machine (scripts/bench): starts servers, loads them, prints figures and their medians.
 
-    build ──► servers (bound to a processor where the mode says so) ──► load --json ──► figures, medians
+    build ──► servers ──► load --json ──► figures, medians
 
 A run fails when a delivery is lost, doubled or out of order, when a client is refused, or when a server ends
 otherwise than as it was asked to, complains in its log or drops a reader."""
@@ -8,11 +8,9 @@ otherwise than as it was asked to, complains in its log or drops a reader."""
 import argparse
 import contextlib
 import dataclasses
-import os
 import pathlib
 import shlex
 import statistics
-import subprocess
 import sys
 import tempfile
 
@@ -21,7 +19,7 @@ from cluster import cluster, replicas
 from files import file_runs
 from identity import identity, site_file, user_list
 from organization import organization_runs
-from rooms import client, push_fanout, reconnect, stored_rooms
+from rooms import push_fanout, reconnect, stored_rooms
 from shared.common import BUILD, QUIET, ROOT, Failed, build, describe, run_load, say, stoppable, urgency
 from shared.servers import heraldds
 from signin import forward_auth, sign_in, unix_lookups
@@ -39,12 +37,7 @@ class Mode:
     runs: int
     load: list                                  # the load program's options
     heraldd: list = dataclasses.field(default_factory=list)
-    pinned: bool = False                        # servers on processor 0, the load program on 1
     figures: list = dataclasses.field(default_factory=list)
-
-    def prefix(self, processor):
-        """What a command is started with."""
-        return ["taskset", "-c", str(processor)] if self.pinned else []
 
 
 def at(*path):
@@ -70,28 +63,15 @@ MODES = {
                         "--seconds", 60, "--warmup", 2],
                  figures=[SPREAD, ("deliveries/s", "{:.0f}", at("deliveries_per_second")), *LATENCY, CPU,
                           ("server CPU, cores", "{:.3f}", at("server_cpu_share")), RSS, OWN, OTHERS]),
-    "fanout1": Mode(1, 5, ["--clients", 100, "--publishers", 1, "--rate", 0, "--window", 256, "--size", 300,
-                           "--seconds", 10, "--warmup", 1],
-                    heraldd=["--shards", 1, "--publish-limit", 0], pinned=True,
-                    figures=[("million deliveries/s", "{:.2f}", lambda result: result["deliveries_per_second"] / 1e6),
-                             CPU, ("server CPU, cores", "{:.2f}", at("server_cpu_share")),
-                             ("bytes per delivery", "{:d}", at("wire")), LATENCY[0], LATENCY[1], RSS, OWN, OTHERS]),
-    "idle": Mode(1, 3, ["--idle", "--clients", 10000, "--seconds", 10],
-                 heraldd=["--connections-per-address", 0],
-                 figures=[("server RSS bytes per connection", "{:.0f}", at("server_rss_per_connection")), RSS,
-                          ("server CPU while idle, cores", "{:.4f}", at("server_cpu_share")),
-                          ("time to log in all clients, s", "{:.2f}", at("login_seconds")), OTHERS]),
     "storm": Mode(3, 5, ["--storm", "--clients", 5000], heraldd=["--connections-per-address", 0],
                   figures=[("time to log in all clients, s", "{:.3f}", at("seconds")), LATENCY[0], LATENCY[1],
                            REDIRECTS, SPREAD,
                            ("server CPU s", "{:.2f}", at("server_cpu_seconds")), OWN, OTHERS]),
 }
 
-PARTS = {"reel": "bench/bench_reel", "sends": "bench/sends"}  # programs that measure a part of the server alone
-
 
 def load(mode, servers, words):
-    command = [*mode.prefix(1), f"{BUILD}/bench/load", "--servers", ",".join(server.address for server in servers),
+    command = [f"{BUILD}/bench/load", "--servers", ",".join(server.address for server in servers),
                "--pid", ",".join(str(server.pid) for server in servers), *map(str, mode.load), "--json",
                *(["--progress"] if sys.stderr.isatty() else []), *words]
     for server in servers:
@@ -128,25 +108,23 @@ def show(mode, results):
 
 
 def measure(mode, runs, words):
-    if mode.pinned and len(os.sched_getaffinity(0)) < 2:
-        raise Failed("two cores are required: one for the server, one for the load generator")
     results = []
     for run in range(1, (runs or mode.runs) + 1):
         say(f"run {run}")
         with tempfile.TemporaryDirectory(dir=ROOT / BUILD, prefix="run-") as folder, \
-                heraldds(mode.servers, pathlib.Path(folder).relative_to(ROOT), mode.heraldd, mode.prefix(0)) as servers:
+                heraldds(mode.servers, pathlib.Path(folder).relative_to(ROOT), mode.heraldd) as servers:
             results.append(load(mode, servers, words))
     show(mode, results)
 
 
 def main():
     parser = argparse.ArgumentParser(prog="scripts/bench", description="benchmarks Herald on this machine")
-    parser.add_argument("mode", choices=[*MODES, *PARTS])
+    parser.add_argument("mode", choices=MODES)
     parser.add_argument("--runs", type=int, help="number of runs; the median is reported")
     parser.add_argument("--urgent", action="store_true",
                         help="run at the highest priority (nice -20), for a busy machine; needs root")
     words = sys.argv[1:]
-    pages = {"backup": backup, "client": client, "cluster": cluster, "fanout": fanout, "files": file_runs,
+    pages = {"backup": backup, "cluster": cluster, "fanout": fanout, "files": file_runs,
              "forward": forward_auth, "identity": identity, "replicas": replicas, "reconnect": reconnect, "rooms": stored_rooms,
              "signin": sign_in, "organization": organization_runs, "push": push_fanout, "web": visits, "year": year_runs,
              "unix": unix_lookups, "users": user_list, "apply": site_file}
@@ -156,13 +134,10 @@ def main():
     arguments = parser.parse_args(words[:cut])
     try:
         with stoppable(), contextlib.ExitStack() as stack:
-            part = PARTS.get(arguments.mode)
-            build(*([part] if part else ["heraldd", "bench/load"]))
+            build("heraldd", "bench/load")
             describe()
             if arguments.urgent:
                 stack.enter_context(urgency())
-            if part:
-                return subprocess.run([f"{BUILD}/{part}", *words[cut + 1:]], cwd=ROOT, check=False).returncode
             measure(MODES[arguments.mode], arguments.runs, words[cut + 1:])
     except Failed as failure:
         sys.stdout.flush()

@@ -42,13 +42,14 @@ def facts():
     changed = subprocess.run(["git", "-c", f"safe.directory={ROOT}", "status", "--porcelain", "src", "bench"],
                              capture_output=True, text=True, check=False, cwd=ROOT).stdout.strip()
     commit = told(["git", "-c", f"safe.directory={ROOT}", "rev-parse", "--short", "HEAD"])
+    release = re.search(r"\bversion: '([^']+)'", (ROOT / "meson.build").read_text())[1]
     libuv, sqlite = (told(["pkg-config", "--modversion", name]) for name in ("libuv", "sqlite3"))
     return {
         "machine": f"{cpu.group(1) if cpu else os.uname().machine}, {os.cpu_count()} cores, "
                    f"{memory / 2**20:.0f} GiB; load {os.getloadavg()[0]:.2f}",
         "kernel": f"{os.uname().sysname} {os.uname().release}; "
                   f"open files {resource.getrlimit(resource.RLIMIT_NOFILE)[0]}",
-        "versions": f"heraldd at {commit}{' with local changes' if changed else ''}, "
+        "versions": f"heraldd {release} at {commit}{' with local changes' if changed else ''}, "
                     f"{told(['cc', '--version'])}, libuv {libuv}, SQLite {sqlite}",
         "build": f"meson setup {BUILD} {' '.join(RELEASE)} -Dtests=true (assertions enabled)"}
 

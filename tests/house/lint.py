@@ -40,7 +40,7 @@ SYSTEM_CALLS = re.compile(r"(?<![\w.>])(?:socket|bind|listen|accept4?|connect|sh
 DOORS = {
     "sodium.h": "base", "utf8proc.h": "base", "crypt.h": "base", "openssl/evp.h": "base", "openssl/kdf.h": "base",
     "expat.h": "lists", "minizip/unzip.h": "lists", "yaml.h": "lists", "cbor.h": "auth",
-    "yyjson.h": "wire", "uv.h": "net", "idn2.h": "net", "liburing.h": "net",
+    "yyjson.h": "wire", "uv.h": "net", "idn2.h": "net",
     "sqlite3.h": "store", "libdeflate.h": "store", "raft.h": "cluster", "llhttp.h": "http", "wslay/wslay.h": "http",
     "qrencode.h": "http", "lber.h": "ldap", "ini.h": "daemon", "ares.h": "client", "histedit.h": "cli", "editline/readline.h": "cli",
     "seccomp.h": "daemon",

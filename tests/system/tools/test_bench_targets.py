@@ -1,5 +1,6 @@
 """scripts/bench exits with status 1 after a missed target. Invented results replace the measurements."""
 
+import re
 import contextlib
 import dataclasses
 import json
@@ -43,7 +44,7 @@ def test_the_header_names_the_programs_that_were_measured(mode, result, tmp_path
     monkeypatch.setattr(mode, "run", lambda *_: result)
     assert mode.main(["--programs", str(tmp_path)]) == 0
     output = capsys.readouterr().out
-    assert str(tmp_path) in output and "meson setup" not in output and "heraldd at" not in output
+    assert str(tmp_path) in output and "meson setup" not in output and not re.search(r"heraldd \S+ at ", output)
 
 
 def test_a_full_run_of_the_account_benchmark_includes_openldap():
