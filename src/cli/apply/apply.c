@@ -221,8 +221,9 @@ static enum exits conclude(const struct run *run, enum exits outcome) {
          (outcome == EXIT_DONE || run->has_written) && text_line(&rest, &line);)
         say("warning: %.*s", (int)line.len, line.ptr);
     if (outcome != EXIT_DONE) {
-        say(run->has_written ? "the file was applied only in part; run the command again to continue"
-                             : "nothing was changed");
+        say(run->has_written
+                ? "the file may have been applied only in part; run the command again to continue"
+                : "nothing was changed");
         return outcome;
     }
     outcome = output_line(

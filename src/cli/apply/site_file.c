@@ -183,9 +183,11 @@ static void add_bots(struct site_file *file) {
     }
 }
 
-// Deletions come first, so that a renamed object can keep its secret. So do admins, so that the last one can hand over.
+// Deletions come first, so that a renamed object can keep its secret. Admins also come first, so that the last
+// admin can hand over.
 static size_t rank_of(const struct site_object *object) {
-    return (size_t)object->kind * 2 + (object->absent || object->gains_rights ? 0u : 1u);
+    return (size_t)object->kind * 2 +
+           (object->absent || (object->gains_rights && !object->loses_rights) ? 0u : 1u);
 }
 
 static int compare_objects(const void *left, const void *right) {

@@ -54,8 +54,8 @@ struct site_object {
     struct buf body;
     const struct tree_node *members; // NULL if the entry has no such key
     bool absent;
-    bool posts;        // A webhook names this user. The file need not have an entry for it.
-    bool gains_rights; // This user may become an enabled admin.
+    bool posts;                      // A webhook names this user. The file need not have an entry for it.
+    bool gains_rights, loses_rights; // A key makes this user an admin or enabled; a key does the opposite.
 };
 
 struct site_file {    // Start with all zeros.

@@ -24,9 +24,8 @@ static bool is_readable(const struct site_file *file, const char *name, char pat
 // Everybody who reads the file would know such a password, and correcting the file would not change it.
 static bool is_placeholder(const struct site_file *file, const char *value) {
     char path[PLACE_MAX];
-    return (strstr(value, "{{") != NULL && strstr(value, "}}") != NULL) ||
-           str_starts_with(str_of(value), "${") || strstr(value, "secrets/") != NULL ||
-           (value[0] != '\0' && is_readable(file, value, path));
+    return (strstr(value, "{{") != NULL && strstr(value, "}}") != NULL) || value[0] == '$' ||
+           strstr(value, "secrets/") != NULL || (value[0] != '\0' && is_readable(file, value, path));
 }
 
 static int read_file(const struct site_file *file, const char *name, struct buf *text, struct err *err) {
@@ -55,9 +54,10 @@ void site_put_secret(struct site_file *file, const struct site_object *object, c
         site_mistake(file, pair->line, object, pair->key, "the entry also has %s; keep only one",
                      section->secret_key);
     } else if (!is_path && is_placeholder(file, value)) {
-        site_mistake(file, pair->line, object, pair->key,
-                     "this looks like a path or an unfilled template; write %s, or the secret itself",
-                     section->secret_file_key);
+        site_mistake(
+            file, pair->line, object, pair->key,
+            "this looks like a path or an unfilled template; put the secret into a file, and write %s",
+            section->secret_file_key);
     } else if (is_path && read_file(file, value, &text, &err) != 0) {
         site_mistake(file, pair->line, object, pair->key, "%s", err.text);
     } else {

@@ -130,7 +130,7 @@ static bool plan_present(struct site_entry *entry, const struct app *before, str
     if (!app_prepare(&server, &request, edit, &change, entry->refusal)) return reword(entry);
     if (!has_secret && needs_secret(&edit->app.settings))
         return SITE_REFUSE(entry, "client_secret",
-                           "this application needs a secret; supply its present one, or create one with: "
+                           "this application needs a secret; supply its current secret, or create one with: "
                            "openssl rand -hex 32");
     if (before == NULL)
         return plan->apps++ < APPS_MOST

@@ -24,7 +24,7 @@ static bool read_options(struct site_entry *entry, struct room_options *options)
            SITE_REFUSE(entry, "max_age", "must be a duration from 1s to 36500d, such as 90d, or default");
 }
 
-// The former limit uses the planned setting too, so that a repeat after an interruption decides alike.
+// The former limit uses the planned setting too, so that a repeat after an interruption reaches the same decision.
 static uint64_t age_limit(const struct site_entry *entry, const struct room_options *options) {
     return options->max_age_ms != 0 ? options->max_age_ms : entry->plan->history_age_ms;
 }

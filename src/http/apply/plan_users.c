@@ -85,9 +85,10 @@ static bool check_address_is_free(struct site_entry *entry, const char *field, c
                     : store_find_verified(entry->plan->store, fold, &owner, &entry->err);
     if (found < 0) return site_refuse_storage(entry);
     return (found == 0 && !site_is_marked(entry, "verified address", str_of(fold))) ||
-           SITE_REFUSE(entry, field,
-                       "this is the verified e-mail address of %s; change that user's address first",
-                       found == 1 ? owner.login : "another user in the file");
+           SITE_REFUSE(
+               entry, field,
+               "this is the verified e-mail address of %s; change that user's address in an earlier run",
+               found == 1 ? owner.login : "another user in the file");
 }
 
 static bool read_email(struct site_entry *entry, struct user *user) {
@@ -197,12 +198,16 @@ static const char *warning_for(const struct site_entry *entry, const struct acco
                                const struct account *after) {
     if (before->disabled && !after->disabled)
         return "remove disabled: no after this run, or every run enables the account again";
+    if (!before->disabled && after->disabled && before->admin)
+        return "this admin's outgoing webhooks are paused, and some access may remain; herald user disable "
+               "LOGIN lists it";
     if (!before->disabled && after->disabled)
         return "some access may remain; herald user disable LOGIN lists it";
     if (before->admin && !after->admin)
         return "any outgoing webhook that this admin has configured is paused; check herald webhook list";
     if (before->has_secret || value_member(entry->body, "password") == NULL) return NULL;
-    return "the account has no password, because the initial one applies only to a new user; use herald user "
+    return "the account has no password, because initial-password applies only to a new user; use herald "
+           "user "
            "link LOGIN";
 }
 

@@ -26,7 +26,7 @@ READER_MISTAKES = {
     "users:\n  ida: {<<: {}, <<: {}}": "to merge several mappings",
     "users:\n  ida: " + "{<<: " * 9 + "{}" + "}" * 9: "8 levels of merge keys",
     **{f"users:\n  ida: {{initial-password: '{text}'}}": "a path or an unfilled template"
-       for text in ("{{ vault_password }}", "${PASSWORD}", "secrets/ida", "/etc/passwd")},
+       for text in ("{{ vault_password }}", "${PASSWORD}", "$PASSWORD", "secrets/ida", "/etc/passwd")},
     "users:\n  ida: {name: {{ name }} }": "template",
     "users:\n  ida: {name: !vault x}": "YAML tag",
     "---\nusers: {}": "a second document",

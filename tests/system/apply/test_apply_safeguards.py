@@ -133,6 +133,8 @@ def test_lower_retention_and_an_open_server_need_the_printed_command(site):
 def test_the_last_admin_stays_and_can_hand_over_in_any_order(site):
     for keys in {"admin": False}, {"disabled": True}:
         assert "no other admin has a password" in site.refusal({"users": {"ida": keys, "new": {"admin": True}}})
+    for flag in True, False:
+        assert site.apply({"users": {"ida": {"admin": flag, "disabled": flag}, "new": ADMIN}}, "--dry-run")
     assert site.converge({"users": {"ida": {"admin": False}, "new": ADMIN}}) == [
         "user new: created", "user ida: changed admin (was yes)"]
 
