@@ -1161,7 +1161,7 @@ class Stream {
     const lacks = !features.includes("presence")
       ? "presence or members events, and cannot resume from a message's ID"
       : missing.length > 0 && `${features.includes("rooms") ? missing.join(" or ") : "updated or typing"} events`;
-    this.#features = lacks ? undefined : features;
+    this.#features = lacks || this.#on.websocket ? undefined : features; // A refused WebSocket has no status.
     const requested = usable.filter((name) => !usable.includes("details") || !["presence", "members"].includes(name));
     return {
       events: requested.map((name) => (name === "thread" ? "threads" : name)).join() || undefined,
