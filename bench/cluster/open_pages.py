@@ -1,6 +1,7 @@
 """The open pages of an organization on three machines. Chromium's requests are recorded once, and light clients send them.
 
-A light client notices a dead connection and pauses between its attempts as clients/javascript/herald.js does."""
+A light client notices a dead connection and pauses between its attempts as clients/javascript/herald.js does. Unlike the page, it
+repeats only the failed request, and never abandons an attempt, so the benchmark reports the longest attempt."""
 
 import contextlib
 import dataclasses
@@ -23,7 +24,7 @@ from herald_harness.veil import trusting
 
 SOURCES = [f"10.0.0.{number}" for number in range(20, 220)]
 MARK = re.compile(rb'"content":"(mark-[\w-]+)"')
-LOOK_SECONDS = 0.25     # A light client notices a closed connection within this time.
+POLL_SECONDS = 0.25     # A light client notices a closed connection within this time.
 DEADLINE = 180.0
 
 
@@ -36,7 +37,7 @@ def for_the_site(steps: list[Step]) -> list[Step]:
 
 class Pages(Clients):
     busy_statuses = (502, 503)
-    passing_errors = (OSError,)
+    transient_errors = (OSError,)
 
     def __init__(self, site: FloatingSite, users: list[User]) -> None:
         self.recorded, *others = (user for user in users if user.online)
@@ -53,15 +54,12 @@ class Pages(Clients):
     def connect(self, client: Client, connection: Connection) -> Task[None]:
         return connection.connect(client.address, self.port, self.tls, ADDRESS, NAME)
 
-    def pause_after(self, failures: int) -> float:
-        return float(min(10, 0.25 * 2 ** failures) * self.random.uniform(0.5, 1))
-
     def take_events(self, client: Client, events: bytes) -> None:
         super().take_events(client, events)
-        self.marks[client] += [(mark.decode(), client.heard) for mark in MARK.findall(events)]
+        self.marks[client] += [(mark.decode(), client.last_received) for mark in MARK.findall(events)]
 
     def record(self, lose_power: Callable[[], object]) -> None:
-        """Opens all pages. They return from a first loss together with Chromium, so that it gets the events of their return."""
+        """Opens all pages, and records Chromium during a first power loss, while all pages reconnect."""
         with contextlib.ExitStack() as stack:
             page = Recorder(stack, stack.enter_context(Driver()), f"{ADDRESS}:{PLAIN_PORT}", self.recorded.login)
             visit = for_the_site(page.capture(page.visit))
@@ -74,13 +72,14 @@ class Pages(Clients):
                 finished = threading.Event()
                 lose_power()
                 finished.set()
-                self.outlast(finished)
+                self.keep_connected(finished)
                 self.await_calm()
 
-            first, *rest = for_the_site(page.record(lose_and_return))
-        self.steps = [dataclasses.replace(first, pause=0), *rest]
+            self.steps = for_the_site(page.record(lose_and_return))
         if sum(step.is_stream for step in self.steps) != 1:
             raise Failed(f"the page did not subscribe exactly once: {[step.line for step in self.steps]}")
+        for step in self.steps[:1 + [step.is_stream for step in self.steps].index(True)]:
+            step.pause = 0  # These times were spent waiting for the server.
 
     def await_calm(self) -> None:
         began = time.monotonic()
@@ -89,15 +88,15 @@ class Pages(Clients):
                 raise Failed("the server does not stop sending events")
             time.sleep(0.1)
 
-    def outlast(self, finished: threading.Event) -> None:
+    def keep_connected(self, finished: threading.Event) -> None:
         """Keeps all pages connected until each has reconnected and has the expected event, and `finished` is set."""
         returning = set(self.all)
 
         def stay_connected(client: Client) -> Task[None]:
             while returning or self.unreached or not finished.is_set():
-                patience = client.heard + SILENCE_SECONDS - time.monotonic()
+                patience = client.last_received + SILENCE_SECONDS - time.monotonic()
                 if client.stream and patience > 0:
-                    yield min(patience, LOOK_SECONDS)
+                    yield min(patience, POLL_SECONDS)
                     continue
                 returning.add(client)
                 self.disconnect(client)

@@ -23,6 +23,7 @@ from collections.abc import Callable
 
 from cluster.open_pages import Pages
 from organization.population import User, note, populate
+from organization.recorder import SILENCE_SECONDS
 from shared.common import ROOT, Failed, say
 from shared.figures import table
 from year.processes import cpu_time
@@ -45,6 +46,8 @@ class Outage:
     shown_in_chromium: float
     ended: float
     cpu: dict[str, float]
+    longest_attempt: float = 0
+    cpu_of_return: float = 0    # Herald's CPU time when the machine boots again. A restart includes that work.
 
 
 class CpuMeter:
@@ -70,11 +73,11 @@ class CpuMeter:
         return {program: total - self.start[program] for program, total in self.read().items()}
 
 
-def check_delivery(login: str, received: list[str], acknowledged: list[str]) -> None:
+def check_delivery(place: str, received: list[str], acknowledged: list[str]) -> None:
     surplus = collections.Counter(received)
     surplus.subtract(acknowledged)
     if wrong := {mark: count for mark, count in surplus.items() if count}:
-        raise Failed(f"the page of {login} has lost (-) or doubled (+) messages: {wrong}")
+        raise Failed(f"{place} has lost (-) or doubled (+) messages: {wrong}")
 
 
 class Trial:
@@ -126,7 +129,7 @@ class Trial:
 
         pages, finished, holder = self.pages, threading.Event(), self.site.await_settled()
         pages.await_calm()
-        pages.reconnects = pages.retries = pages.longest_wait = 0
+        pages.reconnects = pages.retries = pages.longest_attempt = 0
         self.announce()
         with concurrent.futures.ThreadPoolExecutor(2) as pool, contextlib.ExitStack() as stack:
             stack.callback(finished.set)
@@ -134,25 +137,44 @@ class Trial:
             time.sleep(phase)
             meter, began = CpuMeter(self.site), time.monotonic()
             writing = pool.submit(write_again)
-            pages.outlast(finished)
+            stack.callback(writing.result)  # Its error explains why the pages wait.
+            pages.keep_connected(finished)
             ended, cpu = time.monotonic() - began, meter.used()
             posting.result()
             written, shown_in_chromium = writing.result()
         delays = sorted(dict(marks)[self.in_general[-1]] - began for marks in pages.marks.values())
-        outage = Outage(written, delays[math.ceil(len(delays) * 0.99) - 1], shown_in_chromium, ended, cpu)
+        outage = Outage(written, delays[math.ceil(len(delays) * 0.99) - 1], shown_in_chromium, ended, cpu, pages.longest_attempt)
         say(f"  written after {written:.1f} s, shown after {delays[0]:.1f} to {delays[-1]:.1f} s, over after {ended:.1f} s; "
-            f"{pages.reconnects} reconnects, {pages.retries} retries, slowest response {pages.longest_wait:.1f} s; CPU: "
+            f"{pages.reconnects} reconnects, {pages.retries} retries, longest attempt {pages.longest_attempt:.1f} s; CPU: "
             + ", ".join(f"{program} {used:.2f} s" for program, used in cpu.items()))
         if not self.site.nodes[holder].running():
+            self.check_history("@general", self.in_general)
+            self.check_history(self.author.user.rooms[0], self.in_group)
+            meter = CpuMeter(self.site)
             self.site.boot(holder)
+            self.site.await_settled()
+            pages.await_calm()
+            outage.cpu_of_return = meter.used()["Herald"]
         return outage
+
+    def check_history(self, room: str, acknowledged: list[str]) -> None:
+        stored, before = list[str](), ""
+        while True:
+            status, page = self.site.request("GET", f"/v1/messages?to={room}{before}", headers={"Cookie": self.author.cookie})
+            if status != 200:
+                raise Failed(f"the survivors respond with status {status} for the history of {room}")
+            if not page["messages"]:
+                return check_delivery(f"the history of {room}", stored, acknowledged)
+            stored += re.findall(r"mark-[\w-]+", str(page["messages"]))
+            before = f"&before={min(message['id'] for message in page['messages'])}"
 
     def check(self) -> None:
         """A page that is signed out has already failed the run with an unexpected status."""
         self.pages.await_calm()
         for client, marks in self.pages.marks.items():
             is_member = self.author.user.rooms[0] in client.user.rooms
-            check_delivery(client.user.login, [mark for mark, _ in marks], self.in_general + self.in_group * is_member)
+            check_delivery(f"the page of {client.user.login}", [mark for mark, _ in marks],
+                           self.in_general + self.in_group * is_member)
         check_delivery("Chromium", re.findall(r"mark-all-\d+-end", " ".join(self.chat.texts())), self.in_general)
         say(f"each of {len(self.in_general + self.in_group)} acknowledged messages reached each of its pages once")
 
@@ -190,7 +212,8 @@ def report(results: list[tuple[Outage, Outage]]) -> None:
 
     def figures(outage: Outage) -> dict[str, float]:
         return {"Writes resume": outage.written, "99% of the pages show the message": outage.shown,
-                "Chromium shows it": outage.shown_in_chromium, "The last request ends": outage.ended} | {
+                "Chromium shows it": outage.shown_in_chromium, "The last request ends": outage.ended,
+                "The longest attempt to subscribe": outage.longest_attempt} | {
                     f"CPU time of {program}": used for program, used in outage.cpu.items()}
 
     losses, restarts = zip(*results)
@@ -199,8 +222,11 @@ def report(results: list[tuple[Outage, Outage]]) -> None:
         for name in figures(losses[0])])))
     ratios = [loss.cpu["Herald"] / restart.cpu["Herald"] for loss, restart in results]
     say(f"Herald's CPU time for a power loss, as a multiple of that for a restart: {spread(ratios)}")
+    say(f"Herald's CPU time when the machine returns: {spread([loss.cpu_of_return for loss in losses])}")
     targets = {"the time until writes resume": ([loss.written for loss in losses], WRITE_SECONDS),
-               "the time until the pages show the message": ([loss.shown for loss in losses], SHOW_SECONDS),
+               "the time until the pages show the message": ([max(loss.shown, loss.shown_in_chromium) for loss in losses],
+                                                             SHOW_SECONDS),
+               "the longest attempt": ([loss.longest_attempt for loss in losses], SILENCE_SECONDS),
                "Herald's CPU time": (ratios, CPU_RATIO)}
     if missed := [f"{what} misses its target of {most}" for what, (values, most) in targets.items()
                   if statistics.median(values) > most]:

@@ -19,7 +19,6 @@ from shared.common import Failed
 # A UUID, a message ID or a login.
 IDENTIFIER = re.compile(r"[0-9a-f]{8}-[0-9a-f-]{27}|\d{16}|[a-z]{6,9}\d{5}")
 RANDOM_PAUSE = 1.0      # A longer pause is taken for the mean of a random delay.
-RETRY_SECONDS = 2.0
 
 
 def personalize(request: str, identifiers: dict[str, str], cookie: str, cursor: str) -> bytes:
@@ -47,20 +46,20 @@ class Client:
         self.cookie = self.cursor = ""
         self.stream: socket.socket | None = None
         self.chunks = self.events = b""     # the incomplete ends of the stream, with and without its framing
-        self.heard = 0.0
+        self.last_received = 0.0
         self.response_bytes = self.stream_bytes = 0
 
 
 class Clients:
     """A thread reads all subscriptions, so that they never fill up while the main thread waits for the browser."""
     busy_statuses: tuple[int, ...] = (503,)
-    passing_errors: tuple[type[Exception], ...] = ()
+    transient_errors: tuple[type[Exception], ...] = ()
 
     def __init__(self, port: int, users: list[User], recorded: User) -> None:
         self.port, self.random = port, random.Random(1)
         self.all = [Client(index, user, recorded) for index, user in enumerate(users)]
         self.requests = self.retries = 0
-        self.last_event = self.last_reload = self.longest_wait = 0.0
+        self.last_event = self.last_reload = self.longest_attempt = 0.0
         self.expected, self.unreached = re.compile(b""), set[Client]()
         self.streams: dict[int, Client] = {}
         self.poller, self.lock, self.closed = select.epoll(), threading.RLock(), threading.Event()
@@ -105,7 +104,7 @@ class Clients:
 
     def _receive(self, client: Client, data: bytes) -> None:
         client.stream_bytes += len(data)
-        client.heard = time.monotonic()
+        client.last_received = time.monotonic()
         client.chunks += data
         size = None
         while size != 0 and (start := client.chunks.find(b"\r\n") + 2) > 1:
@@ -120,7 +119,7 @@ class Clients:
 
     def take_events(self, client: Client, events: bytes) -> None:
         if events.count(b"\ndata: ") > events.count(b"\nevent: heartbeat\n"):
-            self.last_event = client.heard
+            self.last_event = client.last_received
             if b"event: changed" in events or b'"missed"' in events:
                 self.last_reload = self.last_event
         if (start := events.rfind(b"\nid: ")) >= 0:
@@ -132,7 +131,8 @@ class Clients:
         return connection.connect(client.address, self.port, None)
 
     def pause_after(self, failures: int) -> float:
-        return RETRY_SECONDS * self.random.uniform(0.5, 1.5)
+        """Returns the backoff of clients/javascript/herald.js."""
+        return float(min(10, 0.25 * 2 ** failures) * self.random.uniform(0.5, 1))
 
     def _hold(self, client: Client, connection: Connection) -> None:
         with self.lock:
@@ -148,6 +148,8 @@ class Clients:
         self.requests += 1
         client.response_bytes += len(response.head) + 4 + len(response.body)
         if response.status in self.busy_statuses:
+            if seconds := re.search(r"\nRetry-After: (\d+)", response.head):
+                yield float(seconds[1])
             return False
         # A recorded ETag can be out of date, or belong to the recorded user's own data.
         if response.status != step.status and {response.status, step.status} != {200, 304}:
@@ -169,13 +171,11 @@ class Clients:
                 if (delay := due - time.monotonic()) > 0:
                     yield delay
                 for failures in itertools.count(2):     # The end of a page's subscription is its first failure.
-                    with contextlib.suppress(*self.passing_errors):
-                        began = time.monotonic()
+                    with contextlib.suppress(*self.transient_errors):
                         if connection is None:
-                            connection = Connection()
+                            connection, began = Connection(), time.monotonic()
                             yield from self.connect(client, connection)
                         if (yield from self._send(client, connection, step)):
-                            self.longest_wait = max(self.longest_wait, time.monotonic() - began)
                             break
                     if connection:
                         connection.close()
@@ -183,6 +183,7 @@ class Clients:
                     self.retries += 1
                     yield self.pause_after(failures)
                 if step.is_stream and connection:
+                    self.longest_attempt = max(self.longest_attempt, time.monotonic() - began)
                     self._hold(client, connection)
                     connection, due = None, max(due, time.monotonic())  # The page's later delays begin here.
         finally:

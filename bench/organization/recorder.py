@@ -20,7 +20,7 @@ from web.visits import OBSERVER, Relay, Request
 
 QUIET_SECONDS = 0.5
 DEADLINE = 120.0
-SILENCE_SECONDS = 11    # In a cluster, the page always has this timeout, after which it takes a connection for dead.
+SILENCE_SECONDS = 11    # In a cluster, a visible page has this timeout, after which it takes a connection for dead.
 ABSENCE_MS = 600_000    # A page that is not in use has had no input for this long.
 
 # Math.random() stays near its mean, so that a recording has the average of each random delay.

@@ -4,7 +4,7 @@
 //   batch:        [envelope 1|body 1][envelope 3|body 3] ...     to a Herald server, which sent frame 2
 //                 [frame 1][frame 3] ...                         to a third-party server
 //
-// Copying frames into a batch is cheaper than one sendmsg iovec per frame (bench/parts/sends.c), and links at
+// Copying frames into a batch is cheaper than one sendmsg iovec per frame (docs/decisions/0014-tried-and-dropped.md), and links at
 // the same position share a batch.
 #include "stream/links/link_output.h"
 

@@ -23,7 +23,7 @@ def test_each_page_gets_every_message_once_through_a_power_loss_and_a_restart(tm
 @pytest.mark.parametrize("received", ["a", "aab", "abc"])
 def test_a_lost_doubled_or_unknown_message_fails_the_run(received):
     power_loss.check_delivery("ann", list("ba"), list("ab"))
-    with pytest.raises(Failed, match="the page of ann"):
+    with pytest.raises(Failed, match="ann has lost"):
         power_loss.check_delivery("ann", list(received), list("ab"))
 
 

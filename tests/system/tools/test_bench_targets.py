@@ -1,9 +1,9 @@
 """scripts/bench exits with status 1 after a missed target. Invented results replace the measurements."""
 
-import re
 import contextlib
 import dataclasses
 import json
+import re
 
 import pytest
 from identity import identity, user_list
