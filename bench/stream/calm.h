@@ -1,14 +1,8 @@
-// Runs without activities: many idle connections, and many logins at once.
+// Logs many clients in at once, and publishes nothing.
 #pragma once
 
 #include "crowd.h"
 #include "shared/histogram.h"
-
-struct idle_report {
-    struct reading before, in, after; // nobody connected; all logged in; all have stayed
-};
-
-int idle_run(struct crowd *crowd, const struct options *options, struct idle_report *report, struct err *err);
 
 struct storm_report {
     struct reading before, after;

@@ -1,7 +1,7 @@
 // The load program: connects clients, publishes, checks every delivery, measures. `load --help` tells the
 // options.
 //
-//   options ──► crowd: connect, log in, follow REDIRECT ──► traffic | idle | storm ──► report
+//   options ──► crowd: connect, log in, follow REDIRECT ──► traffic | storm ──► report
 //                 └── dialect: seed 004, NATS, Redis, MQTT ──┘
 //
 // One thread and one epoll, so that it can be given a processor of its own. It reports its own share of one:
@@ -45,13 +45,6 @@ static int run_load(struct crowd *crowd, const struct options *options, struct e
     return result;
 }
 
-static int run_idle(struct crowd *crowd, const struct options *options, struct err *err) {
-    struct idle_report report;
-    if (idle_run(crowd, options, &report, err) != 0) return -1;
-    report_idle(options, crowd, &report);
-    return 0;
-}
-
 static int run_storm(struct crowd *crowd, const struct options *options, struct err *err) {
     static struct storm_report report;
     int result = storm_run(crowd, options, &report, err);
@@ -68,7 +61,6 @@ static int run(const struct options *options, struct err *err) {
     if (result == 0) {
         switch (options->mode) {
         case MODE_LOAD: result = run_load(&crowd, options, err); break;
-        case MODE_IDLE: result = run_idle(&crowd, options, err); break;
         case MODE_STORM: result = run_storm(&crowd, options, err); break;
         }
     }

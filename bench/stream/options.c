@@ -32,12 +32,11 @@ static const char help[] =
     "  --stuck N          the last N clients never read, and do not count as subscribers (0)\n"
     "  --pace N           number of concurrent logins (64; with --storm, all)\n"
     "  --begin N          spread the clients over the first N servers (all; with --storm, 1)\n"
-    "  --seconds S        how long to measure, or to stay idle (5)\n"
+    "  --seconds S        how long to measure (5)\n"
     "  --warmup S         warm-up time, in which deliveries are verified but not measured (1)\n"
     "  --deadline S       timeout for logins and for the last deliveries (10)\n"
     "  --pid PID,...      server processes whose CPU time and memory are reported\n"
     "  --login FILE       file with one USERNAME PASSWORD line per user (log in anonymously)\n"
-    "  --idle             only connect and log in, and report the memory per connection\n"
     "  --storm            connect all clients at once, and report the time and the redirects\n"
     "  --json             print the report as one JSON object\n"
     "  --progress         print progress to stderr every second\n\n"
@@ -170,7 +169,6 @@ int options_parse(struct options *options, int argc, char **argv, struct err *er
                                    {"header", required_argument, NULL, HEADER},
                                    {"tls", no_argument, &tls, 1},
                                    {"help", no_argument, NULL, HELP},
-                                   {"idle", no_argument, &mode, MODE_IDLE},
                                    {"storm", no_argument, &mode, MODE_STORM},
                                    {"json", no_argument, &json, 1},
                                    {"progress", no_argument, &progress, 1},

@@ -12,7 +12,7 @@
 
 #define OPTIONS_MAX_SERVERS 16
 
-enum mode { MODE_LOAD, MODE_IDLE, MODE_STORM };
+enum mode { MODE_LOAD, MODE_STORM };
 
 struct options {
     enum mode mode;

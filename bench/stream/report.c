@@ -123,38 +123,6 @@ void report_traffic(const struct options *options, const struct crowd *crowd,
     print_disturbance(from, to);
 }
 
-// --- idle --------------------------------------------------------------------------------------------------
-
-void report_idle(const struct options *options, const struct crowd *crowd, const struct idle_report *report) {
-    double stayed = print_seconds(&report->in, &report->after);
-    double cpu = report->after.servers_cpu - report->in.servers_cpu;
-    double each =
-        ((double)report->after.servers_rss - (double)report->before.servers_rss) / (double)crowd->count;
-    double login = print_seconds(&report->before, &report->in);
-    if (options->json) {
-        json_begin("idle", crowd);
-        print_json_number("login_seconds", login);
-        print_json_number("seconds", stayed);
-        if (options->gauge.count > 0) {
-            print_json_count("server_rss_before", report->before.servers_rss);
-            print_json_count("server_rss", report->after.servers_rss);
-            print_json_number("server_rss_per_connection", each);
-            print_json_number("server_cpu_share", print_ratio(cpu, stayed));
-        }
-        print_json_number("others_cpu", print_others(&report->before, &report->after));
-        print_json_end(NULL);
-        return;
-    }
-    text_places(crowd);
-    printf("%-12s %.2f s until all were logged in; then %.2f s idle\n", "time", login, stayed);
-    if (options->gauge.count > 0) {
-        printf("%-12s RSS %.1f MiB, %.1f MiB before: %.0f bytes per connection\n", "servers",
-               PRINT_MIB(report->after.servers_rss), PRINT_MIB(report->before.servers_rss), each);
-        printf("%-12s CPU %.2f %% of a core while idle\n", "", 100 * print_ratio(cpu, stayed));
-    }
-    print_disturbance(&report->before, &report->after);
-}
-
 // --- storm -------------------------------------------------------------------------------------------------
 
 void report_storm(const struct options *options, const struct crowd *crowd, const struct storm_report *report,

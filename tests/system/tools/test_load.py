@@ -84,15 +84,6 @@ def test_clients_that_are_stuck_are_cut_off_and_all_others_hear_everything(start
     server.wait_log(r"lapped=2\b", msg="stopped")
 
 
-def test_idle_connections_are_counted_and_measured(start):
-    server = start(log_level="info")
-    report = load([server], "--idle", clients=300, seconds=0.2, pid=pids(server))
-    assert report["logged_in"] == 300
-    assert report["server_rss_per_connection"] > 0
-    server.stop()
-    server.wait_log(r"accepted=300\b", msg="stopped")
-
-
 def test_a_storm_at_one_server_is_spread_over_all_and_counted(start):
     servers = tree(start)
     report = load(servers, "--storm", clients=300, pid=pids(*servers))
