@@ -1,9 +1,11 @@
 """Which changes by hand a site file undoes, and what never follows from a file."""
 
 import base64
+import contextlib
 import hmac
 import re
 import shlex
+import sqlite3
 
 import pytest
 from herald_harness.backups import restore
@@ -79,6 +81,23 @@ def test_a_file_stays_valid_when_its_expiry_date_has_passed(site):
     await_disabled(provider, tom)
     assert site.converge({"users": {"tom": {"expires": date}}}) == []
     assert "in the past" in site.refusal({"users": {"tom": {"expires": date, "disabled": False}}})
+
+
+def test_an_expired_token_causes_a_warning_and_is_not_created_again(site):
+    with contextlib.closing(sqlite3.connect(f"{site.server.directory}/state.db", timeout=60)) as database, database:
+        database.execute("UPDATE tokens SET expires_ms = unixepoch('2020-01-01') * 1000")
+    token = PROMETHEUS | {"expires": "2020-01-01T00:00:00Z"}
+    done = site.attempt({"tokens": {"prometheus": token}})
+    assert done.stdout == "changed 0\n" and "warning: token prometheus: it has expired" in done.stderr
+    assert "in the past" in site.refusal({"tokens": {"prometheus": token | {"token-secret": secret("another")}}})
+
+
+def test_the_limit_on_applications_counts_the_existing_and_the_deleted_ones(site):
+    apps = {f"app{number}": {"redirect": "https://app.example/cb", "public": True, "everyone": True} for number in range(1000)}
+    site.apply({"apps": {"app0": apps.pop("app0")}})
+    error, _ = site.refusal({"apps": apps}).splitlines()
+    assert "app999" in error and "the limit is 1000 applications" in error
+    assert len(site.apply({"apps": apps | {"wiki": {"absent": True}}}, "--dry-run")) == 1000
 
 
 @pytest.mark.parametrize("command", ["delete tom", "modify tom --login thomas", "delete monitoring"])
