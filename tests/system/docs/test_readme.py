@@ -76,13 +76,14 @@ def test_its_figures_are_those_that_were_measured(row):
     page, heading, first, column, unit = FIGURES[row]
     table, own = figures(page), PERFORMANCE[row]
     assert number_in(own) == pytest.approx(number_in(table[heading, first][column]) * unit, rel=0.01)
-    assert re.search(r"commit (\w{8})", README)[1] in (ROOT / "docs" / "benchmarks" / page).read_text()
+    measured = re.findall(r"heraldd (\S*) ?at \w{8}", (ROOT / "docs" / "benchmarks" / page).read_text())
+    assert set(measured) == {re.search(r"ran on\srelease ([\d.]+),", README)[1]}
 
 
 def test_its_failover_times_are_those_that_were_measured():
-    page = (ROOT / "docs/benchmarks/README.md").read_text()
-    measured = re.findall(r"(?m)^\| A (?:message is acknowledged|page that only reads.*?) \| ([\d.]+ s)", page)
-    assert len(measured) == 2 and re.findall(r"(?:writes resume|reads) after ([\d.]+ s)", README) == measured
+    table = figures("README.md")
+    measured = [number_in(table["Cluster failover", row][0]) for row in ("Writes resume", "99% of the pages show the message")]
+    assert [float(time) for time in re.findall(r"(?:writes resume|next message) after ([\d.]+) s", README)] == measured
 
 
 @pytest.fixture
