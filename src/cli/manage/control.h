@@ -8,7 +8,7 @@
 #include "cli/say.h"
 #include "wire/value.h"
 
-#define CONTROL_LINE_MOST   16384u      // bytes of a command, with its newline
+#define CONTROL_LINE_MOST   4096u       // bytes of a command, with its newline
 #define CONTROL_ANSWER_MOST (20u << 20) // bytes
 
 #define CONTROL_UNKNOWN_COMMAND "unknown control command"

@@ -37,11 +37,13 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define LINE_MAX_BYTES 16384u
-#define LINE_DEPTH     9u // fits the value of a claim rule inside the settings of an application
-#define TALKS_MAX      16u
-#define PAGE           1000u       // tokens read from the store at a time
-#define OUT_MAX        (16u << 20) // a list of tokens that nobody reads
+#define LINE_MAX_BYTES 4096u
+#define PLAN_LINE_MAX                                                                                        \
+    16384u            // An entry of a site file has an application together with all of its claim rules.
+#define LINE_DEPTH 9u // fits the value of a claim rule inside the settings of an application
+#define TALKS_MAX  16u
+#define PAGE       1000u       // tokens read from the store at a time
+#define OUT_MAX    (16u << 20) // a list of tokens that nobody reads
 
 struct wish { // a change on its way
     struct proposal proposal;
@@ -357,14 +359,21 @@ static void talk_line(struct talk *talk, struct str line) {
 }
 
 static void talk_read(struct talk *talk) {
-    char bytes[LINE_MAX_BYTES];
-    ssize_t got = recv(sock_fd(talk->sock), bytes, sizeof bytes, MSG_DONTWAIT);
+    char bytes[PLAN_LINE_MAX];
+    size_t limit = talk->plan != NULL ? PLAN_LINE_MAX : LINE_MAX_BYTES;
+    ssize_t got = recv(sock_fd(talk->sock), bytes, limit, MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     struct str input = {.ptr = bytes, .len = got > 0 ? (size_t)got : 0}, line;
     if (got <= 0) talk->over = true;
-    while (!talk->busy && framer_next(&talk->framer, &input, &line) == FRAME_LINE) talk_line(talk, line);
+    while (!talk->busy && framer_next(&talk->framer, &input, &line) == FRAME_LINE) {
+        if (line.len > limit) {
+            talk->over = true;
+            break;
+        }
+        talk_line(talk, line);
+    }
     // One question at a time is what the command asks; more, or a line without end, is not heard.
-    if (input.len > 0 || framer_held(&talk->framer) >= LINE_MAX_BYTES) talk->over = true;
+    if (input.len > 0 || framer_held(&talk->framer) >= limit) talk->over = true;
     if (got > 0) secret_wipe(bytes, (size_t)got); // A command may carry a secret.
     parser_forget(talk->control->parser);
 }
@@ -395,7 +404,7 @@ static void on_ready(void *context, unsigned events) {
         return;
     }
     talk->control = control;
-    framer_init(&talk->framer, LINE_MAX_BYTES);
+    framer_init(&talk->framer, PLAN_LINE_MAX);
     DL_APPEND(control->talks, talk);
     control->count++;
     sock_want(talk->sock, SOCK_WANT_READ);
@@ -435,7 +444,7 @@ struct control *control_open(const struct http_server *server, struct err *err) 
     }
     *control = (struct control){
         .server = server, .loop = loop, .proposer = server->on.proposer, .member = server->member};
-    control->parser = parser_open(LINE_MAX_BYTES, LINE_DEPTH);
+    control->parser = parser_open(PLAN_LINE_MAX, LINE_DEPTH);
     control->mailbox = mailbox_open(loop, control, err);
     control->store = control->mailbox != NULL ? store_open_reader(directory, err) : NULL;
     int fd = control->store != NULL && control->parser != NULL ? listen_at(control, directory, err) : -1;
