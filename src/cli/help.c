@@ -89,7 +89,7 @@ void cli_help_overview(struct buf *out) {
     buf_append_text(
         out,
         "herald is the command-line client for Herald, a server for accounts, single sign-on and messaging.\n"
-        "use: herald COMMAND [SUBCOMMAND] [OPTION...]\n");
+        "use: herald COMMAND [SUBCOMMAND] [OPTION...]");
     for (enum cli_section section = CLI_ADMINISTRATION; section < CLI_SECTION_COUNT; section++) {
         buf_printf(out, "\n%s:\n", cli_section_title(section));
         for (unsigned i = 0; i < CLI_course; i++) {
