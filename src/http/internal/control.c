@@ -38,12 +38,11 @@
 #include <utlist.h>
 
 #define LINE_MAX_BYTES 4096u
-#define PLAN_LINE_MAX                                                                                        \
-    16384u            // An entry of a site file has an application together with all of its claim rules.
-#define LINE_DEPTH 9u // fits the value of a claim rule inside the settings of an application
-#define TALKS_MAX  16u
-#define PAGE       1000u       // tokens read from the store at a time
-#define OUT_MAX    (16u << 20) // a list of tokens that nobody reads
+#define PLAN_LINE_MAX  16384u // fits an application together with its claim rules
+#define LINE_DEPTH     9u     // fits the value of a claim rule inside the settings of an application
+#define TALKS_MAX      16u
+#define PAGE           1000u       // tokens read from the store at a time
+#define OUT_MAX        (16u << 20) // a list of tokens that nobody reads
 
 struct wish { // a change on its way
     struct proposal proposal;
