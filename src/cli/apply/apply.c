@@ -18,7 +18,6 @@
 #define WAIT_MS        60000u // the default of --timeout
 #define RETRY_MS       100
 #define SILENT_WAIT_MS 2000u
-#define ENTRY_MAX      16384u // bytes of the command that plans an entry
 
 struct run {
     const struct args *args;
@@ -105,7 +104,7 @@ static enum exits plan_part(struct run *run, const struct site_object *object, c
     struct buf line = {0};
     int status =
         write_request(&line, object, kind, member != NULL ? yaml_tree_text(&file->tree, member).ptr : NULL);
-    bool fits = line.len <= ENTRY_MAX;
+    bool fits = line.len <= CONTROL_PLAN_LINE_MAX;
     if (status == 0 && fits) control_exchange(run->args, run->fd, buf_str(&line), &run->response);
     buf_wipe(&line);
     if (status != 0) return output_out_of_memory();

@@ -15,8 +15,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define CONTROL_FILE "control.sock"
-#define RETRY_MS     50
+#define RETRY_MS 50
 
 static int socket_path(const struct args *args, char path[PLACE_MAX], struct err *err) {
     char usual[PLACE_MAX];

@@ -6,9 +6,9 @@
 #include "base/buf.h"
 #include "cli/args.h"
 #include "cli/say.h"
+#include "wire/control_socket.h"
 #include "wire/value.h"
 
-#define CONTROL_LINE_MOST   4096u       // bytes of a command, with its newline
 #define CONTROL_ANSWER_MOST (20u << 20) // bytes
 
 #define CONTROL_UNKNOWN_COMMAND "unknown control command"

@@ -26,6 +26,7 @@
 #include "http/signin/token.h"
 #include "net/send.h"
 #include "net/sock.h"
+#include "wire/control_socket.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -37,12 +38,10 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define LINE_MAX_BYTES 4096u
-#define PLAN_LINE_MAX  16384u // fits an application together with its claim rules
-#define LINE_DEPTH     9u     // fits the value of a claim rule inside the settings of an application
-#define TALKS_MAX      16u
-#define PAGE           1000u       // tokens read from the store at a time
-#define OUT_MAX        (16u << 20) // a list of tokens that nobody reads
+#define LINE_DEPTH 9u // fits the value of a claim rule inside the settings of an application
+#define TALKS_MAX  16u
+#define PAGE       1000u       // tokens read from the store at a time
+#define OUT_MAX    (16u << 20) // a list of tokens that nobody reads
 
 struct wish { // a change on its way
     struct proposal proposal;
@@ -358,8 +357,8 @@ static void talk_line(struct talk *talk, struct str line) {
 }
 
 static void talk_read(struct talk *talk) {
-    char bytes[PLAN_LINE_MAX];
-    size_t limit = talk->plan != NULL ? PLAN_LINE_MAX : LINE_MAX_BYTES;
+    char bytes[CONTROL_PLAN_LINE_MAX];
+    size_t limit = talk->plan != NULL ? CONTROL_PLAN_LINE_MAX : CONTROL_LINE_MOST;
     ssize_t got = recv(sock_fd(talk->sock), bytes, limit, MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     struct str input = {.ptr = bytes, .len = got > 0 ? (size_t)got : 0}, line;
@@ -403,7 +402,7 @@ static void on_ready(void *context, unsigned events) {
         return;
     }
     talk->control = control;
-    framer_init(&talk->framer, PLAN_LINE_MAX);
+    framer_init(&talk->framer, CONTROL_PLAN_LINE_MAX);
     DL_APPEND(control->talks, talk);
     control->count++;
     sock_want(talk->sock, SOCK_WANT_READ);
@@ -443,7 +442,7 @@ struct control *control_open(const struct http_server *server, struct err *err) 
     }
     *control = (struct control){
         .server = server, .loop = loop, .proposer = server->on.proposer, .member = server->member};
-    control->parser = parser_open(PLAN_LINE_MAX, LINE_DEPTH);
+    control->parser = parser_open(CONTROL_PLAN_LINE_MAX, LINE_DEPTH);
     control->mailbox = mailbox_open(loop, control, err);
     control->store = control->mailbox != NULL ? store_open_reader(directory, err) : NULL;
     int fd = control->store != NULL && control->parser != NULL ? listen_at(control, directory, err) : -1;

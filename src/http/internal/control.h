@@ -5,8 +5,6 @@
 #include "cluster/log/propose.h"
 #include "store/store.h"
 
-#define CONTROL_FILE "control.sock"
-
 struct control;
 struct http_server;
 struct control *control_open(const struct http_server *server, struct err *err);
