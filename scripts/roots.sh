@@ -184,6 +184,30 @@ unpack_root() {
     touch "$root/var/lib/dpkg/status"
 }
 
+# unpack_missing_packages: adds the packages of HERALD_PACKAGES to the unpacked root that this process runs in.
+unpack_missing_packages() (
+    record=/var/lib/herald-unpacked work=/var/cache/herald-unpacking
+    exec 8>>"$record"
+    flock 8
+    mapfile -t missing < <(listed "$HERALD_PACKAGES" | xargs -r -n 1 | grep -vxFf "$record")
+    [ ${#missing[@]} -gt 0 ] || return 0
+    note "downloading the packages of $HERALD_PACKAGES into the Debian 13 root (needed once)"
+    trap 'rm -rf "$work"' EXIT
+    rm -rf "$work"
+    mkdir -p "$work"/files/{etc,usr,var}
+    host_apt install --yes --download-only --no-install-recommends -o Acquire::Retries=3 "${missing[@]}" &>>"$work/update.log" ||
+        fail_download 'cannot download the packages. Check the network and the free disk space.'
+    # The files are unpacked aside and then linked, because they replace libraries that dpkg-deb and tar load.
+    printf '%s\0' "$work"/cache/archives/*.deb | xargs -0 -I {} -P "$(nproc)" dpkg-deb --extract {} "$work/files" ||
+        die 'cannot unpack the packages. Check the free disk space.'
+    cp --recursive --no-dereference --link --remove-destination "$work"/files/{etc,usr,var} /
+    # These steps replace the package scripts. Without compiled modules, Python takes several times as long to start.
+    ldconfig
+    ln -sf which.debianutils /usr/bin/which
+    python3 -m compileall -qq -j 0 /usr/lib/python3* || true # Some packages ship files that are not valid Python.
+    printf '%s\n' "${missing[@]}" >&8
+)
+
 # install_root DIR: creates a root in which apt can install more packages. It requires root.
 install_root() {
     local root=$1 settings base

@@ -174,6 +174,24 @@ def test_scripts_run_serves_from_a_fresh_clone(clone, tmp_path, release, change,
         assert inside == [outer_pid, str(user), "/home/user"]
 
 
+def test_an_ordinary_user_gets_further_packages_once(tmp_path):
+    with contextlib.closing(System(12, tmp_path)) as system:
+        shutil.copytree(ROOT / "scripts", system.home / "scripts")
+        (system.home / "scripts/packages").write_text("meson  # program meson\nca-certificates\n")
+        system.run(ROOT_USER, f"chown -R {ORDINARY_USER}:{ORDINARY_USER} .")
+
+        def run_with(packages, command):
+            (system.home / "more").write_text(packages)
+            return system.run(ORDINARY_USER, f"HERALD_PACKAGES=~/more scripts/env {command} 2>&1 || echo status $?")
+
+        refusal = run_with("python3-yaml no-such-package", "echo ran")
+        assert "no-such-package" in refusal and refusal.endswith("free disk space.\nstatus 1\n")
+        parse = """python3 -c 'import os, yaml; print(os.getuid(), yaml.safe_load("[a]"))'"""
+        assert run_with("python3-yaml", parse).endswith(f"(needed once)\n{ORDINARY_USER} ['a']\n")
+        assert run_with("python3-yaml oathtool", "oathtool 00").endswith("(needed once)\n328482\n")
+        assert run_with("python3-yaml", parse) == f"{ORDINARY_USER} ['a']\n"
+
+
 def test_the_tarball_runs_on_a_bare_debian_12(packages, tmp_path):
     (tarball,) = packages.glob("herald-*-linux-*.tar.gz")
     with contextlib.closing(System(12, tmp_path)) as system:

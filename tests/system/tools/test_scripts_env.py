@@ -78,6 +78,14 @@ def test_a_restricted_user_gets_the_sudo_command_if_the_library_is_too_old(clone
     assert done.stderr.rstrip().endswith(r"sudo ./scripts/run --name my\ server")
 
 
+def test_an_ordinary_user_gets_the_sudo_command_for_packaging(clone):
+    shutil.copytree(ROOT / "packaging", clone.path / "packaging")
+    done = clone.run("unshare", "--map-user=4711", "--map-group=4711", "./scripts/package")
+    assert done.returncode == 1
+    assert "Only root can install" in done.stderr and done.stderr.endswith("sudo ./scripts/package\n")
+    assert not (clone.path / "cache").exists()
+
+
 def test_a_mirror_without_a_signature_is_refused(clone):
     for suite in ("trixie", "bookworm", "bullseye"):
         (clone.path / "mirror/dists" / suite).mkdir(parents=True)
