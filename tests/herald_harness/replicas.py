@@ -61,7 +61,10 @@ def call_etcd(node: Server, method: str, request: bytes) -> bytes:
 
 def read_reports(node: Server) -> bytes:
     """Returns etcd's encoded response. It begins with etcd's revision, so it changes with every write to etcd."""
-    return call_etcd(node, "KV/Range", b"\x0a\x03at/\x12\x03at0")  # the keys that start with "at/"
+    request = b"\x0a\x03at/\x12\x03at0"  # the keys that start with "at/"
+    # etcd refuses a read while its leader changes, which happens after each change of the coordinator.
+    response: bytes = eventually(lambda: call_etcd(node, "KV/Range", request), "etcd responds to a read")
+    return response
 
 
 def reports(node: Server) -> list[dict[str, Any]]:
