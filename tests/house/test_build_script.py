@@ -52,6 +52,19 @@ def test_meson_is_set_up_again_only_when_the_runtime_directory_changes(project):
     assert (project.path / "build" / "runtime").read_text() == "\n"
 
 
+def test_a_build_that_moves_into_the_root_forgets_the_compiler_of_the_machine(project, monkeypatch):
+    (project.path / "meson.build").write_text("project('small', 'c')\nexecutable('small', 'small.c')\n")
+    (project.path / "small.c").write_text("int main(void) { return 1; }\n")
+    (project.path / "machine-cc").symlink_to(shutil.which("gcc"))
+    monkeypatch.setenv("CC", str(project.path / "machine-cc"))
+    project.build(in_root="")
+    monkeypatch.delenv("CC")
+    (project.path / "machine-cc").unlink()
+    (project.path / "small.c").write_text("int main(void) { return 7; }\n")
+    project.build()
+    assert subprocess.run([project.path / "build" / "small"], check=False).returncode == 7
+
+
 def test_builds_that_start_together_all_succeed_with_one_setup(project):
     for process in [project.start() for _ in range(3)]:
         finish(process)
