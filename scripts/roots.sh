@@ -77,6 +77,10 @@ find_mirror() {
     # shellcheck disable=SC2016  # apt expands these fields.
     [ -n "$found" ] || found=$(host_apt indextargets --format '$(ORIGIN) $(SUITE) $(REPO_URI)' 'Created-By: Packages' \
         'Component: main' | sed -n 's/^Debian [^ -]* //p' | sed -n 1p)
+    # Debian's cloud images list their mirrors in a file, which does not exist in a root.
+    if [[ $found =~ ^mirror\+file:(.*[^/]) ]]; then
+        found=$(awk '/^[a-z]/ { print $1; exit }' "${BASH_REMATCH[1]}")
+    fi
     if [ -z "$found" ] && unpack_download host_apt debootstrap; then
         found=$(sed -n 's/^DEF_MIRROR="\(.*\)"$/\1/p' "$work/files/usr/sbin/debootstrap")
     fi
@@ -191,16 +195,23 @@ unpack_missing_packages() (
     flock 8
     mapfile -t missing < <(listed "$HERALD_PACKAGES" | xargs -r -n 1 | grep -vxFf "$record")
     [ ${#missing[@]} -gt 0 ] || return 0
-    note "downloading the packages of $HERALD_PACKAGES into the Debian 13 root (needed once)"
+    note "downloading the packages of $HERALD_PACKAGES into the Debian 13 root (needed once; a few minutes)"
     trap 'rm -rf "$work"' EXIT
     rm -rf "$work"
     mkdir -p "$work"/files/{etc,usr,var}
-    host_apt install --yes --download-only --no-install-recommends -o Acquire::Retries=3 "${missing[@]}" &>>"$work/update.log" ||
-        fail_download 'cannot download the packages. Check the network and the free disk space.'
+    [ -z "${HERALD_MIRROR:-}" ] || echo "deb $HERALD_MIRROR $suite main" >/etc/apt/sources.list
+    {
+        host_apt update --error-on=any -o Acquire::Retries=3 &&
+            host_apt install --yes --download-only --no-install-recommends -o Acquire::Retries=3 "${missing[@]}"
+    } &>>"$work/update.log" ||
+        fail_download 'cannot download the packages. Check the network and the free disk space, or set HERALD_MIRROR to another mirror.'
     # The files are unpacked aside and then linked, because they replace libraries that dpkg-deb and tar load.
     printf '%s\0' "$work"/cache/archives/*.deb | xargs -0 -I {} -P "$(nproc)" dpkg-deb --extract {} "$work/files" ||
         die 'cannot unpack the packages. Check the free disk space.'
-    cp --recursive --no-dereference --link --remove-destination "$work"/files/{etc,usr,var} /
+    (
+        trap '' HUP INT TERM # An interruption could leave the root without its C library.
+        cp --recursive --no-dereference --link --remove-destination "$work"/files/{etc,usr,var} /
+    )
     # These steps replace the package scripts. Without compiled modules, Python takes several times as long to start.
     ldconfig
     ln -sf which.debianutils /usr/bin/which

@@ -349,6 +349,8 @@ def repeats():
 
 def packages():
     """Debian packages, installed on a fresh machine; a container."""
+    if os.geteuid() != 0:
+        return Outcome(skipped=["packages: only root can install the packages and boot the test machines"])
     more = {"HERALD_PACKAGES": str(ROOT / "tests" / "packaging" / "packages")}
     for command in (["scripts/env", "true"], ["scripts/package"]):
         status, output = run(command, f"packages-{pathlib.Path(command[0]).name}", PATIENCE, **more)

@@ -179,17 +179,21 @@ def test_an_ordinary_user_gets_further_packages_once(tmp_path):
         shutil.copytree(ROOT / "scripts", system.home / "scripts")
         (system.home / "scripts/packages").write_text("meson  # program meson\nca-certificates\n")
         system.run(ROOT_USER, f"chown -R {ORDINARY_USER}:{ORDINARY_USER} .")
+        # Debian's cloud images name their mirror in this way.
+        system.run(ROOT_USER, """cd /etc/apt; cut -d' ' -f2 sources.list >mirrors
+            echo 'deb mirror+file:///etc/apt/mirrors bookworm main' >sources.list""")
 
-        def run_with(packages, command):
+        def run_with(packages, command, mirror=""):
             (system.home / "more").write_text(packages)
-            return system.run(ORDINARY_USER, f"HERALD_PACKAGES=~/more scripts/env {command} 2>&1 || echo status $?")
+            return system.run(ORDINARY_USER, f"HERALD_MIRROR={mirror} HERALD_PACKAGES=~/more scripts/env {command} 2>&1 || echo status $?")
 
         refusal = run_with("python3-yaml no-such-package", "echo ran")
-        assert "no-such-package" in refusal and refusal.endswith("free disk space.\nstatus 1\n")
+        assert "no-such-package" in refusal and refusal.endswith("another mirror.\nstatus 1\n")
         parse = """python3 -c 'import os, yaml; print(os.getuid(), yaml.safe_load("[a]"))'"""
-        assert run_with("python3-yaml", parse).endswith(f"(needed once)\n{ORDINARY_USER} ['a']\n")
-        assert run_with("python3-yaml oathtool", "oathtool 00").endswith("(needed once)\n328482\n")
+        assert run_with("python3-yaml", parse).endswith(f"minutes)\n{ORDINARY_USER} ['a']\n")
+        assert run_with("python3-yaml oathtool", "oathtool 00").endswith("minutes)\n328482\n")
         assert run_with("python3-yaml", parse) == f"{ORDINARY_USER} ['a']\n"
+        assert "/missing/dists/trixie" in run_with("tmux", "echo ran", mirror="file:/missing")
 
 
 def test_the_tarball_runs_on_a_bare_debian_12(packages, tmp_path):
