@@ -211,7 +211,7 @@ def report(results: list[tuple[Outage, Outage]]) -> None:
         return f"{statistics.median(values):.2f} ({min(values):.2f} to {max(values):.2f})"
 
     def figures(outage: Outage) -> dict[str, float]:
-        return {"Writes resume": outage.written, "99% of the pages show the message": outage.shown,
+        return {"Writes resume": outage.written, "99% of the pages show the next message": outage.shown,
                 "Chromium shows it": outage.shown_in_chromium, "The last request ends": outage.ended,
                 "The longest attempt to subscribe": outage.longest_attempt} | {
                     f"CPU time of {program}": used for program, used in outage.cpu.items()}

@@ -82,7 +82,7 @@ def test_its_figures_are_those_that_were_measured(row):
 
 def test_its_failover_times_are_those_that_were_measured():
     table = figures("README.md")
-    measured = [number_in(table["Cluster failover", row][0]) for row in ("Writes resume", "99% of the pages show the message")]
+    measured = [number_in(table["Cluster failover", row][0]) for row in ("Writes resume", "99% of the pages show the next message")]
     assert [float(time) for time in re.findall(r"(?:writes resume|next message) after ([\d.]+) s", README)] == measured
 
 
