@@ -326,7 +326,7 @@ def test_the_chat_reports_a_rollback_of_the_server_and_keeps_sending(team, brows
 
 
 @pytest.mark.long
-def test_a_reconnect_sends_four_requests_and_still_shows_what_changed(team, browse):
+def test_a_reconnect_sends_three_requests_and_still_shows_what_changed(team, browse):
     # The page would repeat an unfinished search for mentions after the restart. The badge shows that the search has ended.
     team.post("bob", "10a", "before the visit, @ann")
     ann = browse(team).visit("ann", "7b")
@@ -349,7 +349,7 @@ def test_a_reconnect_sends_four_requests_and_still_shows_what_changed(team, brow
     team.post("bob", "7b", "live")
     ann.receives("live")
     assert ann.run("return requests") == [
-        "GET /features", "GET /sessions/self", "GET /activities?rooms=all&events=updated%2Ctyping%2Cdetails%2Cthreads",
+        "GET /sessions/self", "GET /activities?rooms=all&events=updated%2Ctyping%2Cdetails%2Cthreads",
         "GET /read?replies=false"]
 
     team.server.kill()

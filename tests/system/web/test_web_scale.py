@@ -123,8 +123,7 @@ def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
         "reactions of unknown users": {},
         "changes elsewhere": {},
         "poll": {"GET /groups/members": 1},
-        "reconnect": {"GET /features": 1, "GET /sessions/self": 1, "GET /activities": 1, "GET /read": 1, "GET /groups/members": 2,
-                      "GET /": 1},
+        "reconnect": {"GET /sessions/self": 1, "GET /activities": 1, "GET /read": 1, "GET /groups/members": 2, "GET /": 1},
         "new conversation": {"GET /read": 1, "GET /messages": 1, "GET /groups/members": 1},
         "switch": {"GET /messages": 1, "GET /groups/members": 1},
     }
