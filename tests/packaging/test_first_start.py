@@ -185,7 +185,8 @@ def test_an_ordinary_user_gets_further_packages_once(tmp_path):
 
         def run_with(packages, command, mirror=""):
             (system.home / "more").write_text(packages)
-            return system.run(ORDINARY_USER, f"HERALD_MIRROR={mirror} HERALD_PACKAGES=~/more scripts/env {command} 2>&1 || echo status $?")
+            variables = f"HERALD_MIRROR={mirror} HERALD_PACKAGES=~/more"
+            return system.run(ORDINARY_USER, f"{variables} scripts/env {command} 2>&1 || echo status $?")
 
         refusal = run_with("python3-yaml no-such-package", "echo ran")
         assert "no-such-package" in refusal and refusal.endswith("another mirror.\nstatus 1\n")
