@@ -54,7 +54,9 @@ static int put_known(struct http_worker *worker, const struct stream_servers *al
                      const struct member_view *view, bool seen[ROSTER_MEMBERS]) {
     int rc = 0;
     for (size_t i = 0; i < all->count; i++) {
-        const char *name = i == 0 ? worker->settings.name : "", *state = "linked";
+        const char *name = i == 0 ? worker->settings.name : "";
+        // After its start, a node has an empty roster until it has reached a quorum.
+        const char *state = i == 0 && view != NULL ? "joining" : "linked";
         const char *version = i == 0 ? HERALD_VERSION : "";
         const struct stream_server *one = &all->servers[i];
         char address[ADDRESS_HOST_MAX + 16];
@@ -62,7 +64,8 @@ static int put_known(struct http_worker *worker, const struct stream_servers *al
                        one->hostname, one->port);
         for (size_t m = 0; view != NULL && m < view->roster.count; m++) {
             const struct roster_member *member = &view->roster.members[m];
-            if (strcmp(member->server, one->id) != 0) continue;
+            // A node's first report after its start lacks the server ID.
+            if (i == 0 ? strcmp(member->id, view->self) != 0 : strcmp(member->server, one->id) != 0) continue;
             seen[m] = true;
             name = member->name;
             state = member_state(view, m);

@@ -93,6 +93,9 @@ export async function survey(herald) {
     const { servers } = await read(herald, "/v1/servers");
     const cluster = servers[0].state === "linked" ? null : await clusterOf(herald),
       wrong = trouble(cluster);
+    // A node that has just started knows neither its name nor the other nodes until it reaches a quorum.
+    if (servers[0].state === "joining" && !cluster?.members.some((one) => one.name === servers[0].name))
+      throw new Refused(503, { code: "unavailable", detail: sentence(cluster?.trouble ?? "this node is starting") }, 0);
     mark(wrong?.[0]);
     return { servers, cluster, wrong };
   } catch (why) {

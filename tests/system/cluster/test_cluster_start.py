@@ -4,7 +4,7 @@ import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from herald_harness import Deadline, Http, control
+from herald_harness import Deadline, Http, control, eventually
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.directory import Directory, Ldap, bind_request
 from herald_harness.rooms import School
@@ -92,6 +92,18 @@ def test_a_node_accepts_an_admin_as_soon_as_it_is_ready(start, tmp_path):
                 assert not deadline.passed()
         response = control(server, command="admin_link", login=f"admin{attempt}")
         assert response["ok"], response
+
+
+@pytest.mark.long
+def test_a_node_that_starts_without_quorum_does_not_list_itself_as_an_independent_server(cluster):
+    token = control(cluster.members[0], command="token_add", label="monitor")["token"]
+    cluster.await_all_on()
+    cluster.await_same()
+    cluster.stop()
+    cluster.members = [None] * 3
+    with Http(cluster.back(2)) as http:
+        servers = eventually(lambda: http.get("/v1/servers", token=token).json.get("servers"), "the node has started", 60)
+    assert [one["state"] for one in servers] == ["joining"]
 
 
 @pytest.mark.long

@@ -288,6 +288,23 @@ def test_the_link_of_the_demonstration_shows_a_failover_a_lost_federated_server_
 
 @needs_etcd
 @pytest.mark.long
+def test_a_node_that_restarts_without_quorum_is_not_shown_as_a_single_server(start, tmp_path, open_page):
+    cluster = Cluster.of_three(start, tmp_path)
+    window, port = open_page(cluster.members[0]), cluster.members[0].http_port
+    await_cards(window, 3)
+    for number in range(3):
+        cluster.kill(number)
+    cluster.options[0]["http"] = f"127.0.0.1:{port}"
+    cluster.back(0)
+    window.reads("The cluster has no quorum")
+    assert "Single server" not in window.text() and "Outdated" in window.text()
+    await_cards(window, 3)
+    cluster.back(1)
+    await_event(window, "s1 is responding again")
+
+
+@needs_etcd
+@pytest.mark.long
 def test_an_unfit_coordinator_is_replaced_and_cannot_get_its_role_back_at_once(start, tmp_path, open_page):
     cluster = FailingNodes.of_three(start, tmp_path)
     node = cluster.members[cluster.number_of("s3")]
