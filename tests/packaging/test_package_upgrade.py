@@ -4,8 +4,10 @@ import shutil
 import subprocess
 
 import pytest
+from herald_harness import eventually
 from herald_harness.earlier import LEVEL_18, LEVEL_23, earlier_package
 from herald_harness.machine import Machine, need_root
+from herald_harness.server import ROOT
 
 CONF, DEFAULTS = "/etc/herald/herald.conf", "/usr/share/herald/herald.conf"
 RELEASES = {"0.3.0": LEVEL_18, "0.4.0": LEVEL_23}
@@ -129,12 +131,20 @@ def test_an_upgrade_completes_one_that_stopped_at_the_question_of_0_4_0(machine)
     check_running(machine, private=True)
 
 
-def test_the_documented_rollback_keeps_the_file(machine):
+def test_the_documented_rollback_keeps_the_file_and_restores_the_accounts(machine):
+    install(machine, "0.4.0")
+    machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonder")
+    machine.run("herald", "backup", "/srv/before-upgrade.backup")
     install(machine, "current")
     text = edit(machine)
     install(machine, "0.4.0", "--allow-downgrades", "-o", "Dpkg::Options::=--force-confold")
     assert machine.path(CONF).read_text() == text
+    eventually(lambda: "written by a newer Herald" in machine.run("journalctl", "-u", "herald").stdout, "the server refuses")
+    section = (ROOT / "docs/admin/backup.md").read_text().split("### Restore in place")[1]
+    recipe = section.split("```sh")[1].split("```")[0]
+    machine.run("sh", "-ec", recipe.replace("/var/backups/herald/FILE", "/srv/before-upgrade.backup"))
     check_running(machine, private=True)
+    assert "Alice Liddell" in machine.run("herald", "user", "show", "alice", "--data", "/var/lib/herald").stdout
 
 
 def test_the_first_installation_creates_the_file(machine):
