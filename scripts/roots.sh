@@ -240,7 +240,7 @@ create_root() {
     note "downloading Debian 13 and the build dependencies into $root (needed once; about a minute)"
     rm -rf --one-file-system "${root%/*}"/*.half
     case ${root##*/} in
-        build-*) unpack_root "$half" ;;
+        build-*) packages=$(listed "$here/scripts/packages") unpack_root "$half" ;; # HERALD_PACKAGES are added later.
         *) install_root "$half" ;;
     esac
     (cd "$half/etc" && touch resolv.conf hosts passwd group) # This machine's files are mounted over these.
