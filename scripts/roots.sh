@@ -199,12 +199,17 @@ unpack_missing_packages() (
     trap 'rm -rf "$work"' EXIT
     rm -rf "$work"
     mkdir -p "$work"/files/{etc,usr,var}
-    [ -z "${HERALD_MIRROR:-}" ] || echo "deb $HERALD_MIRROR $suite main" >/etc/apt/sources.list
+    if [ -n "${HERALD_MIRROR:-}" ]; then
+        echo "deb $HERALD_MIRROR $suite main" >"$work/sources.list"
+        echo "Dir::Etc::sourcelist \"$work/sources.list\";" >"$work/apt.conf"
+        export APT_CONFIG=$work/apt.conf
+    fi
     {
         host_apt update --error-on=any -o Acquire::Retries=3 &&
             host_apt install --yes --download-only --no-install-recommends -o Acquire::Retries=3 "${missing[@]}"
     } &>>"$work/update.log" ||
-        fail_download 'cannot download the packages. Check the network and the free disk space, or set HERALD_MIRROR to another mirror.'
+        fail_download 'cannot download the packages. Check the network and the free disk space,' \
+            'or set HERALD_MIRROR to another mirror.'
     # The files are unpacked aside and then linked, because they replace libraries that dpkg-deb and tar load.
     printf '%s\0' "$work"/cache/archives/*.deb | xargs -0 -I {} -P "$(nproc)" dpkg-deb --extract {} "$work/files" ||
         die 'cannot unpack the packages. Check the free disk space.'

@@ -190,11 +190,11 @@ def test_an_ordinary_user_gets_further_packages_once(tmp_path):
 
         refusal = run_with("python3-yaml no-such-package", "echo ran")
         assert "no-such-package" in refusal and refusal.endswith("another mirror.\nstatus 1\n")
+        assert "file:/missing trixie" in run_with("tmux", "echo ran", mirror="file:/missing")
         parse = """python3 -c 'import os, yaml; print(os.getuid(), yaml.safe_load("[a]"))'"""
         assert run_with("python3-yaml", parse).endswith(f"minutes)\n{ORDINARY_USER} ['a']\n")
         assert run_with("python3-yaml oathtool", "oathtool 00").endswith("minutes)\n328482\n")
         assert run_with("python3-yaml", parse) == f"{ORDINARY_USER} ['a']\n"
-        assert "file:/missing trixie" in run_with("tmux", "echo ran", mirror="file:/missing")
 
 
 def test_the_tarball_runs_on_a_bare_debian_12(packages, tmp_path):
