@@ -47,7 +47,8 @@ curl() {{
         command curl -sS --fail-with-body "$@" &
         return
     fi
-    command curl -sS --fail-with-body "$@" || status=$?
+    [[ " $* " == *" -f "* ]] || set -- --fail-with-body "$@"  # curl refuses the two options together.
+    command curl -sS "$@" || status=$?
     if [ /dev/stdout -ef /proc/$$/fd/1 ]; then echo; fi  # A JSON response has no final newline.
     return $status
 }}
