@@ -1,8 +1,6 @@
 """The events `presence` and `members`, the list of features, and subscribers that vanish."""
 
-import ctypes
 import socket
-import struct
 import time
 
 import pytest
@@ -17,7 +15,7 @@ from herald_harness.sse import Reader
 from herald_harness.websocket import WebSocket
 
 GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"
-SO_ATTACH_FILTER = 26
+IP_MINTTL = 21
 
 
 def subscribe(start, school, login, query, server=None):
@@ -150,8 +148,7 @@ def test_an_sse_subscriber_that_vanishes_goes_offline(start):
                      f"Authorization: {basic(school['y'].user)}\r\n\r\n".encode())
         assert peer.recv(4096).startswith(b"HTTP/1.1 200")
         assert online(school, "x", school.groups["7b"]) == ["y"]
-        drop_all = ctypes.create_string_buffer(struct.pack("HBBI", 0x06, 0, 0, 0))  # The BPF program "return 0".
-        peer.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(drop_all)))
+        peer.setsockopt(socket.IPPROTO_IP, IP_MINTTL, 255)  # The kernel silently drops packets with a lower TTL.
         eventually(lambda: online(school, "x", school.groups["7b"]) == [], "the server has closed the connection")
 
 

@@ -1,7 +1,6 @@
 // Machines that are slow and machines that are gone: base/liveness.h.
 #include "base/liveness.h"
 
-#include <linux/filter.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -42,9 +41,8 @@ static void close_pair(const int pair[2]) {
 
 // From now on nothing that comes for this socket is heard, as if its machine had lost power.
 static void vanish(int fd) {
-    struct sock_filter nothing = BPF_STMT(BPF_RET | BPF_K, 0);
-    struct sock_fprog program = {.len = 1, .filter = &nothing};
-    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program), 0);
+    int ttl = 255; // The kernel silently drops packets with a lower TTL.
+    assert_int_equal(setsockopt(fd, IPPROTO_IP, IP_MINTTL, &ttl, sizeof ttl), 0);
 }
 
 static void fill(int fd) {
