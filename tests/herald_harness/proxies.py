@@ -139,6 +139,8 @@ class Proxy:
         self.environment |= {"APACHE_CONFDIR": str(root), "APACHE_PID_FILE": f"{self.folder}/pid",
                              "APACHE_RUN_USER": "www-data", "APACHE_RUN_GROUP": "www-data"}
         (enable,) = re.findall(r"(?m)^a2enmod (.*)$", "".join(documented("sh")))
+        if not any((root / "mods-enabled").iterdir()):  # An unpacked package has not enabled its default modules.
+            enable = f"mpm_event alias authz_host deflate dir env reqtimeout {enable}"
         subprocess.run([program("a2enmod"), "-q", *enable.split()], env=self.environment, check=True, timeout=patience())
         return [program("apache2"), "-d", str(root), "-C", f"ServerName {HOST}", "-DFOREGROUND"]
 

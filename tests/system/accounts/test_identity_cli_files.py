@@ -659,13 +659,14 @@ def test_an_export_keeps_whose_file_it_is_but_not_who_may_read_secrets(start, ho
     token = admin(server)
     out.write_text("old")
     out.chmod(0o640)
-    os.chown(out, 12, 34)
+    owner = (12, 34) if os.geteuid() == 0 else (os.geteuid(), os.getegid())  # Only root can give a file away.
+    os.chown(out, *owner)
     link.symlink_to("out.csv")
     for words, mode in (((), 0o640), (("--with-secrets",), 0o600)):
         done = herald_run(home, "export", link, *words, HERALD_SERVERS=url(server), HERALD_TOKEN=token)
         assert done.returncode == DONE and link.is_symlink() and out.read_text().startswith("login,"), done
         there = out.stat()
-        assert (there.st_uid, there.st_gid, there.st_mode & 0o777) == (12, 34, mode)
+        assert (there.st_uid, there.st_gid, there.st_mode & 0o777) == (*owner, mode)
 
 
 @pytest.mark.long

@@ -19,7 +19,7 @@ from herald_harness.cluster import Cluster, ask
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, command_environment, herald, herald_run, url
 from herald_harness.freezer import halt
 from herald_harness.http import Http
-from herald_harness.places import Tmpfs
+from herald_harness.places import Tmpfs, need_root
 from herald_harness.server import ROOT
 
 ACCOUNTS = ["accounts.csv", "accounts.jsonl"]
@@ -378,6 +378,7 @@ def test_settings_that_changed_meanwhile_are_brought_after_an_end(roll, tmp_path
 
 @pytest.mark.parametrize("ways", [(), ("--both-ways",)], ids=["one way", "both ways"])
 def test_a_file_keeps_its_owner_and_a_link_its_end(roll, tmp_path, ways):
+    need_root()
     directory, keys = tmp_path / "mirror", ("kept", "linked", "strange", "unsafe")
     for key in keys:
         roll.do("settings", "set", key, "old")

@@ -38,8 +38,8 @@ def chat(open_window, shared):
 @pytest.fixture
 def shell(open_window, shared):
     """A shell with a prompt, for what happens before and after a chat."""
-    window = open_window("bash --norc --noprofile", HERALD_SERVERS=shared.address, PS1="$ ", HERALD=str(herald()))
-    window.wait(r"^\$|#")
+    window = open_window("env PS1='$ ' bash --norc --noprofile", HERALD_SERVERS=shared.address, HERALD=str(herald()))
+    window.wait(r"^\$")
     return window
 
 

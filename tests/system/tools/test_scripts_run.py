@@ -8,7 +8,6 @@ import stat
 import urllib.request
 
 import pytest
-from herald_harness import run
 from herald_harness.run_script import Checkout, press_ctrl_c, read_to_end, read_until
 
 RUN = "./scripts/run --listen 127.0.0.1:0"
@@ -96,5 +95,5 @@ def test_a_port_in_use_fails_with_the_error_and_a_remedy(checkout):
 
 @pytest.mark.parametrize("option, status", [("--help", 0), ("--version", 0), ("--no-such-option", 2)])
 def test_an_option_that_starts_no_server_prints_only_the_output_of_heraldd(checkout, option, status):
-    direct = run(option)
-    assert read_to_end(checkout.terminal(f"./scripts/run {option}"), status) == (direct.stdout + direct.stderr).splitlines()
+    direct = read_to_end(checkout.terminal(f"build/heraldd {option}"), status)
+    assert read_to_end(checkout.terminal(f"./scripts/run {option}"), status) == direct != []
