@@ -189,7 +189,8 @@ unpack_root() {
 }
 
 # unpack_missing_packages: adds the packages of HERALD_PACKAGES to the unpacked root that this process runs in.
-unpack_missing_packages() (
+# Call it in a subshell, whose exit releases the lock and removes the downloads.
+unpack_missing_packages() {
     record=/var/lib/herald-unpacked work=/var/cache/herald-unpacking
     exec 8>>"$record"
     flock 8
@@ -222,7 +223,7 @@ unpack_missing_packages() (
     ln -sf which.debianutils /usr/bin/which
     python3 -m compileall -qq -j 0 /usr/lib/python3* || true # Some packages ship files that are not valid Python.
     printf '%s\n' "${missing[@]}" >&8
-)
+}
 
 # install_root DIR: creates a root in which apt can install more packages. It requires root.
 install_root() {
