@@ -86,7 +86,7 @@ def _unshare():
 
 def need_root():
     if os.geteuid() != 0:
-        pytest.skip("only root can become another user")
+        pytest.skip("only root can act for another user")
 
 
 SHIM = r"""
