@@ -18,8 +18,8 @@
 //     the lowest rank is promoted. To drop one, the voter with the highest rank is demoted. A standby at
 //     the address of a dead voter is promoted only after that voter has been removed or demoted.
 //  6. Voters change one at a time: a learner (a new etcd member without a vote) is promoted or demoted before
-//     the next change starts. A node whose etcd does not run (`unfit`) is demoted, skipped and not counted in
-//     rule 5 until it reports otherwise.
+//     the next change starts. A node whose etcd does not run or catch up (`unfit`) is demoted, skipped and not
+//     counted in rule 5 until it reports otherwise.
 //  7. A voter that has been offline for `replace_after` is demoted if a standby can replace it and the online
 //     voters are a majority without it.
 //  8. The voters' etcd data is compared periodically. If more than half of the voters agree and one differs,

@@ -148,9 +148,10 @@ void member_look_after_coordinator(struct member *member, uint64_t now_ms) {
 // instead of waiting for it (member_coordinator.h).
 //
 //   standby ── etcd is missing or of another release series ──► unfit until the right one is installed
-//   learner ── its etcd fails to start ──► unfit for a period that doubles each time
+//   learner ── its etcd fails to start or to catch up ──► unfit for a period that doubles each time
 
 #define STUMBLE_MS 15000u // how long a new etcd may keep failing for lack of a port or disk space
+#define SYNC_MS    60000u // how long a new etcd may take to catch up in the first attempt
 #define LOOK_MS    60000u // interval between checks of the etcd executable
 #define LEAST_MS   10000u // initial delay before trying to start etcd again
 #define MOST_MS    3600000u
@@ -160,15 +161,21 @@ static bool fails(const struct member *member, uint64_t now_ms) {
            (member->able.stumbled_ms > 0 && now_ms - member->able.stumbled_ms >= STUMBLE_MS);
 }
 
-static void give_up(struct member *member, uint64_t now_ms) {
+// A running etcd may never catch up. A firewall can separate it from the leader. An etcd that restarts with
+// an empty log knows no peer, so it does not learn that it has been removed and added again under a new ID.
+// The limit grows with each attempt, so that a slow transfer completes in the end.
+static bool is_stalled(const struct member *member, uint64_t now_ms) {
+    return now_ms - member->able.added_ms >= SYNC_MS + member->able.pause_ms;
+}
+
+static void give_up(struct member *member, const char *why, uint64_t now_ms) {
     member->able.pause_ms = member->able.pause_ms == 0 ? LEAST_MS : 2 * member->able.pause_ms;
     if (member->able.pause_ms > MOST_MS) member->able.pause_ms = MOST_MS;
     member->able.fails = true;
     member->able.look_ms = now_ms + member->able.pause_ms;
     member->last.reported_ms = 0; // report at once: the coordinator is waiting
-    log_warn(L_MSG("etcd fails to start on this node, so another node should become a voter"),
-             L_STR("why", member->child ? child_why(member->child) : ""),
-             L_UINT("again_s", member->able.pause_ms / 1000));
+    log_warn(L_MSG("etcd does not work on this node, so another node should become a voter"),
+             L_STR("why", why), L_UINT("again_s", member->able.pause_ms / 1000));
 }
 
 static void look_at_program(struct member *member, uint64_t now_ms) {
@@ -183,13 +190,21 @@ static void look_at_program(struct member *member, uint64_t now_ms) {
 void member_judge_etcd(struct member *member, uint64_t now_ms) {
     const struct roster_member *own = roster_find(&member->view.roster, member->state.id);
     if (!own) return;
+    if (own->role != ROSTER_LEARNER) member->able.added_ms = 0;
     if (own->role == ROSTER_VOTER) {
         member->able.fails = false;
         member->able.pause_ms = 0;
     } else if (own->role == ROSTER_LEARNER) {
+        // This function does not run without quorum, and etcd cannot catch up then either.
+        if (member->able.added_ms == 0 || now_ms - member->able.learner_ms >= STUMBLE_MS)
+            member->able.added_ms = now_ms;
         member->able.learner_ms = now_ms;
         if (!member->child && member->able.stumbled_ms == 0) member->able.stumbled_ms = now_ms;
-        if (!member->able.fails && fails(member, now_ms)) give_up(member, now_ms);
+        if (!member->able.fails && fails(member, now_ms))
+            give_up(member, member->child ? child_why(member->child) : "", now_ms);
+        if (!member->able.fails && is_stalled(member, now_ms))
+            give_up(member, "it does not catch up: check that the nodes reach each other's etcd ports",
+                    now_ms);
     } else if (now_ms >= member->able.look_ms) {
         look_at_program(member, now_ms);
     }

@@ -116,7 +116,7 @@ struct member {
     uint64_t former; // member ID of the local etcd when it lost its vote; 0 if unknown
     struct {         // member_leadership.c: whether etcd can run on this machine
         bool fails;
-        uint64_t look_ms, pause_ms;       // time of the next check; last backoff delay
+        uint64_t look_ms, pause_ms, added_ms; // next check; last backoff delay; when it became a learner
         uint64_t stumbled_ms, learner_ms; // since when a new etcd keeps exiting, or 0; last time as a learner
     } able;
     struct slow_disk slow;

@@ -83,7 +83,7 @@ struct roster_member {
     bool knows_leases;       // It counts other nodes with a lease as online. Older releases do not.
     bool ready;
     enum fitness fitness; // of its database and clock
-    bool unfit;           // its etcd should not lead, because its disk is slow or etcd is not running
+    bool unfit;           // its etcd should not lead, because its disk is slow or etcd does not work
     bool odd;             // its etcd data has diverged; set locally by the coordinator (member_coordinator.h)
     char trouble[ROSTER_TROUBLE];   // its problems with the cluster and their remedies; empty if none
     int64_t problems[LISTED_COUNT]; // since when it has listed each problem, in Unix milliseconds, or 0

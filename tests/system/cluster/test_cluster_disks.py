@@ -274,7 +274,7 @@ def test_a_member_whose_etcd_never_starts_makes_way(start, tmp_path):
     ends = tmp_path / "etcd1" / "ends"
     ends.touch()
     cluster.join()  # three may decide, and the second is asked first
-    cluster.members[1].wait_log(msg="etcd fails to start on this node, so another node should become a voter", seconds=30)
+    cluster.members[1].wait_log(msg="etcd does not work on this node, so another node should become a voter", seconds=30)
     cluster.join(cluster.new_token())
     cluster.await_ready()
     cluster.await_voters(3)
@@ -282,6 +282,35 @@ def test_a_member_whose_etcd_never_starts_makes_way(start, tmp_path):
     ends.unlink()
     cluster.kill(2)
     eventually(lambda: ask(cluster.members[1], "POST", "/v1/identities", {"login": "alice"})[0] in (201, 409), "they go on", 30)
+
+
+@pytest.fixture
+def stalled(start, tmp_path):
+    """The second of three nodes runs an etcd with a member ID that the leader does not know, so it never catches up."""
+    cluster = Restless(start, tmp_path)
+    cluster.found()
+    cluster.join()
+    cluster.await_ready()
+    (tmp_path / "etcd1" / "more").write_text("--initial-cluster-state=new")
+    cluster.join()
+    eventually((cluster.options[1]["data"] / "cluster/etcd/member/wal").exists, "the second node's etcd stores its ID")
+    return cluster
+
+
+@pytest.mark.long
+def test_a_standby_replaces_a_node_whose_etcd_never_catches_up(stalled):
+    stalled.join(stalled.new_token())
+    stalled.members[1].wait_log("does not catch up: check that the nodes reach each other's etcd ports", seconds=180)
+    # On a busy machine, the stalled node gets a second attempt before both of the others are voters.
+    eventually(lambda: [stalled.role(number) for number in range(4)] == ["voter", "standby", "voter", "voter"],
+               stalled.status, 180)
+
+
+@pytest.mark.long
+def test_a_node_whose_etcd_has_a_wrong_id_discards_its_data_and_becomes_a_voter(stalled, tmp_path):
+    (tmp_path / "etcd1" / "more").write_text("")
+    stalled.members[1].wait_log(msg="this node is now a voter", seconds=180)
+    stalled.await_voters(3)
 
 
 @pytest.mark.long
