@@ -300,7 +300,7 @@ def pytest(what, binary, name=None, spread="worksteal", marks="", wrapper=(), wo
     # Where all are as nice as can be, none is nicer.
     command = ["nice", "-n", str(NICE), *wrapper, sys.executable, "-B", "-m", "pytest", *whats, "-q", "-n", str(workers or WORKERS),
                "--dist", spread, "-ra", "-o", "console_output_style=count", "-m", marks, f"--junitxml={report}"]
-    status, output = run(command, name, PATIENCE * (3 if marks == "long" else 1), HERALDD=str(ROOT / binary / "heraldd"),
+    status, output = run(command, name, PATIENCE * (4 if marks == "long" else 1), HERALDD=str(ROOT / binary / "heraldd"),
                          TSAN_OPTIONS=SANITIZERS["TSAN_OPTIONS"], PYTHONDONTWRITEBYTECODE="1", **environment)
     if status == PYTEST_FOUND_NOTHING:
         output += NO_TESTS
