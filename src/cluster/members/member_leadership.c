@@ -203,7 +203,7 @@ void member_judge_etcd(struct member *member, uint64_t now_ms) {
         if (!member->able.fails && fails(member, now_ms))
             give_up(member, member->child ? child_why(member->child) : "", now_ms);
         if (!member->able.fails && is_stalled(member, now_ms))
-            give_up(member, "it does not catch up: check that the nodes reach each other's etcd ports",
+            give_up(member, "etcd does not catch up: check that the nodes reach each other's etcd ports",
                     now_ms);
     } else if (now_ms >= member->able.look_ms) {
         look_at_program(member, now_ms);

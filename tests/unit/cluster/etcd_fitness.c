@@ -54,11 +54,38 @@ static void failures_of_long_ago_do_not_count(void **state) {
     assert_false(node.able.fails);
 }
 
+// Returns for how many seconds a learner waits for an etcd that runs and never catches up.
+static unsigned wait_for_running_etcd(unsigned limit) {
+    unsigned seconds = 0;
+    for (node.able.fails = false; seconds < limit; seconds++) {
+        node.able.stumbled_ms = 0; // No start has failed.
+        spend(1, ROSTER_LEARNER);
+        if (node.able.fails) break;
+    }
+    return seconds;
+}
+
+static void a_second_attempt_gets_more_time_to_catch_up(void **state) {
+    (void)state;
+    assert_int_equal(wait_for_running_etcd(1000), 60);
+    spend(1, ROSTER_STANDBY);
+    assert_int_equal(wait_for_running_etcd(1000), 70);
+}
+
+static void the_time_to_catch_up_starts_again_after_a_loss_of_quorum(void **state) {
+    (void)state;
+    assert_int_equal(wait_for_running_etcd(50), 50);
+    now_ms += 20000;
+    assert_int_equal(wait_for_running_etcd(1000), 60);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_learner_gives_up_after_fifteen_seconds_of_failures, reset_node),
         cmocka_unit_test_setup(a_moment_as_a_standby_between_attempts_does_not_restart_the_count, reset_node),
         cmocka_unit_test_setup(failures_of_long_ago_do_not_count, reset_node),
+        cmocka_unit_test_setup(a_second_attempt_gets_more_time_to_catch_up, reset_node),
+        cmocka_unit_test_setup(the_time_to_catch_up_starts_again_after_a_loss_of_quorum, reset_node),
     };
     return cmocka_run_group_tests_name("etcd fitness", tests, NULL, NULL);
 }
