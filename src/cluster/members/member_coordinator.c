@@ -105,15 +105,22 @@ size_t policy_voters(const struct policy *policy, size_t nodes) {
     return nodes >= policy->voters ? policy->voters : nodes >= 3 ? 3 : 1;
 }
 
+// Rule 6. A node sends no report while it runs `etcd --version`, which takes seconds on a busy machine.
+// Demoting it as soon as it is offline would interrupt every attempt.
+static struct decision decide_on_learner(const struct roster_member *learner, const struct presence *presence,
+                                         uint64_t now_ms) {
+    if (learner->unfit || presence_away_ms(presence, learner->id, now_ms) >= LEARNER_SILENCE_MS)
+        return of(MEMBERSHIP_DEMOTE, learner);
+    if (!presence_is_there(presence, learner->id, now_ms)) return of(MEMBERSHIP_NONE, NULL);
+    return of(MEMBERSHIP_PROMOTE, learner);
+}
+
 // Rules 5 to 8: adjusts the number of nodes that vote in etcd, and replaces a voting node that is offline,
 // cannot run etcd or has diverged etcd data.
 static struct decision choose_voters(const struct policy *policy, const struct roster *roster,
                                      const struct presence *presence, const char *self, uint64_t now_ms) {
     struct staff staff = count_staff(roster, presence, self, now_ms);
-    if (staff.learner) {
-        bool runs = presence_is_there(presence, staff.learner->id, now_ms) && !staff.learner->unfit;
-        return of(runs ? MEMBERSHIP_PROMOTE : MEMBERSHIP_DEMOTE, staff.learner);
-    }
+    if (staff.learner) return decide_on_learner(staff.learner, presence, now_ms);
     bool enough = staff.there > (staff.voters - 1) / 2; // a majority remains after one demotion
     if (staff.odd && enough)
         return of(MEMBERSHIP_DEMOTE, staff.odd); // rule 8: demote a diverged voter before any other

@@ -19,7 +19,7 @@
 //     the address of a dead voter is promoted only after that voter has been removed or demoted.
 //  6. Voters change one at a time: a learner (a new etcd member without a vote) is promoted or demoted before
 //     the next change starts. A node whose etcd does not run or catch up (`unfit`) is demoted, skipped and not
-//     counted in rule 5 until it reports otherwise.
+//     counted in rule 5 until it reports otherwise. A silent learner is demoted after LEARNER_SILENCE_MS.
 //  7. A voter that has been offline for `replace_after` is demoted if a standby can replace it and the online
 //     voters are a majority without it.
 //  8. The voters' etcd data is compared periodically. If more than half of the voters agree and one differs,
@@ -41,6 +41,7 @@ enum membership_change {
 };
 
 #define COORDINATOR_SETTLE_MS 5000u
+#define LEARNER_SILENCE_MS    15000u // longer than the timeout of `etcd --version`
 
 // The hash of the etcd data on one voting node.
 struct etcd_holding {

@@ -284,6 +284,22 @@ def test_a_member_whose_etcd_never_starts_makes_way(start, tmp_path):
     eventually(lambda: ask(cluster.members[1], "POST", "/v1/identities", {"login": "alice"})[0] in (201, 409), "they go on", 30)
 
 
+@pytest.mark.long
+def test_a_node_that_counts_as_offline_while_it_starts_etcd_becomes_a_voter(start, tmp_path):
+    cluster = Restless(start, tmp_path)
+    cluster.found()
+    cluster.join()
+    cluster.await_ready()
+    program = tmp_path / "etcd1" / "etcd"
+    slow = shutil.copy(program, tmp_path / "slow")
+    slow.write_text(program.read_text().replace("--version ] &&", "--version ] && sleep 4 &&"))  # like an overloaded machine
+    assert slow.read_text() != program.read_text()
+    slow.rename(program)
+    cluster.join()
+    cluster.members[1].wait_log(msg="this node is now a voter", seconds=60)
+    cluster.await_voters(3)
+
+
 @pytest.fixture
 def stalled(start, tmp_path):
     """The second of three nodes runs an etcd with a member ID that the leader does not know, so it never catches up."""
@@ -301,9 +317,10 @@ def stalled(start, tmp_path):
 def test_a_standby_replaces_a_node_whose_etcd_never_catches_up(stalled):
     stalled.join(stalled.new_token())
     stalled.members[1].wait_log("does not catch up: check that the nodes reach each other's etcd ports", seconds=180)
-    # On a busy machine, the stalled node gets a second attempt before both of the others are voters.
-    eventually(lambda: [stalled.role(number) for number in range(4)] == ["voter", "standby", "voter", "voter"],
-               stalled.status, 180)
+    for node in stalled.members[2:]:  # On a busy machine, the stalled node gets a second attempt in between.
+        node.wait_log(msg="this node is now a voter", seconds=180)
+    stalled.await_voters(3)
+    assert stalled.role(1) == "standby"
 
 
 @pytest.mark.long

@@ -242,7 +242,9 @@ static void rules_5_and_6_one_or_three_decide(void **state) {
     assert_int_equal(whose, 3);
     pass(&world, 4000, 3); // who is not there is not asked
     assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
-    world.roster.members[2].role = ROSTER_LEARNER; // nor waited for
+    world.roster.members[2].role = ROSTER_LEARNER; // It may be starting its etcd.
+    assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
+    pass(&world, LEARNER_SILENCE_MS - 4000, 3);
     assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_DEMOTE);
     world.roster.count = 2; // it was removed: two are left, and one of them is to decide
     assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_DEMOTE);
