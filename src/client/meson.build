@@ -25,13 +25,15 @@ client_lib = static_library('herald-client',
 # The internal library for the CLI, tests and fuzzers.
 client = declare_dependency(link_with: client_lib, include_directories: src, dependencies: [wire, net_tls, cares])
 
+# The suffix -dev is invalid in the version of a shared library, and pkg-config would sort it after the release.
+library_version = meson.project_version().split('-')[0]
 # The public shared library. The version script exports only the herald_* symbols.
 libherald = shared_library('herald',
   link_whole: client_lib,
   link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'herald.map'],
   link_depends: files('herald.map'),
   dependencies: [wire, net_tls, cares],
-  version: meson.project_version(),
+  version: library_version,
   soversion: '0',
   install: true,
   install_dir: libdir)
@@ -54,6 +56,7 @@ install_headers('../../include/herald.h')
 import('pkgconfig').generate(
   name: 'libherald',
   description: 'a client of Herald\'s activity stream, for any event loop',
+  version: library_version,
   libraries: libherald,
   install_dir: libdir / 'pkgconfig',
   libraries_private: ['-lcares', '-lssl', '-lcrypto', '-lyyjson', '-lsodium', '-lutf8proc'])

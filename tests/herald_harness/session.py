@@ -143,7 +143,7 @@ def keeps(was, now, gained):
 
 def same(was, now, gained):
     """Whether a line is still what it was. A resource may learn a method, and a release has its own version and new features."""
-    was, now = (re.sub(r'^(herald_build_info\{version=")[\d.]+"', r'\1"', line) for line in (was, now))
+    was, now = (re.sub(r'^(herald_build_info\{version=")[\d.]+(-dev)?"', r'\1"', line) for line in (was, now))
     if was.startswith("Allow: ") and now.startswith("Allow: "):
         return set(was[7:].split(", ")) <= set(now[7:].split(", "))
     one, other = _object(was), _object(now)

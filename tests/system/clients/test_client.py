@@ -80,7 +80,7 @@ def test_the_options_of_a_command_s_own_come_first(run):
 
 
 def test_version(run):
-    assert re.fullmatch(r"herald \d+\.\d+\.\d+\n", run("--version").stdout)
+    assert re.fullmatch(r"herald \d+\.\d+\.\d+(-dev)?\n", run("--version").stdout)
 
 
 def test_help_that_cannot_be_written_is_refused(run, home):

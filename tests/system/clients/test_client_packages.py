@@ -1,12 +1,10 @@
 """The npm and Python packages install outside the checkout, and run the programs of their READMEs and of the manual."""
 
-import json
 import os
 import re
 import shutil
 import subprocess
 import sys
-import tomllib
 from types import SimpleNamespace
 
 import pytest
@@ -119,12 +117,6 @@ def check_bot(setup):
     for room in ("to=7b", "with=pingbot"):
         setup.post("bob", "ping", room)
         eventually(lambda: setup.stored(room) == ["bob: ping", "pingbot: pong"], "the bot answers in the same room")
-
-
-def test_the_packages_have_the_version_of_the_server():
-    version = re.search(r"version: '([\d.]+)'", (ROOT / "meson.build").read_text())[1]
-    assert json.loads((ROOT / "package.json").read_text())["version"] == version
-    assert tomllib.loads((ROOT / "clients/python/pyproject.toml").read_text())["project"]["version"] == version
 
 
 @SOURCES

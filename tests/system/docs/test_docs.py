@@ -178,7 +178,7 @@ def test_functions_that_are_named_exist(page):
 
 
 def test_the_newest_change_is_of_this_version():
-    version = re.search(r"version: '([\d.]+)'", (ROOT / "meson.build").read_text())[1]
+    version = re.search(r"version: '([\d.]+)(-dev)?'", (ROOT / "meson.build").read_text())[1]
     assert re.search(r"(?m)^## ([\d.]+)", (ROOT / "CHANGES.md").read_text())[1] == version
 
 

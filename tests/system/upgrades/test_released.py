@@ -37,6 +37,7 @@ OBJECT = '{"a":1,"b":["x"],"info":"words"}'
     ("x", "x", True), ("x", "y", False), ("x", "x\nx", False), ("x", "", False), ("+x\ny", "y\nz\nx", True),
     ("+x\nx", "x", False), ("Allow: GET, PUT", "Allow: PUT, POST, GET", True), ("Allow: GET, PUT", "Allow: GET", False),
     ('herald_build_info{version="0.1.0"}', 'herald_build_info{version="0.2.0"}', True),
+    ('herald_build_info{version="0.1.0"}', 'herald_build_info{version="0.6.0-dev"}', True),
     ('herald_build_info{version="0.1.0"}', 'herald_build_info{release="0.2.0"}', False),
     (OBJECT, '{"c":0,"b":["x"],"a":2,"info":"other words"}', True), (OBJECT, '{"a":1,"b":["x"]}', False),
     (OBJECT, '{"d":0,"a":1,"b":["x"],"info":"words"}', False), ('{"a":[{}]}', '{"a":[{"d":0}]}', False),
