@@ -38,7 +38,10 @@ static void a_new_file_needs_its_size_and_what_unfinished_uploads_have_yet_to_wr
 static void the_own_disk_counts_too(void **state) {
     struct store *store = store_of(state);
     struct change huge = announcing(ANN, 1, FILE_SIZE_MAX);
-    if (store_file_volume(store).space.free > FILE_SIZE_MAX) skip();
+    if (store_file_volume(store).space.free > FILE_SIZE_MAX) {
+        print_message("skipped: this disk has space for the largest possible file\n");
+        skip();
+    }
     assert_int_equal(check(store, huge, 2 * FILE_SIZE_MAX, 0), ERR_LIMIT);
     assert_non_null(strstr(refusal.text, "node s1 has no disk space"));
     assert_int_equal(space_permit_upload(&huge, store, &(struct cluster_space){0}, 0, &refusal), -1);

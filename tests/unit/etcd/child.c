@@ -425,7 +425,7 @@ static void it_waits_for_room_on_a_full_disk(void **state) {
     bool own = unshare(CLONE_NEWNS) == 0;
     if (own) (void)mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL); // where nobody has done so already
     if (!own || mount("tmpfs", small, "tmpfs", 0, "size=20m,mode=700") != 0) {
-        print_message("only root may mount a small disk\n");
+        print_message("skipped: this machine lacks mount namespaces\n");
         skip();
     }
     keep->settings.directory = small;

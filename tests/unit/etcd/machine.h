@@ -33,7 +33,7 @@ struct machine {
 static inline const char *machine_need(void) {
     const char *program = getenv("HERALD_ETCD");
     if (program && program[0]) return program;
-    printf("HERALD_ETCD names no etcd; tests/house/etcd.py prints one, or says why there is none\n");
+    printf("skipped: this machine lacks etcd\n");
     exit(77); // meson's for a test that is skipped
 }
 

@@ -150,6 +150,7 @@ static void check_reaches(const char *host, const char *dialled) {
     int ear = open_ear(host, &port, 8);
     if (ear < 0) {
         loop_close(loop);
+        print_message("skipped: this machine has no IPv6\n");
         skip();
     }
     dial(loop, &call, dialled, port, DEADLINE_MS);

@@ -53,6 +53,10 @@ static void ask(struct http_client *client, const char *url, const char *ca) {
 
 static void who_is_given_vouches_alone(void **state) {
     (void)state;
+    if (access("/etc/ssl/certs/ca-certificates.crt", R_OK) != 0) {
+        print_message("skipped: this machine lacks the package ca-certificates\n");
+        skip();
+    }
     char url[64];
     int fd = listen_silently("https", url);
     struct http_client *client = http_client_open(NULL);

@@ -270,6 +270,7 @@ static void everywhere_is_both_families(void **state) {
     struct loop *loop = open_loop();
     if (open_door(loop, &wide, "::") == NULL) {
         loop_close(loop);
+        print_message("skipped: this machine has no IPv6\n");
         skip();
     }
     listener_address(wide.listener, &to);
