@@ -15,8 +15,7 @@ import socket
 import struct
 from pathlib import Path
 
-import pytest
-
+from . import needs
 from .server import ROOT
 
 MS_BIND, MS_REC, MS_PRIVATE = 0x1000, 0x4000, 0x40000
@@ -64,6 +63,7 @@ def _copy(folder: Path) -> Path:
 
 
 def apart(folder, body, over=()):
+    needs.namespaces("net")
     return _in_thread(lambda: _enter(Path(folder), dict(over)), lambda _: body())
 
 
@@ -72,14 +72,6 @@ def in_a_copy(folder, body):
 
 
 def _in_thread(enter, body):
-    if os.geteuid() != 0:
-        pytest.skip("only root can have a place of its own")
-
-    def run():
-        try:
-            place = enter()
-        except PermissionError as fault:
-            pytest.skip(f"no place of its own may be made here: {fault}")
-        return body(place)
+    needs.namespaces("mount")
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        return pool.submit(run).result()
+        return pool.submit(lambda: body(enter())).result()

@@ -38,4 +38,5 @@ def package_of(system, kind):
     try:
         return peers.fetch(kind.package)
     except peers.Unavailable as error:
-        pytest.skip(f"{system} cannot be fetched: {error}")
+        print(error)
+        pytest.skip(f"{system} cannot be fetched")

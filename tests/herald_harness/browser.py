@@ -21,6 +21,7 @@ import time
 
 import pytest
 
+from . import needs
 from .clock import Deadline, patience
 from .server import ROOT, reserve_port
 
@@ -77,8 +78,8 @@ class Trouble(AssertionError):
 
 class Driver:
     def __init__(self):
-        assert BROWSER and shutil.which("chromedriver"), \
-            "chromium-headless-shell or chromedriver is missing: scripts/lint installs what tests need (tests/packages)"
+        needs.program("chromium-headless-shell")
+        needs.program("chromedriver")
         # With port 0 it takes one that is free for IPv6, and gives up when another test's connection has that for IPv4.
         self.port = reserve_port()
         # A browser of root's raises its priority, and the servers of all other tests starve beside it.
@@ -215,7 +216,8 @@ class Window:
         """What axe-core finds on the page as it is now. Where that cannot be fetched, the test is skipped from here on."""
         script, why = axe()
         if not script:
-            pytest.skip(f"no axe-core: {why}")
+            print(why)
+            pytest.skip("axe-core is unavailable")
         if not self.run("return 'axe' in window"):
             self.tell("Runtime.evaluate", expression=script)
         return self.ask("POST", "/execute/async", {"script": BARRIERS, "args": []})

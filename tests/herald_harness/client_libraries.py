@@ -7,6 +7,7 @@ import re
 import subprocess
 import threading
 
+from . import needs
 from .clock import Deadline
 from .http import Http
 from .openid import Provider
@@ -99,6 +100,7 @@ class Setup(School):
             "uuids": {name: one.uuid for name, one in self.people.items()}}
         program = f"""import {{ Herald, Refused, textOf }} from "{HERALD_JS}";
             const {{ {', '.join(values)} }} = {json.dumps(values)}; {PRELUDE} {script}; process.exit();"""
+        needs.program("node")
         command = ["timeout", str(seconds or Deadline().seconds * 4), "node", *flags, "--input-type=module", "-e", program]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
             try:

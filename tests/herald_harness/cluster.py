@@ -7,22 +7,18 @@ lies on the disks afterwards.
 import http.client
 import itertools
 import json
-import os
 import random
-import shutil
 import sqlite3
 import threading
 import time
 from email.utils import parsedate_to_datetime
 
-import pytest
-
+from . import needs
 from .clock import Deadline, eventually
 from .http import Http, admin
 from .server import membership, reserve_port
 
-needs_etcd = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
-                                reason="there is no etcd: tests/house/etcd.py fetches one")
+needs_etcd = needs.mark(needs.etcd)
 
 TABLES = ("meta", "accounts", "settings", "tokens", "changes", "requests", "reserved")  # the state; where it stands is not of it
 

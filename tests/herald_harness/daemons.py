@@ -13,8 +13,8 @@ from typing import Any
 
 import pytest
 
+from . import needs
 from .clock import patience
-from .proxies import program
 from .server import ROOT
 
 NOBODY = 65534  # The packages' own system users do not exist in the root of scripts/env.
@@ -53,7 +53,8 @@ def node_modules(name: str) -> str:
     """Returns the folder with the packages of tests/house/NAME/package.json. Skips the test if npm is unavailable."""
     fetched = subprocess.run([ROOT / "tests/house/npm-tree", name], capture_output=True, text=True, check=False)
     if fetched.returncode == 1:
-        pytest.skip(f"the packages of {name} are unavailable: {fetched.stderr.strip()[-500:]}")
+        print(fetched.stderr)
+        pytest.skip(f"the packages of {name} are unavailable")
     assert fetched.returncode == 0, fetched.stderr
     return fetched.stdout.strip()
 
@@ -80,7 +81,7 @@ class Daemon:
         self.port, self.output, self.config = port, folder / f"{name}.log", folder / f"{name}.conf"
         self.config.write_text(config.replace("/dev/stderr", str(self.output)))
         with open(self.output, "ab") as output:
-            self.process = subprocess.Popen([program(command), *flags, self.config], stdin=subprocess.DEVNULL,
+            self.process = subprocess.Popen([needs.program(command), *flags, self.config], stdin=subprocess.DEVNULL,
                                             stdout=output, stderr=output, start_new_session=True, **options)
 
     def listens(self) -> bool:
@@ -97,7 +98,8 @@ class Postgres(Daemon):
     """A new database server that listens only on a Unix socket in `data`."""
 
     def __init__(self, folder: Path) -> None:
-        self.programs, self.data = max(Path("/usr/lib/postgresql").glob("*/bin")), folder / "database"
+        needs.root()
+        self.programs, self.data = needs.file("/usr/lib/postgresql/*/bin/initdb", "postgresql").parent, folder / "database"
         self.data.mkdir()
         os.chown(self.data, NOBODY, NOBODY)
         as_nobody: dict[str, Any] = {"user": NOBODY, "group": NOBODY, "extra_groups": [], "cwd": folder}
@@ -117,6 +119,8 @@ class Postgres(Daemon):
 
 def apache(folder: Path, port: int, modules: list[str], site: str) -> Daemon:
     """Starts Apache, which serves the files of the folder."""
+    if "auth_openidc" in modules:
+        needs.file("/usr/lib/apache2/modules/mod_auth_openidc.so", "libapache2-mod-auth-openidc")
     loads = "".join(f"LoadModule {name}_module /usr/lib/apache2/modules/mod_{name}.so\n"
                     for name in ("mpm_event", "authn_core", "authz_core", "authz_user", *modules))
     return Daemon(folder, loads + APACHE.format(folder=folder, port=port, user=NOBODY) + site, port,

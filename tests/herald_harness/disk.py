@@ -14,6 +14,8 @@ from pathlib import Path
 
 import pytest
 
+from . import needs
+
 SLOW = r"""
 #define _GNU_SOURCE
 #include <errno.h>
@@ -93,15 +95,13 @@ int main(int count, char **words) {
 
 class SlowDisk:
     def __init__(self, folder):
-        compiler = shutil.which("cc") or shutil.which("gcc") or shutil.which("clang")
-        if compiler is None:
-            pytest.skip("no compiler for the disk that is slow")
+        compiler = needs.program("cc")
         self.folder = Path(folder)
         self.folder.mkdir(parents=True, exist_ok=True)
         subprocess.run([compiler, "-O1", "-x", "c", "-o", self.folder / "slow", "-"], input=SLOW, text=True, check=True)
         self.delay(0)
         if subprocess.run([*self.under, "true"], check=False).returncode != 0:
-            pytest.skip("this kernel does not ask anybody before a program syncs")
+            pytest.skip("this kernel has no seccomp notifications")
 
     @property
     def under(self):

@@ -9,6 +9,7 @@ from http.client import HTTPConnection
 from types import SimpleNamespace
 from urllib.request import Request, urlopen
 
+from . import needs
 from .chat_page import TEXTS
 from .clock import Deadline
 from .http import Http, admin, control
@@ -96,6 +97,7 @@ def shows(window, *texts):
 
 def program(school, *words, **more):
     """With a deadline, at which what it prints ends."""
+    needs.program(words[0])
     process = subprocess.Popen(["timeout", str(Deadline().seconds * 2), *words], stdout=subprocess.PIPE, text=True, **more)
     school.start.keep(SimpleNamespace(close=lambda: (process.terminate(), process.wait())))
     return process
@@ -107,6 +109,7 @@ def run_node(school, script, address=None):
         const address = "{address or school.address}", password = "{SECRET}"; {PRELUDE}
         console.log(JSON.stringify(await (async () => {{ {script} }})()));
         process.exit();"""
+    needs.program("node")
     done = subprocess.run(["node", "--input-type=module", "-e", text], stdout=subprocess.PIPE, timeout=Deadline().seconds * 2,
                           check=True)
     return json.loads(done.stdout)

@@ -19,6 +19,7 @@ from urllib.parse import parse_qs, urlsplit
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, padding, rsa
 
+from . import needs
 from .http import Answer
 from .openid import SAME_ORIGIN, Provider, User, b64
 
@@ -42,14 +43,14 @@ class Authenticator:
 
     @classmethod
     def scan(cls, picture: Path) -> "Authenticator":
-        uri = subprocess.run(["zbarimg", "--quiet", "--raw", "--nodbus", "-Sdisable", "-Sqrcode.enable", picture],
+        uri = subprocess.run([needs.program("zbarimg"), "--quiet", "--raw", "--nodbus", "-Sdisable", "-Sqrcode.enable", picture],
                              capture_output=True, text=True, check=True).stdout.strip()
         assert uri.startswith("otpauth://totp/"), uri
         return cls(parse_qs(urlsplit(uri).query)["secret"][0])
 
     def code(self, step: int | None = None) -> str:
         now = f"--now=@{30 * (self.step if step is None else step)}"
-        return subprocess.run(["oathtool", "--totp", "--base32", now, self.secret], capture_output=True, text=True,
+        return subprocess.run([needs.program("oathtool"), "--totp", "--base32", now, self.secret], capture_output=True, text=True,
                               check=True).stdout.strip()
 
     def next_code(self) -> str:

@@ -30,7 +30,7 @@ def without_numbers(response: Answer) -> bytes:
 class FailingAllocations:
     def __init__(self, folder: Path, in_a_row: int = 1) -> None:
         if not is_sanitized():
-            pytest.skip("only a build with AddressSanitizer has the server whose allocations fail")
+            pytest.skip("needs a build with sanitizers")
         path = folder / "allocations"
         path.write_bytes(bytes(8))
         with path.open("r+b") as file:

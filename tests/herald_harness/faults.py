@@ -3,12 +3,12 @@
     endure(cluster, seed, seconds): callers at all members ──► a fault, or two ──► all well again ──► the next ...
                                     in the end: every promise was kept (history.py), and the roll is the same everywhere"""
 
-import os
 import random
 import shutil
 import signal
 import time
 
+from . import needs
 from .clock import eventually
 from .cluster import Cluster, read_roll
 from .disk import SlowDisk
@@ -42,7 +42,7 @@ class Spread(Cluster):
     @staticmethod
     def options_at(machine):
         return {"listen": f"{machine.address}:3780", "http": f"{machine.address}:3781", "cluster": machine.address,
-                "etcd": os.environ.get("HERALD_ETCD", "etcd"), "plaintext": True, "under": machine.under}
+                "etcd": needs.etcd(), "plaintext": True, "under": machine.under}
 
 
 class Named(Spread):
@@ -54,6 +54,7 @@ class Named(Spread):
     def named(self, number):
         hosts = self.folder / "hosts"
         hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{one.address} alpha{at}\n" for at, one in enumerate(self.machines)))
+        needs.namespaces("mount")
         under = ("unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /etc/hosts; exec "$@"', hosts)
         options = self.options_at(self.machines[number])
         return options | {"cluster": f"alpha{number}", "under": (*options["under"], *under)}

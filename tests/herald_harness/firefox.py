@@ -20,6 +20,8 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from .browser import Trouble, Window
 from .clock import eventually, patience
 
@@ -61,7 +63,8 @@ class Firefox(Window):
     def _start(self, resources: contextlib.ExitStack, preferences: Preferences) -> int:
         """Starts the browser with a new profile, and returns Marionette's port."""
         program = shutil.which("firefox-esr")
-        assert program, "firefox-esr is missing: `scripts/test long` installs it"
+        if not program:
+            pytest.skip("Firefox is not installed")
         profile = Path(resources.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
         proxy = resources.enter_context(socket.socket())
         proxy.bind(("127.0.0.1", 0))

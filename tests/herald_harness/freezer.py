@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from . import needs
 from .clock import eventually
 
 SEIZE, INTERRUPT, DETACH = 0x4206, 0x4207, 17
@@ -29,7 +30,8 @@ def _ptrace(request, thread):
         return
     number = ctypes.get_errno()
     if number in (errno.EPERM, errno.ENOSYS):
-        pytest.skip(f"ptrace is forbidden here: {os.strerror(number)}")
+        needs.capability("CAP_SYS_PTRACE")
+        pytest.skip("this kernel forbids ptrace")
     raise OSError(number, os.strerror(number))
 
 

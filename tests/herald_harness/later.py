@@ -56,7 +56,7 @@ def later(folder, edits=FORMATS, compiled=COMPILED):
     """Its path. With other edits it is any other Herald than this one."""
     build = binary().parent
     if not (build / "build.ninja").exists():
-        pytest.skip(f"{binary()} does not lie in the folder that it was built in")
+        pytest.skip("heraldd is not in its build folder")
     told = subprocess.run(["ninja", "-t", "commands", "heraldd"], cwd=build, text=True, capture_output=True, check=True)
     steps = [shlex.split(line) for line in told.stdout.splitlines()]
     compiling = {name: step for step in steps for name in (f"src/{stem}.c" for stem in compiled)

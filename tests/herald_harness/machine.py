@@ -15,8 +15,7 @@ import struct
 import subprocess
 from pathlib import Path
 
-import pytest
-
+from . import needs
 from .clock import Deadline, eventually
 
 RELEASES = {12: ["bookworm"], 13: ["--include=systemd,systemd-sysv,dbus,ca-certificates,debconf,iproute2", "trixie"]}
@@ -58,11 +57,6 @@ exec unshare --pid --net --uts --ipc --cgroup --mount --fork --kill-child sh -ec
 """
 
 
-def need_root():
-    if os.geteuid() != 0:
-        pytest.skip("only root can make a machine")
-
-
 def _mirror():
     """What apt uses here."""
     lines = subprocess.run(["apt-get", "indextargets", "--format", "$(ORIGIN) $(SUITE) $(REPO_URI)", "Created-By: Packages"],
@@ -72,7 +66,7 @@ def _mirror():
 
 def debian(release=13):
     """Returns the directory of a minimal Debian, which must not be changed. It is created once and kept between runs."""
-    need_root()
+    needs.namespaces("mount", "net", "pid")
     place = Path(f"/var/tmp/herald-debian-{release}")
     place.parent.mkdir(exist_ok=True)
     with open(f"{place}.lock", "w", encoding="utf-8") as lock:
@@ -110,6 +104,7 @@ class Machine:
     With an `address`, it also has eth0 on the bridge of network.network(), and a disk that outlasts lose_power()."""
 
     def __init__(self, folder, address=None):
+        needs.namespaces("mount", "net", "pid")
         self.folder, self.address = Path(folder), address
         self.folder.mkdir(parents=True, exist_ok=True)
         mounts = Path("/proc/self/mountinfo").read_text().splitlines()

@@ -8,7 +8,7 @@ Each cause has one reason, which starts with PREFIX. The runner counts the skips
 So a test that needs something optional, such as IPv6 or a tool from npm, calls pytest.skip itself."""
 
 import functools
-import importlib
+import importlib.util
 import os
 import re
 import shutil
@@ -16,7 +16,6 @@ import subprocess
 import sys
 from collections.abc import Callable
 from pathlib import Path
-from types import ModuleType
 from typing import NoReturn
 
 import pytest
@@ -60,6 +59,13 @@ def root() -> None:
         _skip("root privileges")
 
 
+def other_user(path: Path) -> None:
+    """Needs root, and a program that the user nobody can run. Its libraries may be in a private home directory."""
+    root()
+    if not _succeeds("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", str(path), "--version"):
+        _skip("a build that other users can run")
+
+
 def has_capability(name: str) -> bool:
     (effective,) = re.findall(r"CapEff:\s+(\w+)", Path("/proc/self/status").read_text())
     return bool(int(effective, 16) >> CAPABILITIES[name] & 1)
@@ -80,13 +86,11 @@ def file(pattern: str, package: str) -> Path:
     return max(Path("/").glob(pattern.lstrip("/")), default=None) or _skip(f"the package {package}")
 
 
-def module(name: str) -> ModuleType:
-    """Imports a Python module. A plain folder with that name, such as build, does not count."""
-    try:
-        found = importlib.import_module(name)
-    except ModuleNotFoundError:
-        found = None
-    return found if found and found.__spec__ and found.__spec__.origin else _skip(f"the Python module {name}")
+def module(name: str) -> None:
+    """Looks for a top-level Python module. A plain folder with that name, such as build, does not count."""
+    found = importlib.util.find_spec(name)
+    if not (found and found.origin):
+        _skip(f"the Python module {name}")
 
 
 def etcd() -> str:

@@ -7,11 +7,10 @@ Needs root, and ip of iproute2. Nothing goes beyond these namespaces."""
 
 import contextlib
 import os
-import shutil
 import subprocess
 import threading
 
-import pytest
+from . import needs
 
 HOME = "10.77.0.254"
 
@@ -71,8 +70,8 @@ class Machine:
 @contextlib.contextmanager
 def network(count, home=HOME):
     """Yields `count` machines, which have the first addresses in the /24 network of `home`."""
-    if os.geteuid() != 0 or not shutil.which("ip") or not hasattr(os, "unshare"):
-        pytest.skip("networks of one's own need root, iproute2 and Python 3.12")
+    needs.namespaces("net")
+    needs.program("ip")
     before = os.open(f"/proc/self/task/{threading.get_native_id()}/ns/net", os.O_RDONLY | os.O_CLOEXEC)
     machines = []
     try:

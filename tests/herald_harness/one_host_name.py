@@ -18,6 +18,7 @@ from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 from typing import Any
 
+from . import needs
 from .browser import Driver
 from .chat_page import Chat
 from .clock import eventually, patience
@@ -25,7 +26,7 @@ from .daemons import code_block, public_folder
 from .http import admin
 from .names import new_id
 from .network import network
-from .proxies import documented, program, replaced
+from .proxies import documented, replaced
 from .server import ROOT, Server
 from .veil import make_certificate, trusting
 
@@ -45,6 +46,7 @@ def written_file(page: str, path: str) -> str:
 
 def with_file(source: Path, target: str) -> list[str]:
     """Returns the start of a command line whose program finds `source` at `target`."""
+    needs.namespaces("mount")
     return ["unshare", "--mount", "sh", "-c", shlex.join(["mount", "--bind", str(source), target]) + ' && exec "$@"', "sh"]
 
 
@@ -79,7 +81,7 @@ class Site:
         machine, data, config = self.machines[number], self.folder / f"data{number}", self.folder / f"herald{number}.conf"
         config.write_text(re.sub(r"10\.0\.0\.1\b", machine.address, self.config))
         node = self.nodes[number] = Server(data, plain=True, under=machine.under, config=config, data=data, waits=False,
-                                           etcd=os.environ.get("HERALD_ETCD", "etcd"), **options)
+                                           etcd=needs.etcd(), **options)
         self.stack.callback(node.finish)
         self.stack.callback(node.kill)
         node.wait_log(msg="listening for HTTP", seconds=SETTLE_SECONDS)
@@ -158,6 +160,7 @@ class Site:
 
 class BalancedSite(Site):
     def __init__(self, stack: ExitStack) -> None:
+        needs.program("haproxy")
         super().__init__(stack, ADDRESS)
         for line in code_block(FEATURES, "ini").splitlines(keepends=True):
             self.config = re.sub(rf"(?m)^{line.split()[0]} =.*\n", "", self.config) + line
@@ -175,7 +178,7 @@ class BalancedSite(Site):
         (etc / "haproxy.cfg").write_text(
             package[package.index("\ndefaults\n"):] + frontend + code_block(FEATURES, "haproxy", "backend herald"))
         self.spawn("haproxy", *with_file(etc, "/etc/haproxy"),
-                   program("haproxy"), "-db", "-n", "200", "-f", "/etc/haproxy/haproxy.cfg")
+                   needs.program("haproxy"), "-db", "-n", "200", "-f", "/etc/haproxy/haproxy.cfg")
         self.await_three_voters()
         self.add_user()
 
@@ -196,8 +199,8 @@ class FloatingSite(Site):
         run = self.folder / new_id()  # keepalived locks files in /run.
         run.mkdir()
         under = [*self.machines[number].under, *with_file(run, "/run")]
-        caddy = program("caddy"), "run", "--adapter=caddyfile", f"--config={self.folder}/Caddyfile"
-        keepalived = program("keepalived"), "--dont-fork", "--log-console", f"--use-file={self.folder}/keepalived.conf"
+        caddy = needs.program("caddy"), "run", "--adapter=caddyfile", f"--config={self.folder}/Caddyfile"
+        keepalived = needs.program("keepalived"), "--dont-fork", "--log-console", f"--use-file={self.folder}/keepalived.conf"
         return [self.spawn(f"caddy{number}", *under, *caddy), self.spawn(f"keepalived{number}", *under, *keepalived)]
 
     def holders(self) -> list[int]:

@@ -7,13 +7,11 @@
 
 import contextlib
 import os
-import shutil
 import struct
 import subprocess
 from pathlib import Path
 
-import pytest
-
+from . import needs
 from .clock import eventually
 from .http import Closed
 
@@ -25,10 +23,11 @@ class Tmpfs:
     with the server."""
 
     def __init__(self, directory, size="2m", options="rw"):
+        needs.namespaces("mount")
         self.directory = Path(directory)
         self.directory.mkdir(mode=0o700)
         mount = f"mount -t tmpfs -o size={size},mode=700 tmpfs \"$0\"; mount -o remount,{options} \"$0\"; exec \"$@\""
-        self.under = [*_unshare(), "sh", "-ec", mount, str(self.directory)]
+        self.under = [*needs.unshare_mounts(), "sh", "-ec", mount, str(self.directory)]
 
     def inside(self, server):
         """The directory as the server sees it."""
@@ -72,21 +71,8 @@ class Volume(Tmpfs):
         self._keeper.communicate()
 
 
-def _unshare():
-    """How to begin a mount namespace whose mounts nobody else sees; skips where that cannot be."""
-    command = ["unshare", "--mount", "--propagation"]
-    # A changed root is no mount of its own, and unshare cannot make it private; where nothing is shared it need not.
-    ways = ["private"] if "shared:" in Path("/proc/self/mountinfo").read_text() else ["private", "unchanged"]
-    if os.geteuid() == 0 and shutil.which("unshare"):
-        for way in ways:
-            if subprocess.run([*command, way, "true"], capture_output=True, check=False).returncode == 0:
-                return [*command, way]
-    pytest.skip("only root can mount a file system")
-
-
 def need_root():
-    if os.geteuid() != 0:
-        pytest.skip("only root can act for another user")
+    needs.root()
 
 
 SHIM = r"""
@@ -127,9 +113,7 @@ class WallClock:
     """Server(..., env=clock.env): its wall clock is `ahead` seconds ahead of ours."""
 
     def __init__(self, folder):
-        compiler = shutil.which("cc") or shutil.which("gcc") or shutil.which("clang")
-        if compiler is None:
-            pytest.skip("no compiler for the clock that jumps")
+        compiler = needs.program("cc")
         library, self._file = Path(folder) / "wall_clock.so", Path(folder) / "wall_clock"
         subprocess.run([compiler, "-shared", "-fPIC", "-O1", "-x", "c", "-o", library, "-"], input=SHIM, text=True, check=True)
         self.jump(0)
@@ -145,9 +129,7 @@ class FakeTime:
     """Like WallClock, but libfaketime also advances the monotonic clock. It needs a build without sanitizers."""
 
     def __init__(self, folder):
-        library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
-        if library is None:
-            pytest.skip("libfaketime is not installed")
+        library = needs.file("/usr/lib/*/faketime/libfaketimeMT.so.1", "libfaketime")
         self.file, self.now = folder / "faketime", 0
         self.env = {"LD_PRELOAD": str(library), "FAKETIME_TIMESTAMP_FILE": str(self.file), "FAKETIME_NO_CACHE": "1"}
         self.set(0)

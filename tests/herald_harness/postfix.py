@@ -7,6 +7,7 @@ import pwd
 import subprocess
 from pathlib import Path
 
+from . import needs
 from .clock import eventually, patience
 from .daemons import NOBODY, is_listening
 from .mail_server import Received
@@ -60,6 +61,7 @@ postlog unix-dgram n - n - 1 postlogd
 class Postfix:
     def __init__(self, folder: Path) -> None:
         """Every system user must be able to read `folder`. Only root can start Postfix."""
+        needs.file(MASTER, "postfix")
         self.folder, self.port = folder, reserve_port()
         self.process: subprocess.Popen[bytes] | None = None
         (folder / "queue" / "pid").mkdir(parents=True)

@@ -11,6 +11,7 @@ import subprocess
 from contextlib import suppress
 from pathlib import Path
 
+from . import needs
 from .clock import eventually, patience
 from .server import ROOT, reserve_port
 from .veil import make_certificate
@@ -23,12 +24,6 @@ SEARCH_PATH = os.environ["PATH"] + ":/usr/sbin"
 def documented(language: str) -> list[str]:
     """Returns the page's code blocks in this language. The first is for `/` and the second is for the sub-path."""
     return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "admin/proxies.md").read_text())
-
-
-def program(name: str) -> str:
-    path = shutil.which(name, path=SEARCH_PATH)
-    assert path, f"{name} is missing; scripts/lint installs the packages of tests/packages"
-    return path
 
 
 def replaced(text: str, replacements: dict[str, str]) -> str:
@@ -52,6 +47,7 @@ class Proxy:
 
     def __init__(self, name: str, prefix: str, backend_port: int, folder: Path, port: int | None = None, sites: str = "",
                  tls: tuple[Path, Path] | None = None, default_limits: bool = False) -> None:
+        needs.program("apache2" if name == "apache" else name)  # Its package also has the main configuration file.
         self.default_limits = default_limits
         self.name, self.prefix, self.backend_port, self.folder, self.sites = name, prefix, backend_port, folder, sites
         self.port, self.plain_port = port or reserve_port(), reserve_port()
@@ -118,7 +114,8 @@ class Proxy:
             "/var/log/nginx/": f"{self.folder}/",
             "/etc/nginx/conf.d/*.conf": self._write("site.conf", site + self.sites),
             "include /etc/nginx/sites-enabled/*;": "".join(f"{kind}_temp_path {self.folder}/{kind};" for kind in kinds)})
-        return [program("nginx"), "-e", "stderr", "-g", "daemon off; master_process off;", "-c", self._write("nginx.conf", main)]
+        return [needs.program("nginx"), "-e", "stderr", "-g", "daemon off; master_process off;",
+                "-c", self._write("nginx.conf", main)]
 
     def _caddy(self) -> list[str]:
         """With `auto_https off` and a certificate from a file, Caddy never contacts an ACME server."""
@@ -126,7 +123,7 @@ class Proxy:
         site = replaced(self._block("caddyfile"), {
             f"{HOST} {{\n": f"https://{HOST}:{self.port} {{\n    tls {self.certificate} {self.key}\n"})
         file = self._write("Caddyfile", options + site + self.sites)
-        return [program("caddy"), "run", "--adapter", "caddyfile", "--config", file]
+        return [needs.program("caddy"), "run", "--adapter", "caddyfile", "--config", file]
 
     def _apache(self) -> list[str]:
         root = self.folder / "apache2"
@@ -141,8 +138,8 @@ class Proxy:
         (enable,) = re.findall(r"(?m)^a2enmod (.*)$", "".join(documented("sh")))
         if not any((root / "mods-enabled").iterdir()):  # An unpacked package has not enabled its default modules.
             enable = f"mpm_event alias authz_host deflate dir env reqtimeout {enable}"
-        subprocess.run([program("a2enmod"), "-q", *enable.split()], env=self.environment, check=True, timeout=patience())
-        return [program("apache2"), "-d", str(root), "-C", f"ServerName {HOST}", "-DFOREGROUND"]
+        subprocess.run([needs.program("a2enmod"), "-q", *enable.split()], env=self.environment, check=True, timeout=patience())
+        return [needs.program("apache2"), "-d", str(root), "-C", f"ServerName {HOST}", "-DFOREGROUND"]
 
     def _haproxy(self) -> list[str]:
         """The package's `global` section is left out, because it needs root and system folders."""
@@ -151,4 +148,4 @@ class Proxy:
         (self.folder / "herald.pem.key").symlink_to(self.key)
         site = replaced(self._block("haproxy"), {"/etc/haproxy/": f"{self.folder}/"})
         main = package[package.index("\ndefaults\n"):] + site
-        return [program("haproxy"), "-db", "-n", "200", "-f", self._write("haproxy.cfg", main)]
+        return [needs.program("haproxy"), "-db", "-n", "200", "-f", self._write("haproxy.cfg", main)]

@@ -24,6 +24,7 @@ from authlib.jose import JsonWebToken
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from . import needs
 from .accounts import HERE, cookie_of, sign_in
 from .clock import eventually
 from .http import Answer, Http
@@ -34,9 +35,11 @@ from .server import ROOT, Server
 
 
 def start_decrypter() -> subprocess.Popen[str]:
+    needs.program("node")
     tool = subprocess.run([ROOT / "tests" / "house" / "npm-tool", "http_ece"], capture_output=True, text=True, check=False)
     if tool.returncode != 0:
-        pytest.skip(f"http_ece is unavailable: {tool.stderr.strip()[-500:]}")
+        print(tool.stderr)
+        pytest.skip("http_ece is unavailable")
     return subprocess.Popen(["node", Path(__file__).with_name("push_decrypt.cjs"), tool.stdout.strip()], stdin=subprocess.PIPE,
                             stdout=subprocess.PIPE, text=True)
 

@@ -25,6 +25,7 @@ import signal
 import subprocess
 from pathlib import Path
 
+from . import needs
 from .clock import Deadline
 from .server import REPORTS, environment
 
@@ -94,6 +95,9 @@ def masked(line):
 def play(session, folder, programs, **changes):
     """Does each step again. folder: where the shell is; programs: {name: path} that it finds first. Yields (the step as it
     was recorded, as it is now, what was written to standard error)."""
+    for name, use in {"node": r"\bnode [-\"]", "ldapsearch": r"\b(ldapsearch|search_unix) "}.items():
+        if any(re.search(use, step.line) for step in session.steps):
+            needs.program(name)
     tools = Path(folder) / "bin"
     tools.mkdir(exist_ok=True)
     for name, path in programs.items():

@@ -5,6 +5,7 @@ import select
 import socket
 import subprocess
 
+from . import needs
 from .clock import eventually, patience
 from .connection import wait_for
 from .directory import BASE, Directory, Ldap, element, ldap_port, search_request, user_dn
@@ -137,6 +138,7 @@ def await_all_read(server):
     def queued(side, column):
         # A client at another loopback address can have the same port as the server.
         selection = " or ".join(f"{side} 127.0.0.1:{port}" for port in ports)
+        needs.program("ss")
         table = subprocess.run(["ss", "-Htn", "state", "established", selection], capture_output=True, text=True, check=True)
         return sum(int(line.split()[column]) for line in table.stdout.splitlines())
     eventually(lambda: queued("dst", 1) + queued("src", 0) == 0, "the server has read everything")

@@ -2,7 +2,6 @@
 
     keys, text ──► tmux ──► program ──► tmux's screen ──► rows, wait"""
 
-import os
 import re
 import shutil
 import signal
@@ -10,6 +9,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from . import needs
 from .clock import Deadline, eventually
 from .command import command_environment
 from .freezer import send_signal
@@ -19,6 +19,7 @@ class Window:
     """command: what the shell in the window runs, with the variables of command_environment and `changes`."""
 
     def __init__(self, home, command, columns=80, rows=24, **changes):
+        needs.program("tmux")
         self._place = tempfile.mkdtemp(prefix="herald-tmux-")
         self._env = command_environment(home, TMUX_TMPDIR=self._place, **changes)
         self._tmux("new-session", "-d", "-x", str(columns), "-y", str(rows), "-s", "w", command)

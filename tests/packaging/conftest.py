@@ -6,7 +6,7 @@
 import shutil
 
 import pytest
-from herald_harness.machine import Machine, need_root
+from herald_harness.machine import Machine
 from herald_harness.server import ROOT
 
 
@@ -20,7 +20,6 @@ def packages():
 
 @pytest.fixture(scope="module")
 def machine(packages, tmp_path_factory):
-    need_root()
     machine = Machine(tmp_path_factory.mktemp("machine"))
     try:
         for path in packages.glob("herald_*.deb"):

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 from herald_harness import eventually
 from herald_harness.earlier import LEVEL_18, LEVEL_23, LEVEL_27, earlier_package
-from herald_harness.machine import Machine, need_root
+from herald_harness.machine import Machine
 from herald_harness.server import ROOT
 
 CONF, DEFAULTS = "/etc/herald/herald.conf", "/usr/share/herald/herald.conf"
@@ -28,7 +28,6 @@ def write_next_package(current, result, folder):
 @pytest.fixture(scope="module")
 def shared_machine(packages, tmp_path_factory):
     """Has the files /srv/NAME.deb for each release, and for the names `current` and `next`."""
-    need_root()
     [current] = packages.glob("herald_*.deb")
     files = {"current": current} | {release: earlier_package(commit) for release, commit in RELEASES.items()}
     machine = Machine(tmp_path_factory.mktemp("upgrades"))

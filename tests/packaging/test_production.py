@@ -7,7 +7,7 @@ import re
 from contextlib import closing
 
 from herald_harness import eventually
-from herald_harness.machine import Machine, need_root
+from herald_harness.machine import Machine
 from herald_harness.production import (ADMIN, CLONE, DOMAIN, Visitor, accepts_anonymous_bind, copy_packages, follow,
                                        numbered_steps, page_sections, turn_on_ldaps, with_text)
 
@@ -66,7 +66,6 @@ def serve_ldap_with_the_certificate_of_caddy(machine, visitor):
 
 
 def test_the_page_leads_to_a_private_https_server_with_backups(packages, tmp_path):
-    need_root()
     steps = numbered_steps()
     assert list(steps) == [1, 2, 3, 4, 5]
     (install,), (configure,), (link,), (application,), (backups, status) = steps.values()

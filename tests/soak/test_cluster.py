@@ -3,14 +3,13 @@ tests/system/cluster/test_cluster_network.py has the short form."""
 
 import os
 import random
-import shutil
 
 import pytest
+from herald_harness import needs
 from herald_harness.faults import Harmed, endure
 from herald_harness.network import network
 
-pytestmark = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
-                                reason="there is no etcd: tests/house/etcd.py fetches one")
+pytestmark = needs.mark(needs.etcd)
 LONG = int(os.environ.get("HERALD_SOAK_SECONDS", "1800"))
 
 

@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from herald_harness import Parent, Peer, binary, eventually, new_name, new_secret, reserve_port
+from herald_harness import Parent, Peer, binary, eventually, needs, new_name, new_secret, reserve_port
 from herald_harness.crowd import Bystander, Crowd, Dribbler, Stranger, login_line, word_line
 from herald_harness.grove import Grove, census, identity
 
@@ -241,15 +241,13 @@ def vanish(sock):
 
 def test_machines_that_vanish_are_noticed(start, row):
     """100 clients that only listen, and a peer: gone without a word. Nothing is ever sent to them: the kernel asks."""
+    needs.capability("CAP_NET_ADMIN")
     server = start(**WIDE)
     before = server.descriptors()
-    try:
-        sockets = [server.client().login().sock for _ in range(100)] + [Peer.dial(server).sock]
-        server.wait_log(msg="link up")
-        for sock in sockets:
-            vanish(sock)
-    except PermissionError:
-        pytest.skip("only root can close a connection without a word")
+    sockets = [server.client().login().sock for _ in range(100)] + [Peer.dial(server).sock]
+    server.wait_log(msg="link up")
+    for sock in sockets:
+        vanish(sock)
     began = time.monotonic()
     eventually(lambda: server.descriptors() <= before, "they are let go", 240)
     row("half-open connections", "100 clients and a server vanish without a word", "let go; worst: until then", [server],

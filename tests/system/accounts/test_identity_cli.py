@@ -16,7 +16,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from herald_harness import Deadline, admin, eventually, fingerprint, new_id, new_name, new_secret
+from herald_harness import Deadline, admin, eventually, fingerprint, make_certificate, needs, new_id, new_name, new_secret
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, command_environment, herald, herald_run, url
 
 UUID = r"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
@@ -342,7 +342,7 @@ def test_every_refusal_says_what_to_do_next(run, shared):
 
 
 def test_a_hint_of_a_line_is_to_be_typed_as_it_stands(start, home, tmp_path):
-    """Also for another data directory, and for who is not the server's user."""
+    """Also for another data directory."""
     server = start()
     (tmp_path / "herald").symlink_to(herald())
     done = herald_run(home, "admin", "token", "add", "my label", "--data", server.directory)
@@ -351,11 +351,15 @@ def test_a_hint_of_a_line_is_to_be_typed_as_it_stands(start, home, tmp_path):
     path = f"{tmp_path}:{os.environ['PATH']}"
     typed = subprocess.run(["sh", "-c", line], env=command_environment(home, PATH=path), capture_output=True, text=True, check=False)
     assert typed.returncode == DONE and typed.stdout.startswith("revoked "), typed.stderr
-    if os.getuid() == 0:
-        other = Command(home, "admin", "token", "add", "my label", "--data", server.directory,
-                        under=["setpriv", "--reuid", "65534", "--clear-groups"])
-        start.keep(other).expect_exit(REFUSED)
-        assert other.err[-1].endswith(f": sudo herald admin token add 'my label' --data {server.directory}")
+
+
+def test_another_user_is_told_to_repeat_the_command_with_sudo(start, home):
+    needs.other_user(herald())
+    server = start()
+    other = Command(home, "admin", "token", "add", "my label", "--data", server.directory,
+                    under=["setpriv", "--reuid", "65534", "--clear-groups"])
+    start.keep(other).expect_exit(REFUSED)
+    assert other.err[-1].endswith(f": sudo herald admin token add 'my label' --data {server.directory}")
 
 
 def test_who_takes_out_a_member_is_told_of_the_token(run):
@@ -502,7 +506,7 @@ def test_an_authority_vouches_instead(veiled, home):
     done = herald_run(home, "create", new_name(), "Ida", "-p", new_secret(), "--ca", own, HERALD_SERVERS=servers)
     assert done.returncode == DONE and not done.stderr, done.stderr
     assert not (home / ".config/herald/known_servers").exists()
-    done = herald_run(home, "create", new_name(), "--ca", "/etc/ssl/certs/ca-certificates.crt", HERALD_SERVERS=servers)
+    done = herald_run(home, "create", new_name(), "--ca", make_certificate(home)[0], HERALD_SERVERS=servers)
     assert done.returncode == REFUSED and "--ca" in done.stderr
 
 

@@ -7,7 +7,7 @@ import subprocess
 from uuid import uuid4
 
 import pytest
-from herald_harness import Http, Server, admin, control, eventually, new_name
+from herald_harness import Http, Server, admin, control, eventually, needs, new_name
 from herald_harness.command import DONE, REFUSED, Command, herald_run, url
 from herald_harness.server import ROOT
 
@@ -442,6 +442,7 @@ def passwords_of_the_command(site):
 def passwords_of_the_web_ui(_):
     source = re.search(r"function newPassword\(.*?\n}", (ROOT / "src/web/admin/user.js").read_text(), re.S)[0]
     script = f"{source}; for (let i = 0; i < 2000; i++) console.log(newPassword());"
+    needs.program("node")
     return subprocess.run(["node", "-e", script], capture_output=True, text=True, check=True, timeout=60).stdout.split()
 
 

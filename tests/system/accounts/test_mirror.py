@@ -14,12 +14,12 @@ import threading
 from pathlib import Path
 
 import pytest
-from herald_harness import admin, eventually, reserve_port
+from herald_harness import admin, eventually, needs, reserve_port
 from herald_harness.cluster import Cluster, ask
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, command_environment, herald, herald_run, url
 from herald_harness.freezer import halt
 from herald_harness.http import Http
-from herald_harness.places import Tmpfs, need_root
+from herald_harness.places import Tmpfs
 from herald_harness.server import ROOT
 
 ACCOUNTS = ["accounts.csv", "accounts.jsonl"]
@@ -378,7 +378,7 @@ def test_settings_that_changed_meanwhile_are_brought_after_an_end(roll, tmp_path
 
 @pytest.mark.parametrize("ways", [(), ("--both-ways",)], ids=["one way", "both ways"])
 def test_a_file_keeps_its_owner_and_a_link_its_end(roll, tmp_path, ways):
-    need_root()
+    needs.root()
     directory, keys = tmp_path / "mirror", ("kept", "linked", "strange", "unsafe")
     for key in keys:
         roll.do("settings", "set", key, "old")
@@ -768,6 +768,7 @@ def test_a_full_disk_leaves_what_was_there_and_is_gone_on_from(roll, tmp_path):
 @pytest.mark.parametrize("limit", ["instances", "watches"])
 def test_where_no_more_can_be_watched_the_limit_is_named(roll, tmp_path, limit):
     """It is one of the user's programs together."""
+    needs.namespaces("user")
     under = ["unshare", "-Ur", "sh", "-c", f'echo 0 >/proc/sys/user/max_inotify_{limit}; exec "$@"', "sh"]
     cause = f"inotify limit is reached; raise it with: sysctl fs.inotify.max_user_{limit}="
     roll.do("settings", "set", "a", "x")

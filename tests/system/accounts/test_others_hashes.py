@@ -1,13 +1,11 @@
 """People who move to Herald with the passwords that another product has hashed."""
 
-import os
-import shutil
 import sqlite3
 import ssl
 import time
 
 import pytest
-from herald_harness import Http, admin, eventually, new_name, new_secret
+from herald_harness import Http, admin, eventually, needs, new_name, new_secret
 from herald_harness.cluster import Cluster
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.foreign_hashes import AUTHELIA_HASHES, HASHES, PASSWORD, let_in, move
@@ -237,8 +235,7 @@ def test_the_time_of_a_wrong_password_does_not_tell_whose_hash_came_from_elsewhe
         assert seconds(login) > used * 0.6, login
 
 
-@pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
-                    reason="there is no etcd: tests/house/etcd.py fetches one")
+@needs.mark(needs.etcd)
 @pytest.mark.long
 def test_every_member_of_a_cluster_lets_them_in_and_one_hash_replaces_theirs(start, tmp_path):
     cluster = Cluster(start, tmp_path)

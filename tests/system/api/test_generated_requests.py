@@ -2,6 +2,7 @@
 
 Generated requests run in a network namespace without a route, because they can name addresses that the server calls."""
 
+import pytest
 from herald_harness.api_objects import Site
 from herald_harness.dice import new_dice
 from herald_harness.failing_allocations import FailingAllocations
@@ -16,6 +17,7 @@ def test_every_operation_responds_as_documented_to_valid_and_invalid_requests(st
             operation.check(invalid=5, valid=6, damaged=2)
 
 
+@pytest.mark.sanitize
 def test_a_failed_allocation_causes_neither_a_crash_nor_an_incomplete_response(start, tmp_path):
     allocations = FailingAllocations(tmp_path)
     site = Provider(start(**allocations.options))

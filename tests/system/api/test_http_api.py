@@ -10,8 +10,7 @@ import uuid
 
 import pytest
 
-from herald_harness import Deadline, Http, Server, admin, control, eventually, new_name, new_secret, openapi
-from herald_harness.places import need_root
+from herald_harness import Deadline, Http, Server, admin, control, eventually, needs, new_name, new_secret, openapi
 from herald_harness.server import ROOT
 
 
@@ -815,7 +814,10 @@ def test_the_control_socket_takes_few_who_say_little(start):
 
 
 STRANGER = """
-import socket
+import os, socket
+os.setgroups([])  # Python starts as root, because it may be installed in a private folder.
+os.setgid(65534)
+os.setuid(65534)
 sock = socket.socket(socket.AF_UNIX)
 sock.connect("control.sock")
 try:
@@ -828,12 +830,11 @@ except ConnectionError:
 
 def test_the_control_socket_is_for_the_servers_own_user(start):
     """Also where a mode or a list of rights has let somebody else in."""
-    need_root()
+    needs.root()
     server = start()
     server.directory.chmod(0o755)
     (server.directory / "control.sock").chmod(0o666)
-    done = subprocess.run([sys.executable, "-c", STRANGER], cwd=server.directory, user=65534, group=65534, extra_groups=[],
-                          capture_output=True, text=True, check=False)
+    done = subprocess.run([sys.executable, "-c", STRANGER], cwd=server.directory, capture_output=True, text=True, check=False)
     assert done.stdout == "b''\n", done
     assert control(server, command="token_list")["tokens"] == []
 

@@ -7,6 +7,7 @@ import subprocess
 import jsonschema
 import pytest
 import yaml
+from herald_harness import needs
 from herald_harness.daemons import node_modules
 from herald_harness.http import ROOT, Answer, Http, check_answer, openapi, validate
 from herald_harness.sse import Reader
@@ -151,6 +152,7 @@ def test_a_generated_typescript_client_compiles_and_publishes_a_message(start, t
     (tmp_path / "node_modules").symlink_to(node_modules("client-generator"))
 
     def node(*words):
+        needs.program("node")
         done = subprocess.run(["node", *words], cwd=tmp_path, capture_output=True, text=True, timeout=120, check=False)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout

@@ -7,6 +7,7 @@ import subprocess
 import textwrap
 
 import pytest
+from herald_harness import needs
 from herald_harness.clock import Deadline
 from herald_harness.command import command_environment, herald
 from herald_harness.daemons import code_block
@@ -64,7 +65,7 @@ def test_the_commands_print_what_the_page_shows_and_an_edited_role_reaches_the_t
     assert role_in_grafana(site, provider) == "Editor"
 
 
-@pytest.mark.skipif(not shutil.which("ansible-playbook"), reason="ansible-core is not installed")
+@needs.mark(needs.program, "ansible-playbook")
 @pytest.mark.parametrize("with_check", [False, pytest.param(True, marks=pytest.mark.long)])
 def test_the_ansible_tasks_set_the_site_up_and_then_change_nothing(site, tmp_path, with_check):
     def changed_tasks(option=""):

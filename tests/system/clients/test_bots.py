@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 import pytest
-from herald_harness import Http, eventually
+from herald_harness import Http, eventually, needs
 from herald_harness.client_libraries import Setup, manual_program
 from herald_harness.places import WallClock
 from herald_harness.server import ROOT
@@ -27,7 +27,8 @@ class Bots:
 
     def run(self, **environment):
         for name in ("javascript", "resuming", "python"):
-            command = [sys.executable, "-B", "-u", "-c"] if name == "python" else ["node", "--input-type=module", "-e"]
+            command = [sys.executable, "-B", "-u", "-c"] if name == "python" else \
+                [needs.program("node"), "--input-type=module", "-e"]
             with (self.folder / name).open("w") as output:
                 self.processes[name] = subprocess.Popen([*command, manual_program(name, self.setup.address)], cwd=self.folder,
                                                         env=self.environment | environment, stdout=output, stderr=output)

@@ -1,6 +1,7 @@
 """`herald chat` in a terminal window, as a person sees it."""
 
 import json
+import os
 import re
 import signal
 import stat
@@ -369,7 +370,9 @@ def test_every_end_leaves_the_terminal_as_it_was(shell, end):
 def kill_chat(shell, number):
     shell_pid = shell.told("pane_pid")
     children = Path(f"/proc/{shell_pid}/task/{shell_pid}/children").read_text().split()
-    subprocess.run(["kill", f"-{number.value}", *children], check=True)
+    assert children
+    for child in children:
+        os.kill(int(child), number)
 
 
 def test_a_crash_leaves_the_terminal_usable(shell):

@@ -8,7 +8,7 @@ import sys
 from types import SimpleNamespace
 
 import pytest
-from herald_harness import eventually
+from herald_harness import eventually, needs
 from herald_harness.browser import Driver
 from herald_harness.chat_page import GENERAL, Chat
 from herald_harness.client_libraries import Setup, manual_program
@@ -35,7 +35,8 @@ def run(*command, cwd, env=None):
 def tool(*command):
     fetched = subprocess.run([ROOT / "tests" / "house" / command[0], *command[1:]], capture_output=True, text=True, check=False)
     if fetched.returncode != 0:
-        pytest.skip(f"a tool from npm is unavailable: {fetched.stderr.strip()[-500:]}")
+        print(fetched.stderr)
+        pytest.skip("a tool from npm is unavailable")
     return fetched.stdout.strip()
 
 
@@ -49,7 +50,7 @@ def repository(tmp_path):
         shutil.copy(ROOT / name, folder)
     shutil.copytree(ROOT / "scripts", folder / "scripts")
     for words in ("init -b main", "add --all", "-c user.name=test -c user.email=test@example.org commit --message=test"):
-        run("git", *words.split(), cwd=folder)
+        run(needs.program("git"), *words.split(), cwd=folder)
     return folder
 
 
@@ -69,6 +70,7 @@ def setup(start, monkeypatch):
 
 def install_npm(repository, project, source):
     """Returns the folder of the installed package."""
+    needs.program("node")
     (project.parent / "bin").mkdir()
     wrapper = project.parent / "bin" / "npm"
     wrapper.write_text(f"""#!/bin/sh
@@ -85,6 +87,8 @@ def install_npm(repository, project, source):
 
 def install_python(repository, project, source):
     """Returns the interpreter that has the package."""
+    for name in "build", "pip", "setuptools":
+        needs.module(name)
     wanted = re.search(r'(?m)^pip install "(.*)"$', MANUAL)[1].replace("COMMIT", "main")
     wanted = wanted.replace("REPOSITORY", repository.as_uri())
     if source == "archive":

@@ -5,7 +5,7 @@ import runpy
 import subprocess
 
 import pytest
-from herald_harness import Deadline, eventually
+from herald_harness import Deadline, eventually, needs
 from herald_harness.browser import Driver
 from herald_harness.example_site import ExampleSite
 from herald_harness.openid import Provider
@@ -126,7 +126,7 @@ def test_the_javascript_client_uses_stored_rooms_and_renews_its_token(school, we
               "password": school["ann"].secret, "bobUuid": school["bob"].uuid}
     script = f"""import assert from "node:assert/strict"; import {{ Herald }} from "{ROOT / 'examples' / 'herald.js'}";
         const {{ {', '.join(values)} }} = {json.dumps(values)}; {JAVASCRIPT}"""
-    subprocess.run(["node", "--experimental-websocket", "--input-type=module", "-e", script], check=True,
+    subprocess.run([needs.program("node"), "--experimental-websocket", "--input-type=module", "-e", script], check=True,
                    timeout=Deadline().seconds * 4)
 
 

@@ -9,7 +9,7 @@ import subprocess
 import threading
 
 import pytest
-from herald_harness import Fake, Library, built, eventually, new_name, new_secret, reserve_port
+from herald_harness import Fake, Library, built, eventually, needs, new_name, new_secret, reserve_port
 from herald_harness.apart import apart
 from herald_harness.library import compiled
 from herald_harness.server import REPORTS, ROOT, environment, is_sanitized
@@ -54,23 +54,26 @@ def test_the_shared_library_exports_the_header_and_nothing_else(plain):
     assert set(re.findall(r"^\w+ [A-Z] (\w+)$", static, re.M)) == promised
 
 
+@pytest.mark.sanitize
 def test_the_header_is_plain_c_and_plain_cpp(tmp_path):
     header = ROOT / "include" / "herald.h"
     for language, standard in (("c", "c99"), ("c", "c17"), ("c++", "c++11"), ("c++", "c++20")):
+        needs.program("clang")
         done = shell("clang", "-x", language, f"-std={standard}", "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic",
                      "-Werror", header)
         assert done.returncode == 0, f"{standard}: {done.stderr}"
     both = tmp_path / "both.cc"
     both.write_text('#include <herald.h>\n#include <herald.h>\nint main() { return herald_version() == 0; }\n')
-    done = shell("clang", "-x", "c++", "-fsyntax-only", f"-I{header.parent}", both)
+    done = shell(needs.program("clang"), "-x", "c++", "-fsyntax-only", f"-I{header.parent}", both)
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.sanitize
 def test_the_manual_is_clean_and_tells_of_everything(tmp_path):
     manual = ROOT / "docs" / "man" / "herald.3"
-    done = shell("mandoc", "-Tlint", "-Wwarning", manual)
+    done = shell(needs.program("mandoc"), "-Tlint", "-Wwarning", manual)
     assert (done.returncode, done.stdout) == (0, "")
-    text = shell("mandoc", "-Tascii", "-O", "width=200", manual).stdout
+    text = shell(needs.program("mandoc"), "-Tascii", "-O", "width=200", manual).stdout
     text = re.sub(".\b", "", text)
     header = (ROOT / "include" / "herald.h").read_text()
     header = re.sub(r"//.*", "", header)
@@ -81,7 +84,7 @@ def test_the_manual_is_clean_and_tells_of_everything(tmp_path):
     example = re.search(r"^\.Bd -literal.*?\n(.*?)^\.Ed", manual.read_text(), re.S | re.M)[1].replace("\\e", "\\")
     source = tmp_path / "example.c"
     source.write_text(f"#include <herald.h>\n#include <stdio.h>\nint main(void) {{\n{example}}}\n")
-    done = shell("clang", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", f"-I{ROOT / 'include'}", source)
+    done = shell(needs.program("clang"), "-Wall", "-Wextra", "-Werror", "-fsyntax-only", f"-I{ROOT / 'include'}", source)
     assert done.returncode == 0, done.stderr
 
 
@@ -120,7 +123,7 @@ def test_the_example_is_short_and_does_what_it_says(shared):
 def test_the_example_is_clean_under_valgrind(plain, shared, tmp_path):
     name, secret = shared.register()
     echo = compiled(ROOT / "examples" / "echo.c", ROOT / "include", plain, tmp_path)
-    done = shell("valgrind", "-q", "--leak-check=full", "--show-leak-kinds=all", "--track-fds=yes",
+    done = shell(needs.program("valgrind"), "-q", "--leak-check=full", "--show-leak-kinds=all", "--track-fds=yes",
                  "--error-exitcode=99", echo, f"localhost:{shared.port}", name, secret)
     assert done.returncode == 0, done.stderr
 

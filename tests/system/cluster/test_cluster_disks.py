@@ -12,7 +12,7 @@ import subprocess
 import time
 
 import pytest
-from herald_harness import admin, binary, eventually
+from herald_harness import admin, binary, eventually, needs
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.cluster_admin import saved_databases
 from herald_harness.faults import OnDisks
@@ -225,7 +225,7 @@ class Restless(Cluster):
         options, folder = super()._options(), self.folder / f"etcd{len(self.options)}"
         folder.mkdir()
         (folder / "more").touch()
-        program, etcd, place = folder / "etcd", shlex.quote(shutil.which(options["etcd"])), shlex.quote(str(folder))
+        program, etcd, place = folder / "etcd", shlex.quote(needs.etcd()), shlex.quote(str(folder))
         program.write_text(f'#!/bin/sh\n[ "$1" = --version ] && exec {etcd} --version\n[ -e {place}/ends ] && exit 1\n'
                            f'exec {etcd} "$@" $(cat {place}/more)\n')
         program.chmod(0o755)

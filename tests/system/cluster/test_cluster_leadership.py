@@ -127,5 +127,5 @@ def test_users_sign_in_to_applications_while_the_leadership_moves(cluster):
         user.result()
     moves = cluster.leaders() - elections
     if 0 < moves < 6 and any(server.count_log(SLOW) for server in cluster.members):
-        pytest.skip(f"the machine is so busy that nodes declined the leadership, which moved only {moves} of 6 times")
+        pytest.skip("the machine is so busy that nodes declined the leadership")
     assert moves >= 6

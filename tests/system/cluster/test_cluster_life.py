@@ -9,7 +9,7 @@ import threading
 from pathlib import Path
 
 import pytest
-from herald_harness import admin, binary, eventually, reserve_port
+from herald_harness import admin, binary, eventually, needs, reserve_port
 from herald_harness.backups import restore
 from herald_harness.cluster import Cluster, ask, await_tree, needs_etcd
 from herald_harness.cluster_admin import addresses, remove
@@ -340,7 +340,7 @@ def test_when_the_last_member_leaves_it_is_a_server_by_itself(cluster, start):
 def relabelled(folder, version):
     """An etcd that says that it is of the version in that folder."""
     folder.mkdir()
-    program, etcd = folder / "etcd", shutil.which(os.environ.get("HERALD_ETCD", "etcd"))
+    program, etcd = folder / "etcd", needs.etcd()
     program.write_text(f"""#!/bin/sh
 [ "$1" = --version ] && exec sed 's/^/etcd Version: /' {shlex.quote(str(folder))}/version
 exec {shlex.quote(etcd)} "$@"

@@ -4,14 +4,13 @@ run's faults again. Longer: scripts/soak."""
 
 import os
 import random
-import shutil
 
 import pytest
+from herald_harness import needs
 from herald_harness.faults import Harmed, endure
 from herald_harness.network import network
 
-pytestmark = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
-                                reason="there is no etcd: tests/house/etcd.py fetches one")
+pytestmark = needs.mark(needs.etcd)
 
 
 @pytest.mark.long

@@ -1,11 +1,10 @@
 """The setting herald.private holds on every node: on nodes that were offline, on new nodes, and after a split."""
 
 import contextlib
-import shutil
 import sqlite3
 
 import pytest
-from herald_harness import Deadline, admin, control, eventually, new_name, new_secret
+from herald_harness import Deadline, admin, control, eventually, needs, new_name, new_secret
 from herald_harness.cluster import ask, needs_etcd
 from herald_harness.network import network
 from herald_harness.survival import Surviving
@@ -44,7 +43,7 @@ def test_every_node_becomes_private_including_returning_and_joining_nodes(cluste
     # The new node cannot get the database while its etcd waits for the gate.
     gate, slow_etcd = tmp_path / "gate", tmp_path / "slow-etcd"
     slow_etcd.write_text(f'#!/bin/sh\n[ "$1" = --version ] || until [ -e {gate} ]; do sleep 0.1; done\n'
-                         f'exec {shutil.which(cluster.options[2]["etcd"])} "$@"\n')
+                         f'exec {needs.etcd()} "$@"\n')
     slow_etcd.chmod(0o700)
     options = cluster._options() | {"etcd": slow_etcd, "data": tmp_path / "joiner", "join_file": cluster.new_token()}
     joiner = cluster.start(**options)

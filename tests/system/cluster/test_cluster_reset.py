@@ -8,10 +8,9 @@ import tempfile
 from contextlib import contextmanager
 
 import pytest
-from herald_harness import admin, binary, eventually, run
+from herald_harness import admin, binary, eventually, needs, run
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run
-from herald_harness.machine import need_root
 from herald_harness.server import arguments, membership
 
 pytestmark = needs_etcd
@@ -121,7 +120,7 @@ def test_an_interrupted_reset_blocks_the_server_until_it_is_repeated(start, tmp_
 
 
 def test_root_leaves_everything_to_the_owner_and_follows_no_link(start, tmp_path):
-    need_root()
+    needs.root()
     server = start()
     server.stop()
     data, elsewhere = server.directory, tmp_path / "elsewhere"

@@ -1,10 +1,9 @@
 """A node that starts must not accept credentials that were revoked while it was down, or report itself as ready too early."""
 
-import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from herald_harness import Deadline, Http, control, eventually
+from herald_harness import Deadline, Http, control, eventually, needs
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.directory import Directory, Ldap, bind_request
 from herald_harness.rooms import School
@@ -32,7 +31,7 @@ def test_a_starting_node_authenticates_only_after_it_has_caught_up(cluster, star
     # The node cannot catch up while its etcd waits for the gate, although the other two nodes have a quorum.
     gate, slow_etcd = tmp_path / "gate", tmp_path / "slow-etcd"
     slow_etcd.write_text(f'#!/bin/sh\n[ "$1" = --version ] || until [ -e {gate} ]; do sleep 0.1; done\n'
-                         f'exec {shutil.which(cluster.options[2]["etcd"])} "$@"\n')
+                         f'exec {needs.etcd()} "$@"\n')
     slow_etcd.chmod(0o700)
     cluster.options[2]["etcd"] = slow_etcd
     node = cluster.back(2, ldap="127.0.0.1:0")

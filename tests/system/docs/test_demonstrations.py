@@ -17,7 +17,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
-from herald_harness import eventually
+from herald_harness import eventually, needs
 from herald_harness.apart import apart
 from herald_harness.cluster import ask, needs_etcd
 from herald_harness.demonstrations import CONTAINERS, PAGE, START, STOP, Reader, run_step, sections, systems
@@ -27,7 +27,7 @@ SECTIONS = sections()
 TREE = "Activity stream"
 CLUSTERS = [heading for heading in SECTIONS if heading not in (TREE, CONTAINERS)]
 
-pytestmark = pytest.mark.skipif(not shutil.which("curl"), reason="curl is not installed")
+pytestmark = needs.mark(needs.program, "curl")
 
 
 def files_in(folder):

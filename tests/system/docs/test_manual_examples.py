@@ -9,9 +9,9 @@ To cover another page, add it to PAGES. The rules for a page are:
 """
 
 import os
-import shutil
 
 import pytest
+from herald_harness import needs
 from herald_harness.apart import apart
 from herald_harness.clock import Deadline
 from herald_harness.command import command_environment, herald
@@ -84,7 +84,7 @@ def run_example(shell, block):
     assert has_expected_output(block, output), report
 
 
-@pytest.mark.skipif(not shutil.which("curl"), reason="curl is not installed")
+@needs.mark(needs.program, "curl")
 @pytest.mark.parametrize("page", PAGES)
 def test_the_examples_of_a_page_run_in_order(page, start, home, tmp_path):
     blocks = list(examples(page))

@@ -15,7 +15,7 @@ import uuid
 from pathlib import Path
 
 import pytest
-from herald_harness import binary, eventually, make_certificate, new_secret, run
+from herald_harness import binary, eventually, make_certificate, needs, new_secret, run
 from herald_harness.command import herald_run
 from herald_harness.mail_requests import add_user, invite
 from herald_harness.mail_server import MailServer
@@ -36,6 +36,7 @@ ALL = {("-h", "--help"), ("--version",)}
 def parts(manual):
     """{heading: its lines}, as mandoc shows it, without the space that all lines of a part have; a part of a part is
     "HEADING/Heading"."""
+    needs.program("mandoc")
     done = subprocess.run(["mandoc", "-Tutf8", "-Owidth=500", FOLDER / manual], capture_output=True, text=True, check=True)
     found, section, place = {}, None, None
     for line in re.sub(r".\x08", "", done.stdout).splitlines():
@@ -97,6 +98,7 @@ def assert_same_statuses(manual, text):
 
 @pytest.mark.parametrize("manual", MANUALS)
 def test_a_manual_is_well_formed(manual):
+    needs.program("mandoc")
     lint = subprocess.run(["mandoc", "-Tlint", "-Wall", FOLDER / manual], capture_output=True, text=True, check=False)
     faults = [line for line in lint.stdout.splitlines() if "referenced manual not found" not in line]
     assert not faults, faults

@@ -9,7 +9,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from herald_harness import control, eventually
+from herald_harness import control, eventually, needs
 from herald_harness.backups import restore
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.command import herald_run, url
@@ -17,7 +17,6 @@ from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.file_folder import await_missing, read_folder
 from herald_harness.file_volume import FileVolume
 from herald_harness.files import CHUNK, Files, available, contents, path_on_disk
-from herald_harness.places import need_root
 from herald_harness.replicas import compact_log
 from herald_harness.rooms import School
 
@@ -188,7 +187,7 @@ def test_a_link_without_a_target_and_a_replaced_volume(start, tmp_path):
 @long
 @pytest.mark.parametrize("whole_folder", [False, True])
 def test_files_with_the_wrong_owner_are_reported_with_the_error(start, whole_folder):
-    need_root()
+    needs.root()
     server = start()
     ann = Files(server, School(server, {"team": ["ann"]})["ann"])
     file = ann.upload(DATA)
@@ -315,7 +314,7 @@ def test_a_cluster_whose_folders_are_all_read_only_keeps_working(start, tmp_path
 
 def count_unread_bytes(node):
     """Returns the length of the longest receive queue of the node's etcd."""
-    rows = subprocess.check_output(["ss", "-xH"], text=True).splitlines()
+    rows = subprocess.check_output([needs.program("ss"), "-xH"], text=True).splitlines()
     return max((int(row.split()[2]) for row in rows if f"{node.directory}/" in row), default=0)
 
 

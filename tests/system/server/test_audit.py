@@ -1,11 +1,10 @@
 """What the log tells to whoever audits a server or bans those who guess: `event`, and the address before any name."""
 
 import json
-import shutil
 import subprocess
 
 import pytest
-from herald_harness import Http, admin, control, new_name, new_secret
+from herald_harness import Http, admin, control, needs, new_name, new_secret
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.forward import Site, basic
 from herald_harness.openid import Provider
@@ -161,9 +160,7 @@ def test_adding_and_removing_nodes_is_logged(start, tmp_path):
 @pytest.mark.parametrize("log_format", ["text", "json"])
 def test_fail2ban_finds_who_guesses_and_nobody_else(start, tmp_path, log_format):
     """With the filter of examples; a name that looks like a line of the log bans nobody."""
-    program = shutil.which("fail2ban-regex")
-    if program is None:
-        pytest.skip("no fail2ban-regex: install fail2ban")
+    program = needs.program("fail2ban-regex")
     server = start(log_level="info", log_format=log_format)
     guess(server, FORGED)
     guess(server, new_name())

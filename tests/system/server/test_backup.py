@@ -12,10 +12,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from herald_harness import Deadline, Host, Http, admin, control, eventually, new_name, new_secret
+from herald_harness import Deadline, Host, Http, admin, control, eventually, needs, new_name, new_secret
 from herald_harness.cluster import Cluster, ask
 from herald_harness.command import DONE, REFUSED, Command, command_environment, herald, herald_run, url
-from herald_harness.places import Tmpfs, need_root
+from herald_harness.places import Tmpfs
 from herald_harness.window import Window
 
 VALUE = b"\x00v" * 32768  # 64 KiB, the most that a setting has
@@ -314,8 +314,7 @@ def test_what_is_restored_is_what_was_there_under_load(start, server, home, tmp_
     assert done.returncode == 0 and done.stdout.split() == [login for login, _ in accounts.values()]
 
 
-@pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
-                    reason="there is no etcd: tests/house/etcd.py fetches one")
+@needs.mark(needs.etcd)
 def test_a_member_s_backup_is_a_server_by_itself_or_founds_another_cluster(start, home, tmp_path):
     old, new = (Cluster(start, tmp_path / name) for name in ("old", "new"))
     for cluster in (old, new):
@@ -501,7 +500,7 @@ def test_a_backup_goes_through_a_pipe_and_takes_the_key_along(start, home, tmp_p
 
 
 def test_root_restores_for_whom_the_directory_belongs_to(backup, home, tmp_path):
-    need_root()
+    needs.root()
     data, file = tmp_path / "data", tmp_path / "roll"
     file.write_bytes(backup)
     data.mkdir(mode=0o700)

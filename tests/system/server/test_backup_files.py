@@ -10,14 +10,14 @@ import subprocess
 import uuid
 
 import pytest
-from herald_harness import Http, admin, eventually
+from herald_harness import Http, admin, eventually, needs
 from herald_harness.avatars import avatar_path, png
 from herald_harness.backups import backup_problem, restore, uploader
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.earlier import LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, LEVEL_27, earlier
 from herald_harness.files import bytes_on_disk, contents, path_on_disk
-from herald_harness.places import Tmpfs, Volume, need_root
+from herald_harness.places import Tmpfs, Volume
 
 PICTURE = contents(200_000)
 MIB = 1 << 20
@@ -169,7 +169,7 @@ def test_the_backup_of_every_release_restores(start, home, tmp_path, monkeypatch
 
 @pytest.mark.long
 def test_a_restore_onto_a_full_disk_leaves_nothing(start, home, tmp_path):
-    need_root()
+    needs.root()
     ann = uploader(start())
     for seed in range(3):
         share(ann, contents(MIB, seed))
@@ -184,7 +184,7 @@ def test_a_restore_onto_a_full_disk_leaves_nothing(start, home, tmp_path):
 
 
 def test_root_gives_the_files_to_the_owner_of_the_data_directory(start, home, tmp_path):
-    need_root()
+    needs.root()
     ann = uploader(start())
     picture, directory = share(ann), tmp_path / "restored"
     back_up(home, ann.server, tmp_path / "all.backup")

@@ -1,7 +1,6 @@
 """The server loads a renewed certificate without a signal, and lists a certificate that needs attention as a problem."""
 
 import os
-import shutil
 import signal
 import ssl
 import subprocess
@@ -12,7 +11,7 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from herald_harness import Http, Veil, admin, eventually, trusting
+from herald_harness import Http, Veil, admin, eventually, needs, trusting
 from herald_harness.directory import OPTIONS, Ldap
 
 PROBLEM, RESOLVED = "level=warn.* problem=certificate", "problem resolved.* problem=certificate"
@@ -217,7 +216,7 @@ ssize_t read(int fd, void *bytes, size_t len) {
 def hung(start, tmp_path):
     """Returns a server whose certificate thread is blocked, and the directory of its certificate."""
     library, mount, conf = tmp_path / "hung_mount.so", tmp_path / "mount", tmp_path / "herald.conf"
-    compiler = shutil.which("cc") or shutil.which("clang") or pytest.skip("no compiler for the hung file system")
+    compiler = needs.program("cc")
     subprocess.run([compiler, "-shared", "-fPIC", "-x", "c", "-o", library, "-"], input=HUNG_MOUNT, text=True, check=True)
     Pair().write(mount)
     conf.write_text(f"tls = file\ntls_certificate = {mount}/chain.pem\ntls_key = {mount}/key.pem\n")

@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from herald_harness import Deadline, Http
+from herald_harness import Deadline, Http, needs
 from herald_harness.freezer import threads
 from herald_harness.preload import preload
 from herald_harness.server import membership
@@ -23,7 +23,7 @@ EXEC = ["execve", "execveat"]
 KEPT = 1 << 1 | 1 << 2 | 1 << 3 | 1 << 10  # CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH, CAP_FOWNER, CAP_NET_BIND_SERVICE
 HAS_MDWE = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) >= (6, 3)
 STEPS = {"no_new_privs", "capabilities", "no_dumps", "seccomp", "no_exec"} | ({"no_writable_code"} if HAS_MDWE else set())
-only_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root has capabilities, and can become another user")
+only_root = needs.mark(needs.root)
 
 # Each thread logs the errors of the calls. Their arguments are invalid, so a permitted call does nothing either.
 # REFUSE names a call that an outer filter denies, as that of a container might.
@@ -168,8 +168,8 @@ def test_root_can_still_use_the_files_of_other_users(confined):
     assert confined(data=server.directory, tls="auto").lets_in(*account)
 
 
-@only_root
-def test_the_server_of_an_ordinary_user_can_still_inspect_itself(confined):
+def test_the_server_of_an_ordinary_user_can_still_inspect_itself(confined, plain):
+    needs.other_user(plain / "heraldd")
     with tempfile.TemporaryDirectory() as data:
         shutil.chown(data, 65534)
         as_nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]

@@ -1,14 +1,13 @@
 """What a server logs when it crashes."""
 
 import ctypes
-import os
 import re
 import signal
 import subprocess
 from pathlib import Path
 
 import pytest
-from herald_harness import binary, eventually
+from herald_harness import binary, eventually, needs
 from herald_harness.freezer import threads
 from herald_harness.places import JOURNAL
 from herald_harness.preload import preload
@@ -113,7 +112,7 @@ def test_a_crash_inside_the_logger_is_reported_to_the_journal(doomed, faults):
     assert server.wait_log(msg="crashed").text.startswith("<3>")
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root can create a PID namespace")
+@needs.mark(needs.namespaces, "pid")
 @pytest.mark.parametrize("fault, status", [("null_pointer", -signal.SIGSEGV), ("failed_assertion", 128 + signal.SIGABRT)])
 def test_the_first_process_of_a_container_ends_too(doomed, faults, fault, status):
     server = doomed(env={**faults, "THREAD": "heraldd", "FAULT": fault}, under=["unshare", "--pid", "--kill-child"], waits=False)
@@ -129,11 +128,12 @@ def test_no_thread_of_a_node_blocks_a_fatal_signal(start):
     eventually(lambda: not blocking(), "all threads accept the signals")  # glibc blocks them while a thread starts.
 
 
+@pytest.mark.sanitize
 def test_a_sanitizer_reports_the_crash_of_a_worker(start, monkeypatch):
     if not is_sanitized():
         monkeypatch.setenv("HERALDD", str(ROOT / "build-asan" / "heraldd"))
     if not is_sanitized():
-        pytest.skip("needs a build with sanitizers: run the stage clang before")
+        pytest.skip("needs a build with sanitizers")
     server = start(env={"ASAN_OPTIONS": "symbolize=0"})
     server.wait_log(msg="not confined")
     signal_thread(server, "shard 1", signal.SIGSEGV)

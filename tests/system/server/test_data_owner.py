@@ -6,8 +6,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from herald_harness import make_certificate
-from herald_harness.machine import need_root
+from herald_harness import binary, make_certificate, needs
 from herald_harness.server import run
 
 AS_NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
@@ -16,7 +15,7 @@ AS_NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
 @pytest.fixture
 def data(start):
     """Returns a data directory that root has used, in a folder that other users can enter."""
-    need_root()
+    needs.other_user(binary())
     with tempfile.TemporaryDirectory() as name:
         Path(name).chmod(0o755)
         start(data=Path(name, "data")).stop()

@@ -11,6 +11,7 @@ import socket
 import subprocess
 
 import pytest
+from herald_harness import needs
 from herald_harness.apart import apart
 from herald_harness.avatars import png
 from herald_harness.clock import eventually
@@ -229,7 +230,7 @@ def test_tls_at_the_default_address_is_not_mistaken_for_another_server(shell):
 ], ids=lambda options: "-".join(options.values()))
 @isolated
 def test_the_command_connects_directly_to_any_http_address(shell, tmp_path, options):
-    subprocess.run(["ip", "address", "add", "10.9.8.7/32", "dev", "lo"], check=True)
+    subprocess.run([needs.program("ip"), "address", "add", "10.9.8.7/32", "dev", "lo"], check=True)
     if options.get("tls") == "file":
         options = options | dict(zip(("tls_certificate", "tls_key"), make_certificate(tmp_path)))
     server = shell.start(private="yes", **options)

@@ -10,14 +10,14 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from herald_harness import Http, control, eventually, new_name
+from herald_harness import Http, control, eventually, needs, new_name
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.command import herald_run, url
 from herald_harness.disk import SlowDisk
 from herald_harness.earlier import LEVEL_6, earlier
 from herald_harness.files import Files, path_on_disk
 from herald_harness.mail_server import SENDER, MailServer
-from herald_harness.places import Tmpfs, WallClock, need_root
+from herald_harness.places import Tmpfs, WallClock
 from herald_harness.room_requests import request
 from herald_harness.rooms import School
 from herald_harness.server import ROOT
@@ -372,7 +372,7 @@ def test_a_full_history_is_reported_until_the_admin_accepts_it(site, home):
 @pytest.mark.parametrize("loss", ["rm -r $0", pytest.param("rm $0/state.db-wal", marks=pytest.mark.long),
                                   pytest.param("cp $0/state.db $0/new && mv $0/new $0/state.db", marks=pytest.mark.long)])
 def test_a_deleted_database_refuses_writes_and_can_be_rescued(start, home, tmp_path, loss):
-    need_root()
+    needs.root()
     server = start()
     user = server.register()
     subprocess.run(["sh", "-ec", loss, server.directory], check=True)

@@ -10,10 +10,10 @@ import time
 from pathlib import Path
 
 import pytest
-from herald_harness import Http, eventually, new_name, new_secret, reserve_port, run
+from herald_harness import Http, binary, eventually, needs, new_name, new_secret, reserve_port, run
 from herald_harness.command import herald_run
 from herald_harness.crowd import Bystander, Crowd
-from herald_harness.places import Tmpfs, Volume, WallClock, need_root
+from herald_harness.places import Tmpfs, Volume, WallClock
 
 YEAR = 365 * 86400
 REFUSES, WORKS = "cannot write changes to storage", "storage works again"
@@ -226,9 +226,7 @@ def test_a_directory_that_cannot_be_written(tmp_path):
 @pytest.mark.parametrize("place", ["", "below/data"], ids=["of another user", "below one of another user"])
 def test_a_directory_of_another_user(tmp_path, place):
     """As a user that may not write there: it says so and ends with status 1."""
-    need_root()
-    if shutil.which("setpriv") is None:
-        pytest.skip("no setpriv to become another user")
+    needs.other_user(binary())
     tmp_path.chmod(0o700)
     under = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
     directory = tmp_path / place

@@ -10,12 +10,12 @@ import subprocess
 from datetime import datetime
 
 import pytest
-from herald_harness import Http, admin, control, eventually
+from herald_harness import Http, admin, control, eventually, needs
 from herald_harness.backups import age
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, herald_run
 from herald_harness.files import Files, bytes_on_disk
-from herald_harness.places import Tmpfs, Volume, WallClock, need_root
+from herald_harness.places import Tmpfs, Volume, WallClock
 from herald_harness.room_requests import publish, texts
 from herald_harness.rooms import School
 from herald_harness.server import run
@@ -104,7 +104,7 @@ def folder(tmp_path):
 def fault(tmp_path):
     """The file that controls FAULTY_DISK, and the environment that loads it."""
     library, file = tmp_path / "faulty_disk.so", tmp_path / "fault"
-    compiler = shutil.which("cc") or shutil.which("clang") or pytest.skip("no compiler for the faulty disk")
+    compiler = needs.program("cc")
     subprocess.run([compiler, "-shared", "-fPIC", "-x", "c", "-o", library, "-"], input=FAULTY_DISK, text=True, check=True)
     return file, {"LD_PRELOAD": str(library), "FAULT": str(file),
                   "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
@@ -384,7 +384,7 @@ def test_an_empty_mount_point_gets_no_backup(start, folder, tmp_path):
 
 
 def test_check_names_a_sandbox_and_a_wrong_owner(folder, tmp_path):
-    need_root()
+    needs.root()
     disk = Tmpfs(tmp_path / "sandbox", options="ro")
     assert "mount the disk for writing" in run("--check", backup_dir=disk.directory, under=disk.under).stderr
     (tmp_path / "data").mkdir()

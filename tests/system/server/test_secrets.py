@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import pytest
-from herald_harness import Http, admin, new_name, new_secret, trusting
+from herald_harness import Http, admin, needs, new_name, new_secret, trusting
 
 
 def stacks(pid):
@@ -21,8 +21,9 @@ def in_memory(server, text):
     places, pid = [], server.process.pid
     try:
         pointers, memory = stacks(pid), open(f"/proc/{pid}/mem", "rb", 0)
-    except PermissionError as error:
-        pytest.skip(f"its memory cannot be read here: {error}")
+    except PermissionError:
+        needs.capability("CAP_SYS_PTRACE")
+        pytest.skip("this kernel forbids ptrace")
     with memory, open(f"/proc/{pid}/maps", encoding="utf-8", errors="replace") as maps:
         for line in maps:
             span, rights = line.split()[:2]

@@ -10,13 +10,13 @@ import zlib
 from pathlib import Path
 
 import pytest
-from herald_harness import eventually
+from herald_harness import eventually, needs
 from herald_harness.backups import age, backup_problem, restore, uploader
 from herald_harness.clock import Deadline
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import REFUSED, herald_run
 from herald_harness.files import bytes_on_disk, contents, path_on_disk
-from herald_harness.places import Volume, need_root
+from herald_harness.places import Volume
 
 MADE = "backup created"
 DISCARDED = "discarded the new backup"
@@ -113,7 +113,7 @@ class Site:
     def pause(self, pattern, at=1):
         """Starts a backup, and pauses it before a system call. Deleting the returned file resumes it."""
         library, paused = self.tmp_path / "pausing_disk.so", self.tmp_path / "paused"
-        compiler = shutil.which("cc") or shutil.which("clang") or pytest.skip("no compiler for the pausing disk")
+        compiler = needs.program("cc")
         if not library.exists():
             subprocess.run([compiler, "-shared", "-fPIC", "-xc", "-o", library, "-"], input=PAUSING_DISK, text=True, check=True)
         paused.unlink(missing_ok=True)
@@ -145,7 +145,6 @@ def site(start, tmp_path):
 @pytest.fixture
 def small_site(site, tmp_path):
     """A site whose backups may use 21 MiB of their disk."""
-    need_root()
     volume = Volume(tmp_path / "disk", "24m")
     site.folder = volume.inside()
     site.options |= {"backup_dir": volume.directory, "under": volume.under}

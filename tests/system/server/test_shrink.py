@@ -13,9 +13,10 @@ import subprocess
 import tempfile
 
 import pytest
+from herald_harness import needs
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, command_environment, herald, herald_run
-from herald_harness.places import Volume, need_root
+from herald_harness.places import Volume
 from herald_harness.released import RELEASED
 from herald_harness.room_requests import await_texts, publish, texts
 from herald_harness.rooms import School
@@ -124,7 +125,7 @@ def test_it_keeps_the_rows_and_the_schema_of_an_earlier_release(tmp_path):
 
 
 def test_root_acts_as_the_owner_and_keeps_the_mode(tmp_path, data):
-    need_root()
+    needs.root()
     with tempfile.TemporaryDirectory() as parent:
         data = pathlib.Path(shutil.move(data, parent))
         for path in (data, data / "state.db"):

@@ -4,7 +4,7 @@ see most of that, too; not what libraries do that were built without them. The l
 import subprocess
 
 import pytest
-from herald_harness import new_name, new_secret
+from herald_harness import needs, new_name, new_secret
 from herald_harness.command import command_environment, herald
 
 KINDS = "definite,indirect,possible"
@@ -17,6 +17,7 @@ def memcheck(plain, monkeypatch, tmp_path):
     monkeypatch.delenv("HERALD", raising=False)
     monkeypatch.setattr("herald_harness.clock._seconds", 60.0)
     complaints = tmp_path / "complaints"
+    needs.program("valgrind")
     return ["valgrind", "-q", "--error-exitcode=9", "--leak-check=full", f"--show-leak-kinds={KINDS}", "--track-fds=yes",
             f"--errors-for-leak-kinds={KINDS}", f"--log-file={complaints}"], complaints
 

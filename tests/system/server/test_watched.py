@@ -130,7 +130,8 @@ class Prometheus:
         try:
             self.package = peers.fetch("prometheus")
         except peers.Unavailable as error:
-            pytest.skip(f"prometheus cannot be fetched: {error}")
+            print(error)
+            pytest.skip("prometheus cannot be fetched")
         config = (EXAMPLES / "prometheus.yml").read_text()
         if tls:
             config = re.sub(r"(?m)^    # (scheme|tls_config)", r"    \1", config)

@@ -6,7 +6,7 @@ import os
 import subprocess
 
 import pytest
-from herald_harness import eventually
+from herald_harness import eventually, needs
 from herald_harness.client_libraries import HERALD_JS, manual_program
 from herald_harness.forward import Site, attributes_of, cookie_of
 from herald_harness.lifetimes import DAY, HOUR, Sessions
@@ -37,7 +37,7 @@ class Bot:
         self.user = herald.add_user("pingbot")
         password = herald.add(self.user, herald.sign_in(self.user), "app_password", label="bot")["password"]
         program = manual_program("javascript", herald.issuer).replace("herald-client", str(HERALD_JS))
-        self.process = subprocess.Popen(["node", "--input-type=module", "-e", program],
+        self.process = subprocess.Popen([needs.program("node"), "--input-type=module", "-e", program],
                                         env=os.environ | {"BOT_PASSWORD": password})
 
     def close(self):

@@ -6,7 +6,7 @@ from contextlib import closing
 from types import SimpleNamespace
 
 import pytest
-from herald_harness import eventually, make_certificate, reserve_port
+from herald_harness import eventually, make_certificate, needs, reserve_port
 from herald_harness.admin_page import fits, look
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.daemons import MINIFLUX, Daemon, Postgres, code_block, public_folder
@@ -384,7 +384,7 @@ def folder():
 
 
 @pytest.mark.long
-@pytest.mark.skipif(os.geteuid() != 0, reason="PostgreSQL must be started as root to switch users")
+@needs.mark(needs.root)
 def test_miniflux_takes_the_user_from_the_header(folder, start, tmp_path):
     sites, database, port = ProtectedSites(start, tmp_path, "caddy"), start.keep(Postgres(folder)), reserve_port()
     eventually(database.listens, "PostgreSQL accepts connections")

@@ -5,18 +5,17 @@ The documented text is changed only in its addresses, secrets, paths and system 
 import base64
 import http.client
 import imaplib
-import os
 from contextlib import closing
 
 import pytest
-from herald_harness import eventually, make_certificate, reserve_port
+from herald_harness import eventually, make_certificate, needs, reserve_port
 from herald_harness.clock import patience
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.daemons import Daemon, apache, code_block, public_folder
 from herald_harness.directory import OPTIONS, Directory, group_dn, ldap_port
 from herald_harness.proxies import replaced
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="Apache and Dovecot must be started as root to switch users")
+pytestmark = needs.mark(needs.root)
 
 APACHE_MODULES = "auth_basic ldap authnz_ldap".split()
 DOVECOT = """dovecot_config_version = 2.4.0

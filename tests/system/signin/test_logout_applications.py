@@ -9,7 +9,7 @@ import re
 import time
 
 import pytest
-from herald_harness import eventually, reserve_port
+from herald_harness import eventually, needs, reserve_port
 from herald_harness.browser import Driver
 from herald_harness.chat_page import Chat
 from herald_harness.command import herald_run
@@ -22,7 +22,7 @@ from herald_harness.proxies import replaced
 from herald_harness.server import ROOT
 from herald_harness.site_browser import await_url, enter_password
 
-pytestmark = [pytest.mark.long, pytest.mark.skipif(os.geteuid() != 0, reason="Apache must be started as root to switch users")]
+pytestmark = [pytest.mark.long, needs.mark(needs.root)]
 
 PAGE = "admin/openid-connect.md"
 SERVICES = ["apache", "express", "site"]

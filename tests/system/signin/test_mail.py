@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 
 import pytest
-from herald_harness import eventually, new_name, new_secret
+from herald_harness import eventually, needs, new_name, new_secret
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import herald_run, url
 from herald_harness.mail_requests import add_user, invite, reset, use
@@ -254,6 +254,7 @@ def test_addresses_cannot_add_a_header_or_a_recipient(site, smtp):
 
 
 def totp(secret, seconds):
+    needs.program("oathtool")
     return subprocess.run(["oathtool", "--totp", "-b", "-N", f"now + {seconds} seconds", secret], capture_output=True, text=True,
                           check=True).stdout.strip()
 

@@ -1,11 +1,10 @@
 """A whole school is invited through Debian's Postfix."""
 
-import os
 import signal
 import zipfile
 
 import pytest
-from herald_harness import eventually, new_secret
+from herald_harness import eventually, needs, new_secret
 from herald_harness.clock import patience
 from herald_harness.command import herald_run, url
 from herald_harness.daemons import public_folder
@@ -14,7 +13,7 @@ from herald_harness.mail_server import SENDER
 from herald_harness.openid import Provider
 from herald_harness.postfix import Postfix
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="Postfix must be started as root to switch users")
+pytestmark = needs.mark(needs.root)
 
 
 @pytest.fixture

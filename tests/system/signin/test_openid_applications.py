@@ -3,20 +3,19 @@
 The documented text is changed only in its addresses, secrets, trusted certificates and refresh interval. Herald is at
 https://localhost and the applications are at http://127.0.0.1, so Chromium applies its cookie rules for different sites."""
 
-import os
 import re
 import subprocess
 
 import pytest
-from herald_harness import eventually, make_certificate, reserve_port
+from herald_harness import eventually, make_certificate, needs, reserve_port
 from herald_harness.browser import Driver
 from herald_harness.clock import patience
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.daemons import MINIFLUX, Daemon, Postgres, apache, code_block, public_folder
 from herald_harness.openid import Provider
-from herald_harness.proxies import program, replaced
+from herald_harness.proxies import replaced
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="Apache and PostgreSQL must be started as root to switch users")
+pytestmark = needs.mark(needs.root)
 
 PAGE = "admin/openid-connect.md"
 SYSTEM_CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
@@ -152,7 +151,7 @@ class Applications:
 
         self.window.go(self.reader)
         assert self.reader_username() == "ann@example.org"  # As documented, Miniflux keeps its own session.
-        subprocess.run([program("miniflux"), "-c", self.miniflux.config, "-flush-sessions"], check=True, timeout=patience())
+        subprocess.run([needs.program("miniflux"), "-c", self.miniflux.config, "-flush-sessions"], check=True, timeout=patience())
         self.open_reader()
         self.enter_password("miniflux", self.ann)
         self.window.wait("document.querySelector('form [role=alert]').innerText.includes('password')")

@@ -6,11 +6,10 @@ import subprocess
 from functools import partial
 
 import pytest
-from herald_harness import Http, admin, make_certificate, new_name
+from herald_harness import Http, admin, make_certificate, needs, new_name
 from herald_harness.apart import apart
 from herald_harness.command import herald_run, url
 from herald_harness.openid import Provider
-from herald_harness.proxies import program
 from herald_harness.server import Server
 
 ADDRESS = "https://id.example.org/herald"
@@ -86,8 +85,8 @@ def test_the_configurations_of_many_applications_are_valid_together(address, sta
     nginx = re.sub(r"\S+/privkey\.pem", str(key), re.sub(r"\S+/fullchain\.pem", str(certificate), nginx))
     (tmp_path / "nginx.conf").write_text(f"pid {tmp_path}/pid;\nevents {{}}\nhttp {{\naccess_log off;\n{nginx}}}\n")
     (tmp_path / "Caddyfile").write_text(caddy)
-    for command in ([program("nginx"), "-t", "-e", "stderr", "-c", tmp_path / "nginx.conf"],
-                    [program("caddy"), "validate", "--adapter", "caddyfile", "--config", tmp_path / "Caddyfile"]):
+    for command in ([needs.program("nginx"), "-t", "-e", "stderr", "-c", tmp_path / "nginx.conf"],
+                    [needs.program("caddy"), "validate", "--adapter", "caddyfile", "--config", tmp_path / "Caddyfile"]):
         # nginx -t binds the ports, so it gets a network of its own.
         done = apart(tmp_path, partial(subprocess.run, command, env={"HOME": str(tmp_path)}, capture_output=True, text=True))
         assert done.returncode == 0, done.stderr

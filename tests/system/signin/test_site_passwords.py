@@ -15,7 +15,7 @@ from herald_harness.factors import ADDRESS, credentials_of, refusal
 from herald_harness.forward import IDENTITY, NAVIGATION, Site, add_password, basic
 from herald_harness.freezer import frozen
 from herald_harness.http import encode_request
-from herald_harness.protected_sites import TRAEFIK, ProtectedSites
+from herald_harness.protected_sites import ProtectedSites, needs_traefik
 from herald_harness.replicas import await_equal_digests, reports
 
 WRONG = "herald_app_" + "0" * 64
@@ -211,7 +211,7 @@ def test_a_restored_password_still_opens_only_its_site(provider, site, user, pas
 @pytest.mark.long
 @pytest.mark.parametrize("proxy, local_port", [
     ("nginx", False), ("nginx", True), ("caddy", False), ("caddy", True),
-    pytest.param("traefik", False, marks=pytest.mark.skipif(not TRAEFIK, reason="set TRAEFIK to the path of the program"))])
+    pytest.param("traefik", False, marks=needs_traefik)])
 def test_curl_answers_the_challenge_behind_a_real_proxy(proxy, local_port, start, tmp_path):
     sites = ProtectedSites(start, tmp_path, proxy)
     server = start(**sites.server_options, **LIMITS)

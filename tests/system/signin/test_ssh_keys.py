@@ -4,7 +4,7 @@ import base64
 import subprocess
 
 import pytest
-from herald_harness import Server, binary, eventually, new_name, new_secret
+from herald_harness import Server, binary, eventually, needs, new_name, new_secret
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import upgrade
 from herald_harness.command import herald_run, url
@@ -32,7 +32,7 @@ def user(site):
 
 
 def keygen(*words, text=None):
-    return subprocess.run(["ssh-keygen", *words], input=text, capture_output=True, text=True, check=True).stdout
+    return subprocess.run([needs.program("ssh-keygen"), *words], input=text, capture_output=True, text=True, check=True).stdout
 
 
 def generate(path, *options):

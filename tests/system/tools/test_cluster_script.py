@@ -3,18 +3,16 @@
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
 
 import pytest
-from herald_harness import binary, eventually
+from herald_harness import binary, eventually, needs
 from herald_harness.command import DONE, herald_run
 from herald_harness.server import ROOT, reserve_ports
 
 
-pytestmark = pytest.mark.skipif(not (os.environ.get("HERALD_ETCD") or shutil.which("etcd")),
-                                reason="etcd is not installed (tests/house/etcd.py fetches it)")
+pytestmark = needs.mark(needs.etcd)
 
 
 @pytest.fixture

@@ -31,7 +31,8 @@ def peer(name, folder, count=1):
     try:
         package = peers.fetch(peers.KINDS[name].package)
     except peers.Unavailable as error:
-        pytest.skip(f"{name} cannot be fetched: {error}")
+        print(error)
+        pytest.skip(f"{name} cannot be fetched")
     with peers.peers(peers.KINDS[name], count, folder, package=package) as running:
         yield running
 
@@ -127,7 +128,8 @@ def test_every_delivery_of_bun_is_counted_and_has_herald_s_size(start, tmp_path)
     try:
         package = peers.fetch(cases.BUN)
     except peers.Unavailable as error:
-        pytest.skip(f"Bun cannot be fetched: {error}")
+        print(error)
+        pytest.skip("Bun cannot be fetched")
     ours = browser_load(f"127.0.0.1:{start(http='127.0.0.1:0').http_port}", "seed004-web")
     with peers.peers(fanout.bun(*make_certificate(tmp_path)), 1, tmp_path, package=package) as (bun,):
         assert browser_load(bun.address, "seed004-web", "--tls") == pytest.approx(ours, rel=0.03)

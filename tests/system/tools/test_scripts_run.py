@@ -1,6 +1,5 @@
 """The output and exit status of scripts/run, with a real server. test_tutorial.py runs it without options."""
 
-import os
 import re
 import shlex
 import socket
@@ -8,6 +7,7 @@ import stat
 import urllib.request
 
 import pytest
+from herald_harness import needs
 from herald_harness.run_script import Checkout, press_ctrl_c, read_to_end, read_until
 
 RUN = "./scripts/run --listen 127.0.0.1:0"
@@ -81,7 +81,7 @@ def test_nothing_is_held_back_if_the_log_level_hides_the_startup(checkout):
     assert press_ctrl_c(server) == []
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="the server must run as root")
+@needs.mark(needs.root)
 def test_the_admin_command_has_sudo_if_the_script_had(checkout):
     assert re.search(r"\n  sudo /.* admin link ", output_of(checkout, f"env SUDO_USER=ann {RUN}"))
 

@@ -8,6 +8,7 @@ import runpy
 import subprocess
 
 import pytest
+from herald_harness import needs
 from herald_harness.released import RELEASED, replay
 from herald_harness.server import ROOT
 
@@ -27,7 +28,7 @@ def test_the_programs_of_a_release_get_the_same_results_from_the_current_clients
 
 
 def test_the_javascript_client_keeps_its_exports_methods_and_fields(released):
-    command = ["node", "--input-type=module", "-e", JAVASCRIPT_NAMES]
+    command = [needs.program("node"), "--input-type=module", "-e", JAVASCRIPT_NAMES]
     old, new = (set(json.loads(subprocess.check_output([*command, folder / "herald.js"]))) for folder in (released, EXAMPLES))
     assert "publish" in old and old - new == set()
 

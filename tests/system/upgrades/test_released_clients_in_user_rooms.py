@@ -7,6 +7,7 @@ from itertools import takewhile
 from types import SimpleNamespace
 
 import pytest
+from herald_harness import needs
 from herald_harness.avatars import avatar_path, png
 from herald_harness.clock import Deadline, eventually
 from herald_harness.collaboration import THUMB, Workspace
@@ -89,6 +90,7 @@ def test_the_javascript_client_gets_only_messages_over_sse_and_websocket(start, 
     cases = [("", "true", ["team"]), ("", "all", ROOMS), (token, "true", ["team"]), (token, "all", ["@lunch", "team"])]
     clients = []
     for credential, rooms, _ in cases:
+        needs.program("node")
         command = ["timeout", str(Deadline().seconds * 2), "node", "--experimental-websocket", "--input-type=module",
                    "-e", SUBSCRIBER, EXAMPLES / "herald.js", url(site.server), site["bob"].secret, credential, rooms]
         clients.append(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))

@@ -9,7 +9,7 @@ import sys
 from types import SimpleNamespace
 
 import pytest
-from herald_harness import control, reserve_port
+from herald_harness import control, needs, reserve_port
 from herald_harness.browser import Driver
 from herald_harness.http import Http, admin
 from herald_harness.server import ROOT
@@ -269,6 +269,7 @@ def test_a_program_says_and_hears_over_a_kill(start, tmp_path):
     program = PROGRAM.replace("HERALD_JS", str(ROOT / "examples" / "herald.js")).replace("ADDRESS", f"http://{options['http']}")
     (tmp_path / "lamp.mjs").write_text(program)
     assert server.http_port
+    needs.program("node")
     node = subprocess.Popen(["node", tmp_path / "lamp.mjs"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     start.keep(SimpleNamespace(close=node.kill))
     assert [node.stdout.readline() for _ in range(2)] == ["heard on\n", "said on\n"]

@@ -12,7 +12,7 @@ import time
 from types import SimpleNamespace
 
 import pytest
-from herald_harness import Http, eventually
+from herald_harness import Http, eventually, needs
 from herald_harness.command import herald_run, url
 from herald_harness.outgoing_webhooks import Site, summary
 from herald_harness.places import WallClock
@@ -164,7 +164,8 @@ def test_account_events_carry_the_change_feed_s_event_and_the_current_identity(s
 def test_the_manual_s_receiver_accepts_a_signature_and_rejects_another_secret(start, site, tmp_path):
     fetched = subprocess.run([ROOT / "tests/house/npm-tool", "standardwebhooks"], capture_output=True, text=True, check=False)
     if fetched.returncode != 0:
-        pytest.skip(f"standardwebhooks is unavailable: {fetched.stderr.strip()[-500:]}")
+        print(fetched.stderr)
+        pytest.skip("standardwebhooks is unavailable")
     (tmp_path / "node_modules").mkdir()
     (tmp_path / "node_modules" / "standardwebhooks").symlink_to(fetched.stdout.strip())
     port = reserve_port()
@@ -173,7 +174,7 @@ def test_the_manual_s_receiver_accepts_a_signature_and_rejects_another_secret(st
     secret = site.add("right", f"http://127.0.0.1:{port}/", to="team")
     site.add("wrong", f"http://127.0.0.1:{port}/", to="team")
     with (tmp_path / "output").open("w") as output:
-        node = subprocess.Popen(["node", "receiver.mjs"], cwd=tmp_path, stdout=output,
+        node = subprocess.Popen([needs.program("node"), "receiver.mjs"], cwd=tmp_path, stdout=output,
                                 env=os.environ | {"WEBHOOK_SECRET": secret})
     start.keep(SimpleNamespace(close=lambda: (node.kill(), node.wait())))
     eventually(lambda: "listening" in (tmp_path / "output").read_text(), "the example listens")
