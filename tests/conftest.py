@@ -24,9 +24,9 @@ sys.pycache_prefix, sys.dont_write_bytecode = str(Path(__file__).resolve().paren
 pytest.register_assert_rewrite("herald_harness")
 gc.set_threshold(100_000)  # Frequent garbage collection takes a fifth of the time that a worker needs to load the tests.
 
-from herald_harness import Parent, Peer, Server, built, empty_database  # noqa: E402
+from herald_harness import Parent, Peer, Server, built, empty_database, priority  # noqa: E402
 from herald_harness.clock import patience, set_patience  # noqa: E402
-from herald_harness.server import MEMBER, ROOT, binary, is_sanitized  # noqa: E402
+from herald_harness.server import EMULATOR, MEMBER, ROOT, binary, is_sanitized  # noqa: E402
 
 CHEAP_HASH = binary().parent / "tests" / "cheap_hash.so"
 IS_TEST_BUILD = CHEAP_HASH.exists()  # A release build is tested without shortcuts.
@@ -38,9 +38,20 @@ def pytest_configure(config):
     set_patience(30.0 if IS_TEST_BUILD else 10.0)
     if IS_TEST_BUILD:
         Server.cheap_hash = CHEAP_HASH
+    if hasattr(config, "workerinput"):
+        Server.same_priority = config.workerinput["same_priority"]
+    elif not EMULATOR:
+        resources = contextlib.ExitStack()
+        config.add_cleanup(resources.close)
+        Server.same_priority = resources.enter_context(priority.compiled_library())
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if soft != hard:
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_configure_node(node):
+    node.workerinput["same_priority"] = Server.same_priority
 
 
 @pytest.hookimpl(wrapper=True)
@@ -168,7 +179,7 @@ def plain():
     for folder in (built("src", "client").parents[1], ROOT / "build-gcc"):
         if (folder / "src" / "client" / "libherald.a").exists() and not is_sanitized(folder / "heraldd"):
             return folder
-    return pytest.skip("needs a build without sanitizers: run the stage gcc before")
+    return pytest.skip("needs a build without sanitizers")
 
 
 @pytest.fixture(scope="module")

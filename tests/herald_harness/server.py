@@ -21,6 +21,7 @@ from pathlib import Path
 
 import pytest
 
+from . import needs
 from .clock import Deadline, eventually
 from .connection import Client
 from .freezer import halt
@@ -117,24 +118,21 @@ def outside():
         try:
             sock.connect(("192.0.2.1", 9))
         except OSError:
-            pytest.skip("no network")
+            pytest.skip("this machine has no address but loopback")
         address = sock.getsockname()[0]
     if address.startswith("127."):
-        pytest.skip("no address but loopback")
+        pytest.skip("this machine has no address but loopback")
     return address
 
 
-def can_inspect_confined_servers() -> bool:
-    """Tracing a confined server, and reading most of its files in /proc, needs CAP_SYS_PTRACE."""
-    capabilities = re.findall(r"CapEff:\s+(\w+)", Path("/proc/self/status").read_text())[0]
-    return bool(int(capabilities, 16) & 1 << 19)
-
-
-def environment():
+def environment(changes=None):
     env = dict(os.environ)
     env.pop("HERALD_ETCD", None)  # an option of heraldd's; those that need an etcd are told of it by a flag
     env.setdefault("ASAN_OPTIONS", "quarantine_size_mb=16:detect_stack_use_after_return=0")
     env.setdefault("UBSAN_OPTIONS", "print_stacktrace=1:halt_on_error=1")
+    env |= changes or {}
+    if Server.same_priority:
+        env["LD_PRELOAD"] = f"{env.get('LD_PRELOAD', '')} {Server.same_priority}"
     return env
 
 
@@ -181,7 +179,7 @@ def reserve_ports(count):
 
 def membership():
     """What makes a server the first member of a cluster. The two ports after the members' are etcd's."""
-    return {"cluster": f"127.0.0.1:{reserve_ports(3)}", "etcd": os.environ.get("HERALD_ETCD", "etcd")}
+    return {"cluster": f"127.0.0.1:{reserve_ports(3)}", "etcd": needs.etcd()}
 
 
 class LogLine:
@@ -208,6 +206,7 @@ class LogLine:
 
 class Server:
     cheap_hash = None  # The library that makes password hashes cheap (cheap_hash.c). Only pytest sets it.
+    same_priority = ""  # The library of priority.py. Only pytest sets it.
 
     def __init__(self, directory, *words, listen="127.0.0.1:0", secret="", plain=False, under=(), env=None,
                  real_hashing=False, waits=True, program=None, **options):
@@ -232,8 +231,8 @@ class Server:
         self._expected_end = False
         self._clients = []
         assert binary().exists(), f"no heraldd at {binary()}: build it, or set HERALDD"
-        env = environment() | (env or {})
-        if not can_inspect_confined_servers():
+        env = environment(env)
+        if not needs.has_capability("CAP_SYS_PTRACE"):  # Without it, tests cannot trace a confined server or read its /proc.
             env.setdefault("HERALD_CONFINE", "no")
         if self.cheap_hash and not real_hashing:
             # LD_PRELOAD cannot hold a path with a space, but LD_LIBRARY_PATH can.
