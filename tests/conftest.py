@@ -24,7 +24,7 @@ sys.pycache_prefix, sys.dont_write_bytecode = str(Path(__file__).resolve().paren
 pytest.register_assert_rewrite("herald_harness")
 gc.set_threshold(100_000)  # Frequent garbage collection takes a fifth of the time that a worker needs to load the tests.
 
-from herald_harness import Parent, Peer, Server, built, empty_database, make_certificate, priority  # noqa: E402
+from herald_harness import Parent, Peer, Server, built, empty_database, priority  # noqa: E402
 from herald_harness.clock import patience, set_patience  # noqa: E402
 from herald_harness.server import EMULATOR, MEMBER, ROOT, binary, is_sanitized  # noqa: E402
 
@@ -98,13 +98,6 @@ def pytest_runtest_teardown(item):
     """Restarts the timer. pytest-timeout cancels it when a test fails, so the fixtures could then hang without a limit."""
     if TIMEOUT in item.stash:
         item.config.hook.pytest_timeout_set_timer(item=item, settings=item.stash[TIMEOUT])
-
-
-@pytest.fixture(scope="session", autouse=True)
-def system_certificates(tmp_path_factory):
-    """Gives a machine without a CA file an unrelated one. Otherwise libcurl fails before it sees a server's certificate."""
-    if not os.path.exists(os.environ.get("SSL_CERT_FILE", "/etc/ssl/certs/ca-certificates.crt")):
-        os.environ["SSL_CERT_FILE"] = str(make_certificate(tmp_path_factory.mktemp("system-ca"), "unrelated")[0])
 
 
 # With these arguments of Server, it matters that the server creates its own database.

@@ -171,6 +171,15 @@ static void write_pin(const char *key, char pin[PIN_SIZE]) {
     str_copy(str_of(strlen(key) > len ? key + len : ""), pin + 8, PIN_SIZE - 8);
 }
 
+// Returns the system's file of CAs, or NULL if it has none. With a missing file, libcurl would fail before it
+// sees the server's certificate, so the caller could not trust that certificate on first use.
+static const char *readable_ca_file(CURL *handle) {
+    char *file = NULL;
+    if (system_ca_file()) return system_ca_file();
+    curl_easy_getinfo(handle, CURLINFO_CAINFO, &file);
+    return file && access(file, R_OK) == 0 ? file : NULL;
+}
+
 static int set_up(CURL *handle, struct client_request *request) {
     char pin[PIN_SIZE];
     int failed = 0;
@@ -217,7 +226,7 @@ static int set_up(CURL *handle, struct client_request *request) {
     if (request->ca || text.len > 0 || request->certificate) {
         SET(CAPATH, TLS_NOBODY);
     } else {
-        if (system_ca_file()) SET(CAINFO, system_ca_file());
+        SET(CAINFO, readable_ca_file(handle));
         if (system_ca_directory()) SET(CAPATH, system_ca_directory());
     }
     if (request->certificate) SET(SSLCERT, request->certificate);

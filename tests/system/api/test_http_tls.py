@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from herald_harness import (Deadline, Http, Server, admin, make_certificate, new_name, new_secret, openssl, outside,
+from herald_harness import (Deadline, Http, Server, admin, make_certificate, needs, new_name, new_secret, openssl, outside,
                             trusting)
 from herald_harness.command import herald_run
 
@@ -148,6 +148,13 @@ def test_what_holds_no_certificates_vouches_for_nobody(tmp_path):
     for path in ("/etc/passwd", tmp_path, tmp_path / "none"):
         done = herald_run(tmp_path, "lookup", "alice", "--ca", path, HERALD_SERVERS="https://127.0.0.1:1")
         assert done.returncode == USAGE and f"--ca: cannot read certificates from {path}" in done.stderr, done.stderr
+
+
+def test_a_machine_without_ca_certificates_trusts_a_server_on_first_use(server, tmp_path):
+    needs.namespaces("user")
+    bare = ["unshare", "--map-root-user", "--mount", "sh", "-ec", 'mount -t tmpfs tmpfs /etc/ssl; exec "$@"', "sh"]
+    done = herald_run(tmp_path, "user", "list", "--server", f"https://127.0.0.1:{server.http_port}", under=bare, SSL_CERT_FILE="")
+    assert done.returncode == 0 and "fingerprint" in done.stderr, done.stderr
 
 
 def test_certificates_may_come_through_a_pipe(server, tmp_path):
