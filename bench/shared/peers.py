@@ -4,9 +4,8 @@
                                                                                                 │
     NATS, REDIS, MOSQUITTO: a configuration, a process on a free port of loopback  ◄────────────┘
 
-The folders are kept in peers/ of $HERALD_CACHE, /var/cache/herald or ~/.cache/herald, whichever can be written first;
-where scripts/env enters a root of its own, /var/cache/herald is in that root, and goes when that goes. Once fetched, a
-package stays as it is: remove its folder to have a newer one. Needs apt and dpkg, not root."""
+The folders are kept in peers/ of $HERALD_CACHE, /var/cache/herald or ~/.cache/herald, whichever can be written first.
+Once fetched, a package stays as it is: remove its folder to have a newer one. Needs apt and dpkg, not root."""
 
 import contextlib
 import dataclasses

@@ -5,6 +5,7 @@ neither installed nor started as a service.
 """
 
 import os
+import shutil
 import sys
 
 from sources import ROOT
@@ -17,11 +18,14 @@ def provide() -> str:
     heraldd looks for it. Where none can be had it is empty, and their tests skip themselves; then this says why."""
     if VARIABLE in os.environ:
         return ""
+    if os.environ.get("IN_HERALD_ROOT") and (unpacked := shutil.which("etcd")):  # An unpacked root includes etcd.
+        os.environ[VARIABLE] = unpacked
+        return ""
     sys.path.append(str(next((ROOT / "bench").rglob("peers.py")).parent))
     import peers
     os.environ[VARIABLE] = ""
     try:
-        program = peers.fetch("etcd-server").program("etcd")
+        program = peers.fetch("etcd-server", lambda text: print(text, file=sys.stderr)).program("etcd")
         os.environ[VARIABLE] = program
         os.environ["PATH"] += os.pathsep + os.path.dirname(program)
     except peers.Unavailable as fault:

@@ -7,6 +7,7 @@ import contextlib
 import email.utils
 import hashlib
 import shutil
+import signal
 import subprocess
 import urllib.request
 from pathlib import Path
@@ -18,6 +19,24 @@ from herald_harness.server import ROOT, reserve_ports
 
 ROOT_USER, ORDINARY_USER = 0, 4711
 PATIENCE = 1200  # The limit in seconds for downloading and compiling on a busy machine.
+
+DOCKER_CAPABILITIES = ("chown dac_override fowner fsetid kill setgid setuid setpcap net_bind_service net_raw sys_chroot mknod "
+                       "audit_write setfcap").split()
+# This program runs its arguments without the system calls for namespaces and mounts, as Docker's default profile does.
+FORBID_NAMESPACES = """#include <errno.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#define REFUSE(call) BPF_JUMP(BPF_JMP | BPF_JEQ, call, 0, 1), BPF_STMT(BPF_RET, SECCOMP_RET_ERRNO | EPERM)
+int main(int count, char **words) {
+    struct sock_filter rules[] = {BPF_STMT(BPF_LD | BPF_ABS, 0), REFUSE(SYS_unshare), REFUSE(SYS_setns), REFUSE(SYS_mount),
+                                  BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW)};
+    struct sock_fprog filter = {sizeof rules / sizeof *rules, rules};
+    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) || prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) ||
+           execvp(words[1], words + 1);
+}"""
 
 BOOT = r"""
 mount -t tmpfs tmpfs "$1"
@@ -55,11 +74,12 @@ class System:
         self.home = self.root / "home/user"
         self.home.mkdir()
         self.servers = []
+        self.limits = {}  # By user, a command that precedes all others.
 
     def command(self, user, script):
         return ["nsenter", f"--target={self.pid}", "--mount", "--pid", f"--setuid={user}", f"--setgid={user}",
                 "env", "-i", "HOME=/home/user", "PATH=/usr/bin" + (":/usr/sbin" if user == ROOT_USER else ""),
-                "sh", "-ec", f"cd; {script}"]
+                *self.limits.get(user, []), "sh", "-ec", f"cd; {script}"]
 
     def run(self, user, script):
         done = subprocess.run(self.command(user, script), stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
@@ -98,6 +118,13 @@ def assert_a_legacy_encoding_can_be_imported(system, user, herald, url, data):
     system.run(user, f"HERALD_TOKEN=$({herald} admin token add test --data {data}) "
                      f"{herald} import users.csv --encoding windows-1252 --server {url}")
     assert "Zoë Š" in system.run(user, f"{herald} lookup zoe --server {url}")
+
+
+def forbid_namespaces(system):
+    subprocess.run(["cc", "-static", "-xc", "-", "-o", system.root / "forbid"], input=FORBID_NAMESPACES, text=True, check=True)
+    system.limits = {ORDINARY_USER: ["/forbid"],
+                     ROOT_USER: ["/forbid", "setpriv", "--bounding-set=" + ",+".join(["-all", *DOCKER_CAPABILITIES])]}
+    system.run(ROOT_USER, "! unshare --user true")
 
 
 def identify_as_ubuntu(system):
@@ -145,11 +172,13 @@ def clone(tmp_path_factory):
 
 @pytest.mark.parametrize("release, change, user", [
     pytest.param(12, None, ORDINARY_USER, id="debian-12-user"),
+    pytest.param(12, forbid_namespaces, ORDINARY_USER, id="debian-12-user-without-namespaces"),
+    pytest.param(12, forbid_namespaces, ROOT_USER, id="debian-12-container"),
     pytest.param(12, None, ROOT_USER, id="debian-12-root"),
     pytest.param(12, identify_as_ubuntu, ROOT_USER, id="ubuntu-root"),
     pytest.param(12, replace_apt_sources, ORDINARY_USER, id="ubuntu-without-debian-sources-user"),
     pytest.param(13, None, ORDINARY_USER, id="debian-13-user"),
-    pytest.param(13, None, ROOT_USER, id="debian-13-root"),
+    pytest.param(13, forbid_namespaces, ROOT_USER, id="debian-13-container"),
 ])
 def test_scripts_run_serves_from_a_fresh_clone(clone, tmp_path, release, change, user):
     with contextlib.closing(System(release, tmp_path)) as system:
@@ -172,9 +201,13 @@ def test_scripts_run_serves_from_a_fresh_clone(clone, tmp_path, release, change,
         script = "echo $$; exec herald/scripts/env sh -c 'echo $$ $(id -u) $PWD'"
         outer_pid, *inside = system.run(user, script).split()
         assert inside == [outer_pid, str(user), "/home/user"]
+        if change is forbid_namespaces:
+            assert system.run(user, "herald/scripts/demo play causal").endswith(" 0 failed\n")
+        system.run(user, "rm -rf .cache /var/cache/herald; herald/build/heraldd --version; herald/build/herald --version")
 
 
-def test_an_ordinary_user_gets_further_packages_once(tmp_path):
+@pytest.mark.parametrize("option", ["", "--outside"])
+def test_an_ordinary_user_gets_further_packages_once(tmp_path, option):
     with contextlib.closing(System(12, tmp_path)) as system:
         shutil.copytree(ROOT / "scripts", system.home / "scripts")
         (system.home / "scripts/packages").write_text("meson  # program meson\nca-certificates\n")
@@ -184,17 +217,35 @@ def test_an_ordinary_user_gets_further_packages_once(tmp_path):
             echo 'deb mirror+file:///etc/apt/mirrors bookworm main' >sources.list""")
 
         def run_with(packages, command, mirror=""):
-            (system.home / "more").write_text(packages)
+            (system.home / "more").write_text("".join(f"{name}  # relocatable\n" for name in packages.split()))
             variables = f"HERALD_MIRROR={mirror} HERALD_PACKAGES=~/more"
-            return system.run(ORDINARY_USER, f"{variables} scripts/env {command} 2>&1 || echo status $?")
+            return system.run(ORDINARY_USER, f"{variables} scripts/env {option} {command} 2>&1 || echo status $?")
 
         refusal = run_with("python3-yaml no-such-package", "echo ran")
         assert "no-such-package" in refusal and refusal.endswith("another mirror.\nstatus 1\n")
         assert "file:/missing trixie" in run_with("tmux", "echo ran", mirror="file:/missing")
         parse = """python3 -c 'import os, yaml; print(os.getuid(), yaml.safe_load("[a]"))'"""
-        assert run_with("python3-yaml", parse).endswith(f"minutes)\n{ORDINARY_USER} ['a']\n")
-        assert run_with("python3-yaml oathtool", "oathtool 00").endswith("minutes)\n328482\n")
+        assert run_with("python3-yaml", parse).endswith(f"\n{ORDINARY_USER} ['a']\n")
+        assert run_with("python3-yaml oathtool", "oathtool 00").endswith("\n328482\n")
         assert run_with("python3-yaml", parse) == f"{ORDINARY_USER} ['a']\n"
+
+
+@pytest.mark.parametrize("release, moments", [
+    (12, ["/var/cache/herald/downloads/libc6_*.deb", "/var/cache/herald/*.half/usr/bin/bash"]),
+    (13, ["/usr/bin/ninja"])], ids=["download", "installation"])
+def test_the_next_call_completes_what_a_kill_interrupted(tmp_path, release, moments):
+    with contextlib.closing(System(release, tmp_path)) as system:
+        shutil.copytree(ROOT / "scripts", system.home / "scripts")
+        (system.home / "scripts/packages").write_text("meson  # program meson 1.7\nca-certificates\n")
+        command = "scripts/env --outside meson --version"
+        for moment in moments:
+            with subprocess.Popen(system.command(ROOT_USER, command)) as interrupted:
+                eventually(lambda: any(system.root.glob(moment[1:])) or interrupted.poll() is not None, moment, seconds=PATIENCE)
+                system.run(ROOT_USER, "kill -KILL -1")  # The system has its own PID namespace.
+            assert interrupted.returncode == -signal.SIGKILL
+        assert system.run(ROOT_USER, command).startswith("1.7.")
+        assert system.run(ROOT_USER, "dpkg --audit") == ""
+        assert not any(system.root.glob("var/cache/herald/*.half")) and not (system.root / "var/cache/herald/downloads").exists()
 
 
 def test_the_tarball_runs_on_a_bare_debian_12(packages, tmp_path):

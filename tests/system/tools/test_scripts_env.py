@@ -6,14 +6,14 @@ import os
 import re
 import shutil
 import subprocess
+from pathlib import Path
 
 import pytest
+from herald_harness import needs
 from herald_harness.server import ROOT
 
 # A process whose user ID is not mapped is an ordinary user that cannot create user namespaces.
 RESTRICTED_USER = ["unshare", "--user"]
-
-pytestmark = pytest.mark.skipif(not shutil.which("apt-get"), reason="apt is not installed")
 
 
 class Clone:
@@ -45,8 +45,8 @@ class Clone:
 
 @pytest.fixture
 def clone(tmp_path):
-    if subprocess.run([*RESTRICTED_USER, "true"], check=False).returncode != 0:
-        pytest.skip("this system does not allow user namespaces")
+    needs.program("apt-get")
+    needs.namespaces("user")
     return Clone(tmp_path)
 
 
@@ -62,20 +62,79 @@ def test_an_installed_library_is_used_whatever_the_release_is_called(clone, rele
     assert not (clone.path / "cache").exists()
 
 
-def test_a_restricted_user_gets_the_apt_command_if_apt_has_the_library(clone):
+def test_a_restricted_user_gets_the_apt_command_if_apt_has_the_further_packages(clone):
     clone.offer("2.1-1")
-    done = clone.run(*RESTRICTED_USER, "./scripts/run")
+    done = clone.run(*RESTRICTED_USER, "scripts/env", "true", HERALD_PACKAGES="/dev/null")
     assert done.returncode == 1
     assert done.stderr.endswith("sudo sh -c 'apt-get update && apt-get install --no-install-recommends libsample-dev'\n")
 
 
-def test_a_restricted_user_gets_the_sudo_command_if_the_library_is_too_old(clone):
+def test_a_restricted_user_gets_the_sudo_command_for_further_packages_if_the_library_is_too_old(clone):
     clone.install("1.9")
     clone.offer("1.9-1")
-    done = clone.run(*RESTRICTED_USER, "./scripts/run", "--name", "my server")
+    done = clone.run(*RESTRICTED_USER, "scripts/env", "echo", "my server", HERALD_PACKAGES="/dev/null")
     assert done.returncode == 1
     assert "lacks sample >= 2.0" in done.stderr and "does not allow user namespaces" in done.stderr
-    assert done.stderr.rstrip().endswith(r"sudo ./scripts/run --name my\ server")
+    assert done.stderr.rstrip().endswith(r"sudo env HERALD_PACKAGES=/dev/null scripts/env echo my\ server")
+
+
+SAMPLE_PROJECT = """project('sample', 'c')
+runtime = get_option('runtime_dir')
+foreach name : ['heraldd', 'herald']
+  executable(name, 'main.c', dependencies: dependency('minizip'),
+    link_args: ['-Wl,--dynamic-linker=' + runtime / 'ld.so', '-Wl,--disable-new-dtags', '-Wl,-rpath,' + runtime])
+endforeach
+"""
+
+
+def imitate_root(clone):
+    """Creates the root that scripts/env would download, from links to this system's files."""
+    needs.file("/usr/libexec/gcc/*/14/cc1", "gcc-14")
+    failed = clone.run("scripts/env", "--outside", "true", HERALD_MIRROR="file:/missing")
+    root = Path(re.search(r"dependencies into (.*) \(needed once", failed.stderr)[1])
+    (root / "usr").mkdir(parents=True)
+    for path in [*Path("/").glob("lib*"), *Path("/usr").glob("lib*"), "/usr/bin", "/usr/include", "/usr/share"]:
+        Path(f"{root}{path}").symlink_to(path)
+    (root / "var/lib").mkdir(parents=True)
+    (root / "var/lib/herald-unpacked").write_text("mold\n")
+    return root
+
+
+def test_a_restricted_user_builds_programs_that_outlive_the_cache(clone):
+    clone.env |= {"HERALD_CACHE": str(clone.path / "the user's cache"), "CC": "false"}
+    root = imitate_root(clone)
+    shutil.copytree(ROOT / "packaging", clone.path / "packaging")
+    shutil.copy(ROOT / "meson_options.txt", clone.path)
+    (clone.path / "meson.build").write_text(SAMPLE_PROJECT)
+    (clone.path / "main.c").write_text('#include <unzip.h>\nint main(void) { return unzOpen("absent") ? 1 : 7; }')
+    done = clone.run(*RESTRICTED_USER, "scripts/build")
+    assert done.returncode == 0, done.stderr
+    assert f"{root}/usr/include/minizip/unzip.h" in clone.run("scripts/env", "--outside", "sh", "-c", "cc -M main.c $(pkg-config "
+                                                              "--cflags minizip)").stdout.replace("\\ ", " ")
+    shutil.rmtree(root.parent)
+    assert clone.run("build/heraldd").returncode == 7
+
+
+@pytest.mark.parametrize("command, lists", [
+    ([*RESTRICTED_USER, "scripts/env"], ""), ([*RESTRICTED_USER, "scripts/env", "--partial"], "more"),
+    (["scripts/env", "--outside"], "")])
+def test_a_command_outside_the_root_gets_its_tools_and_keeps_the_process(clone, command, lists):
+    root = imitate_root(clone)
+    (clone.path / "more").write_text("mold  # relocatable\nnginx\n")
+    script = "import os, sys; print(os.getppid(), sys.prefix, os.getenv('LD_LIBRARY_PATH')); exit(7)"
+    done = clone.run(*command, "python3", "-c", script, HERALD_PACKAGES=lists)
+    assert (done.returncode, done.stdout, done.stderr) == (7, f"{os.getpid()} {root}/usr None\n", "")
+
+
+@pytest.mark.parametrize("command", ["run", "demo all", "test", "package"])
+def test_another_system_gets_one_sentence_with_a_command(tmp_path, command):
+    clone = Clone(tmp_path)
+    shutil.copytree(ROOT / "tests/house", tmp_path / "tests/house")
+    (tmp_path / "uname").write_text("#!/bin/sh\necho Darwin")
+    (tmp_path / "uname").chmod(0o755)
+    done = clone.run(*f"./scripts/{command}".split(), PATH=f"{tmp_path}:{os.environ['PATH']}")
+    assert done.returncode == 1
+    assert done.stderr == "Herald needs Linux, so run it in containers on this system: docker compose up\n"
 
 
 def test_an_ordinary_user_gets_the_sudo_command_for_packaging(clone):
