@@ -68,7 +68,7 @@ subdir('src/client')
 subdir('src/ask')
 subdir('src/cli')
 
-# Programs that are built in a Debian 13 root use copies of its loader and libraries, so they also run outside it.
+# Programs that are built with a Debian 13 root use copies of its loader and libraries, so they also run without it.
 # DT_RPATH is required because DT_RUNPATH does not apply to the libraries that other libraries need.
 runtime = get_option('runtime_dir')
 runtime_args = runtime == '' ? [] : [
@@ -84,9 +84,10 @@ if not sanitized
 endif
 
 if get_option('tests')
-  # Optimizing instrumented code doubles its compile time. Unit tests and benchmarks gain nothing from that in a sanitized
-  # build, because they spend their time in the code under test.
-  unoptimized = declare_dependency(compile_args: sanitized ? ['-O0'] : [])
+  # Optimization doubles the compile time. Unit tests and benchmarks gain nothing from it in the builds of scripts/test,
+  # because they spend their time in the code under test.
+  is_test_build = sanitized or get_option('optimization') == '1'
+  unoptimized = declare_dependency(compile_args: is_test_build ? ['-O0', '-U_FORTIFY_SOURCE'] : [])
   cmocka = declare_dependency(dependencies: [dependency('cmocka'), unoptimized])
   subdir('examples')
   subdir('tests')

@@ -22,6 +22,7 @@ import pytest
 
 PREFIX = "this machine lacks "
 CAPABILITIES = {"CAP_NET_ADMIN": 12, "CAP_SYS_PTRACE": 19}
+ANY_VERSION = {"apt-get", "git"}
 MOUNT = ["mount", "--no-mtab", "-t", "tmpfs", "tmpfs", "/tmp"]
 LOOPBACK_UP = "import fcntl, socket, struct; fcntl.ioctl(socket.socket(), 0x8914, struct.pack('16sH22x', b'lo', 1))"
 
@@ -78,7 +79,10 @@ def capability(name: str) -> None:
 
 def program(name: str) -> str:
     """Returns the program's path. It also searches /usr/sbin, which is not in an ordinary user's PATH."""
-    return shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin") or _skip(f"the program {Path(name).name}")
+    path, debian = os.environ["PATH"] + ":/usr/sbin", os.environ.get("IN_HERALD_ROOT", "")
+    if debian.startswith("/") and name not in ANY_VERSION:  # Outside the root, the machine's own nginx or node may be too old.
+        path = f"{debian}/usr/wrappers"
+    return shutil.which(name, path=path) or _skip(f"the program {Path(name).name}")
 
 
 def file(pattern: str, package: str) -> Path:

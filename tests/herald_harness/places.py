@@ -71,10 +71,6 @@ class Volume(Tmpfs):
         self._keeper.communicate()
 
 
-def need_root():
-    needs.root()
-
-
 SHIM = r"""
 #define _GNU_SOURCE
 #include <fcntl.h>

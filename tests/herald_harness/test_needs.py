@@ -26,6 +26,7 @@ def install(tmp_path, monkeypatch):
         (tmp_path / name).chmod(0o755)
         return str(tmp_path / name)
     monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.delenv("IN_HERALD_ROOT", raising=False)
     needs._succeeds.cache_clear()
     yield add
     needs._succeeds.cache_clear()
@@ -62,6 +63,15 @@ def test_a_program_or_file_is_found_once_it_is_installed(install, tmp_path):
     path = install("tool")
     assert reason(needs.program, "tool") is reason(needs.file, f"{tmp_path}/t*", "tools") is None
     assert needs.program("tool") == str(needs.file(f"{tmp_path}/t*", "tools")) == path
+
+
+def test_outside_the_debian_root_only_its_own_programs_count(install, tmp_path, monkeypatch):
+    monkeypatch.setenv("IN_HERALD_ROOT", str(tmp_path))
+    (tmp_path / "usr/wrappers").mkdir(parents=True)
+    for name in "node", "git", "usr/wrappers/curl":
+        install(name)
+    assert reason(needs.program, "node") == "this machine lacks the program node"
+    assert reason(needs.program, "git") is reason(needs.program, "curl") is None
 
 
 def test_a_folder_is_not_a_module(tmp_path, monkeypatch):

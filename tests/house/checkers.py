@@ -219,5 +219,5 @@ def shellcheck() -> Iterator[Fault]:
         yield from _say(_run("shellcheck", "--format=gcc", "--external-sources", *new), "shellcheck")
 
 
-# The analyzers come last because only they can use every core, which matters once the other stages of scripts/test have finished.
+PROGRAMS = ["clang", "clang-format", "clang-tidy", "flake8", "mypy", "shellcheck", "tsc"]  # Lint needs all of these.
 ALL = [exemptions, flake8, mypy, shellcheck, refusal_results, freed_calls, tidy]

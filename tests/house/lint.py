@@ -18,7 +18,7 @@ import checkers
 import closed_pipe
 import javascript
 import refusals
-from sources import CODE, NAMED, ROOT, files, includes, is_named, lines, uncommitted
+from sources import CODE, NAMED, ROOT, changed, files, includes, is_named, lines
 
 # The layer of each folder. A folder may include only its own headers and those of lower layers.
 FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lists": 2, "serve": 2, "oauth": 2, "render": 2,
@@ -316,7 +316,8 @@ def main():
     names = [function.__name__ for function in RULES]
     parser = argparse.ArgumentParser(description="checks the coding rules of CONTRIBUTING.md")
     parser.add_argument("--junit", metavar="FILE", help="also write the results to FILE as JUnit XML")
-    parser.add_argument("--uncommitted", action="store_true", help="limit the slow checkers to changed and untracked files")
+    parser.add_argument("--changed", "--uncommitted", action="store_true",
+                        help="limit the slow checkers to the files that differ from origin/main, or else from HEAD")
     parser.add_argument("words", nargs="*", metavar="RULE|PATH",
                         help="a file or folder to limit the slow checkers to, or one of these rules: " + ", ".join(names))
     arguments = parser.parse_args()
@@ -324,8 +325,9 @@ def main():
     unknown = [path for path in sorted(paths) if not pathlib.Path(path).exists()]
     if unknown:
         parser.error(f"no such rule or file: {', '.join(unknown)}")
-    if paths or arguments.uncommitted:
-        NAMED[:] = [*(pathlib.Path(path).resolve() for path in paths), *(uncommitted() if arguments.uncommitted else [])]
+    changes = changed() if arguments.changed else []
+    if (paths or arguments.changed) and changes is not None:
+        NAMED[:] = [*(pathlib.Path(path).resolve() for path in paths), *changes]
     results = [(function.__name__, check(function)) for function in RULES if not rules or function.__name__ in rules]
     for name, found in results:
         for line in found:

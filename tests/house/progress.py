@@ -45,16 +45,16 @@ class Progress:
         self.out = out
         self.terminal = out.isatty()
         self.seconds = seconds or (TERMINAL_SECONDS if self.terminal else LOG_SECONDS)
-        self.logs: list[tuple[bool, pathlib.Path]] = []
+        self.log: pathlib.Path | None = None
 
     @contextlib.contextmanager
-    def command(self, log: pathlib.Path, background: bool = False) -> Iterator[None]:
-        """Marks a command as running. A background command is shown only while nothing else runs."""
-        self.logs.append((background, log))
+    def command(self, log: pathlib.Path) -> Iterator[None]:
+        """Marks a command as running."""
+        self.log = log
         try:
             yield
         finally:
-            self.logs.remove((background, log))
+            self.log = None
 
     @contextlib.contextmanager
     def stage(self, name: str) -> Iterator[None]:
@@ -78,7 +78,7 @@ class Progress:
 
     def line(self, name: str, seconds: int) -> str:
         text = f"  {name} {seconds // 60}:{seconds % 60:02}"
-        for _, log in sorted(self.logs)[:1]:
+        if log := self.log:
             text += f"  {log.name}  {summary(log.read_text(encoding='utf-8', errors='replace'))}"
         return text.rstrip()
 

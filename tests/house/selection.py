@@ -1,4 +1,4 @@
-"""Finds the tests for `scripts/test PATH`, for `scripts/test --quick`, and for each build of the stage `system`."""
+"""Finds the tests for `scripts/test PATH`, `scripts/test --quick` and `scripts/test --sanitize`."""
 
 import json
 import os
@@ -15,7 +15,7 @@ PYTEST_FOLDERS = [TESTS / "conformance", TESTS / "system", TESTS / "herald_harne
 OTHER_COMMANDS = {TESTS / "packaging": "scripts/test packages", TESTS / "soak": "scripts/soak",
                   ROOT / "fuzz": "scripts/test corpora fuzz", TESTS / "released": "scripts/test tests/system/upgrades"}
 # These folders of tests/system mostly test JavaScript or Python, or start short processes, which cost three times the CPU
-# with sanitizers. The default run tests them with the gcc build, except for the files that stress the handling of memory.
+# with sanitizers. --sanitize leaves them out, except for the files that stress the handling of memory.
 PLAIN_FOLDERS = {"accounts", "clients", "docs", "server", "tools", "upgrades", "web"}
 ALWAYS_SANITIZED = {"test_attacks.py", "test_chat.py", "test_going_on.py", "test_import_thread.py", "test_library.py",
                     "test_limits.py", "test_tls.py"}
@@ -42,14 +42,25 @@ def parse(word: str) -> tuple[Path, str]:
     return path, test
 
 
-def quick_files() -> list[Path]:
-    """Returns the files that use the marker `quick`. Collecting all other files would take as long as these tests."""
+def marked_files(marker: str) -> list[Path]:
+    """Returns the files that use a marker. Collecting all other files would take as long as these tests."""
     return [file for folder in PYTEST_FOLDERS for file in sorted(folder.rglob("test_*.py"))
-            if re.search(r"(?m)^@pytest\.mark\.quick$", file.read_text(encoding="utf-8"))]
+            if re.search(rf"\bmark\.{marker}\b", file.read_text(encoding="utf-8"))]
+
+
+def long_folders() -> list[Path]:
+    """Returns the folders that have long tests of pytest."""
+    return sorted({file.parent for file in marked_files("long")} - {TESTS / "house"})  # That folder has only samples.
+
+
+def releases_named(path: Path) -> list[str]:
+    """Returns the constants of herald_harness/earlier.py that a file or folder of tests uses."""
+    files = [path] if path.is_file() else path.rglob("*.py")
+    return sorted({name for file in files for name in re.findall(r"\bLEVEL_\d+\b", file.read_text(encoding="utf-8"))})
 
 
 def system_files() -> tuple[list[Path], list[Path]]:
-    """Returns the files that the stage `system` runs with sanitizers, and those that it runs without."""
+    """Returns the files of tests/system that --sanitize runs, and those that only the stage `repeats` runs with sanitizers."""
     files = sorted((TESTS / "system").rglob("test_*.py"))
     plain = [file for file in files if file.parent.name in PLAIN_FOLDERS and file.name not in ALWAYS_SANITIZED]
     return [file for file in files if file not in plain], plain

@@ -1,6 +1,7 @@
 """The files of the project, as the rules of lint look at them."""
 
 import functools
+import os
 import pathlib
 import re
 import subprocess
@@ -52,11 +53,7 @@ def is_named(path: pathlib.Path) -> bool:
     return any(path.is_relative_to(one) for one in NAMED)
 
 
-def uncommitted() -> list[pathlib.Path]:
-    """Returns the changed and the untracked files. In a copy without git's history, that is the whole project."""
-    if not (ROOT / ".git").exists():
-        return [ROOT]
-    # The tests may run as another user than the owner of the clone.
-    status = subprocess.run(["git", "-c", f"safe.directory={ROOT}", "--no-optional-locks", "status", "--porcelain", "-z",
-                             "--no-renames", "--untracked-files=all"], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True)
-    return [ROOT / entry[len("XY "):] for entry in status.stdout.split("\0") if entry]
+def changed() -> list[pathlib.Path] | None:
+    """Returns the files that differ from origin/main (see changed-files), or None without git or its history."""
+    listed = subprocess.run([pathlib.Path(__file__).with_name("changed-files"), ROOT], stdout=subprocess.PIPE, check=False)
+    return None if listed.returncode else [ROOT / os.fsdecode(name) for name in listed.stdout.split(b"\0") if name]

@@ -1,28 +1,24 @@
 """Runs Herald's tests in stages (scripts/test).
 
-    stages.py [--quick | --all | --coverage] [STAGE | PATH]...
-    stages.py [--quick | --all] --repeat N PATH...
+    stages.py [--quick | --sanitize | --all | --coverage] [STAGE | PATH]...
+    stages.py [--sanitize | --all] --repeat N PATH...
 
-Without arguments it lints and runs the short tests. --all adds the stages that repeat tests with other builds, transports
-and sanitizers, the long scenarios, and packaging. --quick uses a build without sanitizers, and tests each main feature once.
+Without arguments it makes one build, runs the short tests, and lints what has changed. --quick tests each main feature only once.
+--sanitize runs the short tests with AddressSanitizer and UBSan. --all adds the whole lint, the stages that repeat tests with other
+builds and transports, the long scenarios, and packaging.
 A PATH runs the tests of one folder or file (selection.py). --coverage reports what the tests execute (coverage_report.py).
 --repeat runs the tests N times beside a CPU load (cpu_load.py), and prints how often each test failed.
 
 It shows the progress of the running stage (progress.py), and then prints one line with the stage's result and time.
 The output of a stage is shown if it fails, and is kept in build-test/log/.
-The last line is `N passed, N failed` (and `, N skipped`); the slowest, skipped and failed tests come before it. Each of
-these counts as one test: a lint rule, a build without warnings, a unit test case, a simulation, a fuzzer run, a pytest case.
+The last line is `N passed, N failed` (and `, N skipped`); the slowest and failed tests and the reasons for skips come before it.
+Each of these counts as one test: a lint rule, a build without warnings, a unit test case, a simulation, a fuzzer run, a pytest case.
 The exit status is 0 if no test failed.
-
-Tests of whole servers spend much of their time waiting. Lint and the builds for later stages therefore run in the background,
-and only while a core would otherwise be idle.
 """
 
 import argparse
 import collections
-import concurrent.futures
-import contextlib
-import dataclasses
+import functools
 import itertools
 import json
 import os
@@ -32,28 +28,34 @@ import shutil
 import subprocess
 import sys
 import time
-import xml.etree.ElementTree as ElementTree
 
 import arm64
+import checkers
 import closed_pipe
 import coverage_report
 import cpu_load
 import etcd
 import fuzzing
 import progress
+import resume
 import selection
+import skips
+import sources
 import supervise
+from outcomes import Outcome, fail_skips, junit, meson_log
+from skips import Skip
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LOGS = ROOT / "build-test" / "log"
 PROGRESS = progress.Progress(sys.stdout)
-WORKERS = 3 * max(2, os.cpu_count() or 2)  # of pytest: its tests wait most of their time
-NICE = 19  # the niceness of pytest and its servers
+WORKERS = 3 * min(max(2, len(os.sched_getaffinity(0))), 8)  # of pytest: its tests wait most of their time
+DEFAULT_TESTS = "not long and not sanitize"  # This selects tests by their markers.
 UNDER_LOAD = [sys.executable, "-B", cpu_load.__file__]  # This precedes a command.
 FUZZ_SECONDS = 4
 PYTEST_FOUND_NOTHING = 5  # an exit status
-NO_TESTS = "No test was selected. Check the name, or add --all if the tests are marked as long.\n"
+NO_TESTS = "No test was selected. Check the name, or add --all if the tests have the marker long or sanitize.\n"
 SERVER = ["heraldd", "tests/cheap_hash.so"]  # The build targets for tests that need only a server.
+HARNESS = ["tests/herald_harness", "tests/house"]
 SLOWEST = 20  # are named
 PATIENCE = 2700  # seconds for a command: to end one that hangs, also on a machine that is slow or busy
 # These tests of whole servers run again under ThreadSanitizer. Together they use the workers and the threads for storage,
@@ -95,7 +97,6 @@ SANITIZED = ["-Dtests=true", "-Db_lundef=false", "-Doptimization=1", "-Ddebug=fa
 NO_PIE = ["-Db_pie=false", "-Dc_link_args=-no-pie -Qunused-arguments"]  # Shared libraries do not use -no-pie.
 # folder: compiler, meson options. Warnings are errors in each.
 BUILDS = {
-    "build-quick": ("clang", ["-Dtests=true", "-Doptimization=0", "-Ddebug=false"]),
     coverage_report.FOLDER: ("clang", ["-Dtests=true", *coverage_report.meson_options(ROOT / coverage_report.FOLDER)]),
     "build-gcc": ("gcc", ["-Dtests=true", "-Doptimization=1", "-Ddebug=false"]),
     "build-release": ("gcc", re.findall("^-.*", (ROOT / "scripts" / "release").read_text(), re.M)),
@@ -106,31 +107,11 @@ BUILDS = {
 }
 
 
-@dataclasses.dataclass
-class Outcome:
-    passed: int = 0
-    failed: int = 0
-    skipped: list = dataclasses.field(default_factory=list)  # "NAME: reason"
-    times: list = dataclasses.field(default_factory=list)    # (seconds, NAME)
-    output: str = ""                                         # shown when something failed
-    report: str = ""                                         # always shown
-    failures: list = dataclasses.field(default_factory=list)  # the names of what failed
-    successes: list = dataclasses.field(default_factory=list)  # the names of the tests that passed
-
-    def add(self, other):
-        return Outcome(self.passed + other.passed, self.failed + other.failed, self.skipped + other.skipped,
-                       self.times + other.times, self.output + other.output, self.report + other.report,
-                       self.failures + other.failures, self.successes + other.successes)
-
-
 def run(command, log, timeout, **environment):
     """Runs it in ROOT; (exit status, output). The output is kept as LOGS/log."""
     LOGS.mkdir(parents=True, exist_ok=True)
     path = LOGS / f"{log}.log"
-    background = os.sched_getscheduler(0) == os.SCHED_IDLE
-    if background:  # it may have to wait for all other stages
-        timeout += 3 * PATIENCE
-    with open(path, "w", encoding="utf-8") as out, PROGRESS.command(path, background):
+    with open(path, "w", encoding="utf-8") as out, PROGRESS.command(path):
         process = subprocess.Popen([sys.executable, supervise.__file__, str(timeout), *command], cwd=ROOT,
                                    env=os.environ | environment, stdout=out, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
         try:
@@ -141,32 +122,6 @@ def run(command, log, timeout, **environment):
     return status, progress.without_progress(path.read_text(encoding="utf-8", errors="replace"))
 
 
-def junit(path, status, output):
-    """The outcome that a JUnit file tells. A run that failed without saying in which case counts as one."""
-    outcome = Outcome(output=output)
-    try:
-        cases = list(ElementTree.parse(path).getroot().iter("testcase"))
-    except (OSError, ElementTree.ParseError):
-        cases = []
-    for case in cases:
-        full_name = f"{path.stem} {case.get('classname')}::{case.get('name')}"
-        outcome.times.append((float(case.get("time") or 0), full_name))
-        skipped = case.find("skipped")
-        if case.find("failure") is not None or case.find("error") is not None:
-            outcome.failed += 1
-            outcome.failures.append(full_name)
-        elif skipped is not None:
-            name = f"{case.get('classname')} {case.get('name')}"
-            outcome.skipped.append(f"{name}: {skipped.get('message') or 'no reason given'}")
-        else:
-            outcome.passed += 1
-            outcome.successes.append(full_name)
-    if status != 0 and outcome.failed == 0:
-        outcome.failed = 1
-        outcome.failures.append(f"{path.stem}, with exit status {status}")
-    return outcome
-
-
 # --- builds -------------------------------------------------------------------------------------------------
 
 def build(folder, targets=()):
@@ -175,7 +130,7 @@ def build(folder, targets=()):
     place, log = ROOT / folder, f"{folder}-build"
     version = subprocess.run(["meson", "--version"], text=True, capture_output=True, check=True).stdout.strip()
     setup = ["meson", "setup", folder, "-Dwerror=true", *options]
-    stamp, key = place / "setup.key", " ".join([version, compiler, *setup])
+    stamp, key = place / "setup.key", " ".join([version, os.environ.get("IN_HERALD_ROOT", ""), compiler, *setup])
     if not (place / "build.ninja").exists() or not stamp.exists() or stamp.read_text() != key:
         subprocess.run(["rm", "-rf", str(place)], check=True)
         quick = shutil.which("mold") and folder != "build-release"  # two hundred programs are linked in half the time
@@ -198,33 +153,11 @@ def build_programs(folder):
 
 
 def meson_tests(folder, names=(), wrapper=(), **environment):
-    """meson test, every cmocka case counted by itself; a program of no cases counts as one."""
     results = ROOT / folder / "meson-logs" / "testlog.json"
     results.unlink(missing_ok=True)
     status, output = run([*wrapper, "meson", "test", "-C", folder, "--no-rebuild", "--print-errorlogs", *names],
                          f"{folder}-test", PATIENCE, **(SANITIZERS | environment))
-    outcome = Outcome(output=output)
-    tests = [json.loads(line) for line in results.read_text(encoding="utf-8").splitlines()] if results.exists() else []
-    for test in tests:
-        outcome.times.append((test.get("duration", 0), f"{folder} {test['name']}"))
-        if test["result"] != "SKIP":
-            (outcome.successes if test["result"] == "OK" else outcome.failures).append(f"{folder} {test['name']}")
-        said = test.get("stdout", "") + test.get("stderr", "")
-        begun = len(re.findall(r"^\[ RUN      \]", said, re.M))
-        good = len(re.findall(r"^\[       OK \]", said, re.M))
-        skipped = re.findall(r"^\[  SKIPPED \] (\w+)", said, re.M)
-        outcome.skipped += [f"{test['name']} {name}: it skips itself" for name in skipped]
-        outcome.passed += good
-        outcome.failed += max(begun - good - len(skipped), 0)
-        if begun == 0 and test["result"] == "SKIP":
-            outcome.skipped.append(f"{test['name']}: {said.strip()[:200] or 'no reason given'}")
-        elif begun == 0 and test["result"] == "OK":
-            outcome.passed += 1
-        elif test["result"] not in ("OK", "SKIP") and begun == good + len(skipped):
-            outcome.failed += 1  # a leak, a crash at the end, or before the first case
-    if status != 0 and outcome.failed == 0:
-        outcome.failed = 1
-    return outcome
+    return meson_log(results, folder, status, output)
 
 
 # --- stages -------------------------------------------------------------------------------------------------
@@ -237,17 +170,33 @@ def lint(*options):
     return junit(report, status, output)
 
 
+def changed_lint():
+    changes = sources.changed()
+    if changes is None:
+        return Outcome(skipped=[Skip("lint", "lint needs git and its history to find the changed files")])
+    if not changes:
+        return Outcome(report="No file has changed, so there is nothing to lint.\n")
+    # Outside the Debian 13 root, PATH could only have the machine's linters, whose versions judge differently.
+    if os.environ.get("IN_HERALD_ROOT", "").startswith("/") or not all(map(shutil.which, checkers.PROGRAMS)):
+        return Outcome(skipped=[Skip("lint", "lint needs the programs of tests/packages-checkers")])
+    return lint("--changed")
+
+
 def gcc():
-    return build_programs("build-gcc") or Outcome(passed=1)
+    return build("build-gcc") or Outcome(passed=1)
 
 
 def clang():
     return build("build-asan") or Outcome(passed=1)
 
 
-def unit():
+def unit(folder="build-gcc"):
     etcd.provide()
-    return build("build-asan") or meson_tests("build-asan", ["--no-suite", "long"], **BRIEF)
+    return build(folder) or meson_tests(folder, ["--no-suite", "long"], **BRIEF)
+
+
+def asan_unit():
+    return unit("build-asan")
 
 
 def threaded():
@@ -296,11 +245,9 @@ def pytest(what, binary, name=None, spread="worksteal", marks="", wrapper=(), wo
     name = f"{binary}-{name or pathlib.Path(what).stem}"
     report = LOGS / f"{name}.xml"
     report.unlink(missing_ok=True)
-    # A server hashes passwords on threads that are nicer than the rest: beside the servers of other tests they would starve.
-    # Where all are as nice as can be, none is nicer.
-    command = ["nice", "-n", str(NICE), *wrapper, sys.executable, "-B", "-m", "pytest", *whats, "-q", "-n", str(workers or WORKERS),
+    command = [*wrapper, sys.executable, "-B", "-m", "pytest", *whats, "-q", "-n", str(workers or WORKERS),
                "--dist", spread, "-ra", "-o", "console_output_style=count", "-m", marks, f"--junitxml={report}"]
-    status, output = run(command, name, PATIENCE * (4 if marks == "long" else 1), HERALDD=str(ROOT / binary / "heraldd"),
+    status, output = run(command, name, PATIENCE * 2, HERALDD=str(ROOT / binary / "heraldd"),
                          TSAN_OPTIONS=SANITIZERS["TSAN_OPTIONS"], PYTHONDONTWRITEBYTECODE="1", **environment)
     if status == PYTEST_FOUND_NOTHING:
         output += NO_TESTS
@@ -309,31 +256,84 @@ def pytest(what, binary, name=None, spread="worksteal", marks="", wrapper=(), wo
 
 def harness():
     """Tests the harness of the black-box tests, this runner, and scripts/build."""
-    return build("build-asan", SERVER) or pytest(["tests/herald_harness", "tests/house"], "build-asan", "harness")
+    return build("build-gcc", SERVER) or pytest(HARNESS, "build-gcc", "harness", marks=DEFAULT_TESTS)
 
 
 def conformance():
-    return build("build-asan", SERVER) or pytest("tests/conformance", "build-asan", marks="not long")
+    return build("build-gcc", SERVER) or pytest("tests/conformance", "build-gcc", marks=DEFAULT_TESTS)
 
 
 def system():
     etcd.provide()
-    sanitized, plain = selection.system_files()
-    return build_programs("build-gcc") or build("build-asan") or pytest(sanitized, "build-asan", "system", marks="not long").add(
-        pytest(plain, "build-gcc", "system", marks="not long"))
+    return build_programs("build-gcc") or pytest("tests/system", "build-gcc", marks=DEFAULT_TESTS)
 
 
-def long():
-    """The tests and repetitions that `unit`, `conformance` and `system` leave out."""
+def build_both():
+    """Some system tests need build-gcc for what a sanitizer would hide: valgrind, exported names, the plain library."""
+    return build_programs("build-gcc") or build_programs("build-asan")
+
+
+def asan_system():
+    """Repeats `harness`, `conformance` and a part of `system` with sanitizers, and adds the tests with the marker `sanitize`."""
     etcd.provide()
-    return build_programs("build-gcc") or build("build-asan") or meson_tests("build-asan").add(
-        pytest(["tests/system", "tests/conformance"], "build-asan", "long", marks="long"))
+    sanitized, plain = selection.system_files()
+    marked = [file for file in selection.marked_files("sanitize") if file in plain]
+    return build_both() or pytest(HARNESS, "build-asan", "harness").add(
+        pytest("tests/conformance", "build-asan", marks="not long")).add(
+        pytest(sanitized, "build-asan", "system", marks="not long")).add(
+        pytest(marked, "build-asan", "marked", marks="sanitize and not long"))
+
+
+def build_releases(path, *options):
+    """Builds the earlier releases that the tests of a file or folder use. Returns an Outcome only if that failed."""
+    for name in selection.releases_named(path):
+        status, output = run([sys.executable, "-B", "-m", "herald_harness.earlier", *options, name], f"release-{name}", PATIENCE,
+                             PYTHONPATH="tests:bench", NINJA_STATUS="[%f/%t] ", **HUGE_PAGES)
+        if status != 0:
+            return Outcome(failed=1, output=output)
+    return None
+
+
+def releases():
+    return build_releases(selection.TESTS / "system") or Outcome(passed=1)
+
+
+def long_unit():
+    etcd.provide()
+    return build("build-asan") or meson_tests("build-asan")
+
+
+def long_stage(folder):
+    """Returns a stage that runs the long tests of one folder."""
+    def stage():
+        etcd.provide()
+        return build_both() or build_releases(folder) or pytest([folder], "build-asan", stage.__name__, marks="long")
+    stage.__name__ = f"long_{folder.name}"
+    return stage
+
+
+def resumable(parts):
+    """Returns these stages, changed so that they are skipped if they passed in the previous, unfinished run (resume.py)."""
+    record = resume.Record(LOGS.parent / "long-passed", [part.__name__ for part in parts])
+
+    def wrap(part):
+        @functools.wraps(part)
+        def stage():
+            if record.has_passed(part.__name__):
+                outcome = Outcome(skipped=[Skip(part.__name__, "this part of long passed in the previous, unfinished run")])
+            elif not (outcome := part()).failed:
+                record.add(part.__name__)
+            if part is parts[-1]:
+                record.delete_if_complete()
+            return outcome
+        return stage
+    return [wrap(part) for part in parts]
 
 
 def member():
     etcd.provide()
     if not os.environ.get("HERALD_ETCD"):
-        return Outcome(skipped=["tests of a cluster node: there is no etcd"])
+        return Outcome(skipped=[Skip("the tests of a cluster node", f"{skips.PREFIX}etcd")])
     return pytest(MEMBER, "build-release", "member", HERALD_MEMBER="1")
 
 
@@ -341,7 +341,7 @@ def repeats():
     """Tests of other stages once more: with sanitizers, over TLS, with the release build, and at a cluster node."""
     etcd.provide()
     _, plain = selection.system_files()
-    return build_programs("build-gcc") or build_programs("build-asan") or build("build-release") or pytest(
+    return build_both() or build("build-release") or pytest(
         plain, "build-asan", "repeats", marks="not long").add(
         pytest(CLIENTS, "build-asan", "veiled", HERALD_VEILED="1")).add(
         pytest(CLIENTS + OPTIMIZED, "build-release", "clients")).add(member())
@@ -350,43 +350,33 @@ def repeats():
 def packages():
     """Debian packages, installed on a fresh machine; a container."""
     if os.geteuid() != 0:
-        return Outcome(skipped=["packages: only root can install the packages and boot the test machines"])
+        return Outcome(skipped=[Skip("packages", f"{skips.PREFIX}root privileges")])
     more = {"HERALD_PACKAGES": str(ROOT / "tests" / "packaging" / "packages")}
     for command in (["scripts/env", "true"], ["scripts/package"]):
         status, output = run(command, f"packages-{pathlib.Path(command[0]).name}", PATIENCE, **more)
         if status != 0:
             return Outcome(failed=1, output=output)
-    return build("build-release") or pytest("tests/packaging", "build-release", spread="loadfile", HERALD_DEADLINE="60")
+    return build("build-release") or build_releases(selection.TESTS / "packaging", "--package") or pytest(
+        "tests/packaging", "build-release", spread="loadfile", HERALD_DEADLINE="60")
 
 
 def arm():
     """Cross-builds for 64-bit ARM, and tests the ring buffer and the protocol under emulation."""
     if reason := arm64.provide():
-        return Outcome(skipped=[f"arm: {reason}"])
+        return Outcome(skipped=[Skip("arm", reason)])
     return build("build-arm", [*SERVER, "herald", *arm64.UNIT_TESTS.values()]) or meson_tests(
         "build-arm", arm64.UNIT_TESTS, **BRIEF, **arm64.ENVIRONMENT).add(
         pytest("tests/conformance", "build-arm", marks="not long", HERALD_DEADLINE="60", **arm64.ENVIRONMENT))
 
 
-def quick_build():
-    def targets():
-        tests = selection.unit_tests(ROOT / "build-quick", selection.TESTS / "unit", with_long=False)
-        return [*SERVER, "herald", *itertools.chain(*tests.values())]
-    return configure("build-quick") or build("build-quick", targets()) or Outcome(passed=1)
-
-
 def quick_unit():
-    return unit_path(selection.TESTS / "unit", "build-quick", with_long=False)
+    return unit_path(selection.TESTS / "unit", "build-gcc", with_long=False)
 
 
 def quick_system():
     etcd.provide()
-    return build("build-quick", [*SERVER, "herald"]) or pytest(
-        selection.quick_files(), "build-quick", "system", marks="quick and not long")
-
-
-def quick_lint():
-    return lint("--uncommitted")
+    return build("build-gcc", [*SERVER, "herald"]) or pytest(
+        selection.marked_files("quick"), "build-gcc", "quick", marks=f"quick and {DEFAULT_TESTS}")
 
 
 def cover_build():
@@ -403,7 +393,7 @@ def cover_unit():
 def cover_system():
     etcd.provide()
     return build(coverage_report.FOLDER) or pytest(
-        ["tests/conformance", "tests/system"], coverage_report.FOLDER, "system", marks="not long")
+        ["tests/conformance", "tests/system"], coverage_report.FOLDER, "system", marks=DEFAULT_TESTS)
 
 
 def cover_report():
@@ -441,13 +431,12 @@ def unit_path(path, folder, with_long, count=None):
 
 def pytest_path(path, test, folder, with_long, count):
     etcd.provide()
-    # Some system tests need build-gcc for what a sanitizer would hide: valgrind, exported names, the plain library.
-    needs_gcc = folder == "build-asan" and path.is_relative_to(selection.TESTS / "system")
-    failed = build_programs(folder) or needs_gcc and build_programs("build-gcc")
+    needs_both = folder == "build-asan" and path.is_relative_to(selection.TESTS / "system")
+    failed = (build_both() if needs_both else build_programs(folder)) or with_long and not test and build_releases(path)
     workers = 1 if test and count else None  # Starting idle workers would take most of each repetition.
+    marks = "" if with_long or test else "not long" if folder == "build-asan" else DEFAULT_TESTS
     return failed or repeat_tests(lambda wrapper: pytest(
-        f"{path}::{test}" if test else str(path), folder, path.stem, marks="" if with_long or test else "not long",
-        wrapper=wrapper, workers=workers), count)
+        f"{path}::{test}" if test else str(path), folder, path.stem, marks=marks, wrapper=wrapper, workers=workers), count)
 
 
 def path_stage(word, folder, with_long, count):
@@ -462,20 +451,17 @@ def path_stage(word, folder, with_long, count):
     return stage
 
 
-STAGES = [gcc, clang, unit, corpora, harness, conformance, system, long, repeats, packages, arm, lint, threads, fuzz]
-DEFAULT = [gcc, clang, unit, corpora, harness, conformance, system, lint]
-QUICK = [quick_build, quick_unit, quick_system, quick_lint]
+# scripts/test decides by these names which packages it installs.
+QUICK = [gcc, quick_unit, quick_system, changed_lint]
+DEFAULT = [gcc, unit, harness, conformance, system, changed_lint]
+SANITIZE = [clang, asan_unit, corpora, asan_system]
+LONG = [long_unit, *map(long_stage, selection.long_folders())]
+RARE = [repeats, packages, arm, threads, fuzz]
+ALIASES = {"quick_build": gcc, "quick_lint": changed_lint}
 
 
-def begin_beside(chosen):
-    """What only computes, one after the other, by the stage that needs it. What a thread starts is scheduled as the thread is."""
-    def step_back():
-        with contextlib.suppress(OSError):
-            os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
-    pool = concurrent.futures.ThreadPoolExecutor(1, initializer=step_back)
-    work = {lint: lint, quick_lint: quick_lint, repeats: lambda: build("build-release"), threads: build_threads,
-            fuzz: lambda: build("build-fuzz", fuzzing.targets())}
-    return {stage: pool.submit(compute) for stage, compute in work.items() if stage in chosen[1:]}
+def long_stages():
+    return [releases, *resumable(LONG)]
 
 
 def show(stage, outcome, seconds):
@@ -489,51 +475,56 @@ def show(stage, outcome, seconds):
 
 def choose_stages(words):
     """Parses the command line."""
-    names = {stage.__name__: stage for stage in STAGES + QUICK}
-    parser = argparse.ArgumentParser(prog="scripts/test", description="builds Herald and runs its tests")
+    names = {stage.__name__: stage for stage in [*DEFAULT, *QUICK, *SANITIZE, lint, releases, *LONG, *RARE]}
+    parser = argparse.ArgumentParser(prog="scripts/test", description="builds Herald and runs its tests", allow_abbrev=False)
     scope = parser.add_mutually_exclusive_group()
-    scope.add_argument("--quick", action="store_true",
-                       help="build without sanitizers, run the unit tests and one test of each main feature, and lint "
-                            "uncommitted files; with a PATH, run its tests without sanitizers")
-    scope.add_argument("--all", action="store_true",
-                       help=f"also run the stages {', '.join(stage.__name__ for stage in STAGES if stage not in DEFAULT)}; "
-                            "with a PATH, include its long tests")
+    scope.add_argument("--quick", action="store_true", help="run only the unit tests and one test of each main feature")
+    scope.add_argument("--sanitize", action="store_true",
+                       help="run the short tests, or those of each PATH, with AddressSanitizer and UBSan")
+    scope.add_argument("--all", action="store_true", help="run every stage; with a PATH, use sanitizers and include its long tests")
     scope.add_argument("--coverage", action="store_true",
                        help="run the default tests, or those of each PATH, without sanitizers, and report the lines and "
                             "branches that they execute in each folder of src")
     parser.add_argument("--repeat", type=int, metavar="N",
                         help="run the tests of each PATH N times while every core is busy, and print how often each test failed")
     parser.add_argument("words", nargs="*", metavar="STAGE|PATH",
-                        help="a folder or file of tests, FILE.py::TEST, or one of these stages: " + ", ".join(names))
+                        help="a folder or file of tests, FILE.py::TEST, or one of these stages: " + ", ".join([*names, "long"]))
     arguments = parser.parse_intermixed_args(words)
-    folder = "build-quick" if arguments.quick else coverage_report.FOLDER if arguments.coverage else "build-asan"
-    if arguments.coverage and names.keys() & arguments.words:
+    names |= ALIASES
+    names_stage = {*names, "long"} & {*arguments.words}
+    folder = "build-asan" if arguments.sanitize or arguments.all else coverage_report.FOLDER if arguments.coverage else "build-gcc"
+    if arguments.coverage and names_stage:
         parser.error("--coverage cannot measure a stage, which has its own build; name a path, such as tests/unit")
+    if arguments.sanitize and names_stage:
+        parser.error("--sanitize cannot change a stage, which has its own build; name a path, such as tests/unit")
     if arguments.repeat is not None and arguments.repeat < 1:
         parser.error("--repeat needs a number of runs of at least 1")
-    if arguments.repeat and (not arguments.words or names.keys() & arguments.words):
+    if arguments.repeat and (not arguments.words or names_stage):
         parser.error("--repeat cannot repeat a stage; name a path, such as tests/system/rooms or FILE.py::TEST")
+    chosen = []
     try:
-        chosen = [names.get(word) or path_stage(word, folder, arguments.all, arguments.repeat) for word in arguments.words]
+        for word in arguments.words:
+            chosen += long_stages() if word == "long" else [
+                names.get(word) or path_stage(word, folder, arguments.all, arguments.repeat)]
     except ValueError as error:
         parser.error(str(error))
     if arguments.coverage:
         return [cover_build, *(chosen or [cover_unit, cover_system]), cover_report]
-    return chosen or (QUICK if arguments.quick else STAGES if arguments.all else DEFAULT)
+    if arguments.all and not chosen:
+        return [*(stage for stage in DEFAULT if stage is not changed_lint), *SANITIZE, lint, *long_stages(), *RARE]
+    return chosen or (QUICK if arguments.quick else SANITIZE if arguments.sanitize else DEFAULT)
 
 
 def main():
     chosen = choose_stages(sys.argv[1:])
     print(f"stages: {', '.join(stage.__name__ for stage in chosen)} (logs in {LOGS.relative_to(ROOT)})", flush=True)
-    total, beside = Outcome(), begin_beside(chosen)
+    total, is_strict = Outcome(), os.environ.pop(skips.STRICT, "")
     for stage in chosen:
         started = time.monotonic()
         try:
             with PROGRESS.stage(stage.__name__):
-                outcome = (stage in beside and beside[stage].result()) or stage()  # a build that went well has none
+                outcome = fail_skips(stage()) if is_strict else stage()
         except KeyboardInterrupt:
-            for waiting in beside.values():
-                waiting.cancel()
             print(f"interrupted in the stage {stage.__name__}")
             return 130
         except Exception as fault:  # a fault of ours is a failure, not silence
@@ -544,8 +535,10 @@ def main():
         total = total.add(outcome)
     for seconds, name in sorted(total.times, reverse=True)[:SLOWEST]:
         print(f"slow: {seconds:6.1f} s  {name}")
-    for reason in total.skipped:
-        print(f"skipped: {reason}")
+    for line in skips.summary(total.skipped):
+        print(line)
+    LOGS.mkdir(parents=True, exist_ok=True)
+    (LOGS / "skipped.log").write_text("".join(f"{test}: {reason}\n" for test, reason in total.skipped), encoding="utf-8")
     for name in total.failures:
         print(f"failed: {name}")
     skipped = f", {len(total.skipped)} skipped" if total.skipped else ""

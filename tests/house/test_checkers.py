@@ -17,6 +17,7 @@ BAD_MACRO = "#pragma once\n\n#define TWICE(x) x * 2\n"
     ("faulty.c", MISSING_VA_END, "valist.Unterminated"),
     ("faulty.h", BAD_MACRO, "bugprone-macro-parentheses"),
 ], ids=["null", "va_end", "header"])
+@pytest.mark.sanitize
 def test_a_finding_after_a_good_file_is_reported_and_only_good_files_are_remembered(file, source, check, tmp_path, monkeypatch):
     shutil.copy(checkers.ROOT / ".clang-tidy", tmp_path)
     (tmp_path / "compile_flags.txt").write_text("-std=c17\n")
@@ -52,6 +53,7 @@ def older_script(tmp_path, monkeypatch):
     sources.older_files.cache_clear()
 
 
+@pytest.mark.sanitize
 def test_a_new_file_with_the_name_of_an_older_file_is_checked(older_script):
     (older_script.parent / "new").mkdir()
     copy = shutil.copy(older_script, older_script.parent / "new")
@@ -74,6 +76,7 @@ def test_a_listed_file_that_has_moved_is_reported(older_script):
     'call_refuse(call, PROBLEM_FIELD, "", NULL)', 'call_refuse_wait(call, PROBLEM_WAIT, "", 1)', "call_fail(call, NULL)",
     'step_refuse(call, PROBLEM_FIELD, "", NULL)', 'step_refuse_wait(call, PROBLEM_WAIT, "", 1)', "step_fail(call, NULL)",
 ], ids=lambda response: response.partition("(")[0])
+@pytest.mark.sanitize
 def test_using_a_call_after_its_response_is_reported(response, tmp_path, monkeypatch):
     monkeypatch.setattr(checkers, "_stamp", lambda path: tmp_path / "stamp")
     path = tmp_path / "route.c"
@@ -85,6 +88,7 @@ def test_using_a_call_after_its_response_is_reported(response, tmp_path, monkeyp
 
 
 @pytest.mark.parametrize("condition, faulty_lines", [("!permit(call)", []), ("permit(call)", [7])])
+@pytest.mark.sanitize
 def test_the_result_of_a_refusal_decides_whether_the_call_may_be_used(condition, faulty_lines, tmp_path, monkeypatch):
     monkeypatch.setattr(checkers, "_stamp", lambda path: tmp_path / "stamp")
     path = tmp_path / "route.c"

@@ -9,7 +9,7 @@ from pathlib import Path
 import coverage_report
 import pytest
 import stages
-from herald_harness.places import need_root
+from herald_harness import needs
 
 SAMPLE = {
     "meson.build": """project('sample', 'c')
@@ -56,6 +56,7 @@ def rows(build):
     return [" ".join(row.split()) for row in coverage_report.report(build).splitlines()[1:-1]]
 
 
+@pytest.mark.sanitize
 def test_killed_processes_count_in_profiles_that_do_not_grow_and_earlier_runs_do_not_count(build):
     def sizes():
         return {file: file.stat().st_size for file in build.parent.rglob("*.profraw")}
@@ -71,8 +72,9 @@ def test_killed_processes_count_in_profiles_that_do_not_grow_and_earlier_runs_do
     assert "4|3|returnraise(SIGKILL);" in lines and "6|0|return3;" in lines
 
 
+@pytest.mark.sanitize
 def test_a_process_of_another_user_counts(build):
-    need_root()
+    needs.root()
     coverage_report.reset(build)
     assert run(build, "refuse", user=65534, group=65534) == 3
     assert "http/signin 5/7 71.4% 2/4 50.0%" in rows(build)

@@ -6,6 +6,8 @@ import fuzzing
 import pytest
 import stages
 
+pytestmark = pytest.mark.sanitize
+
 FUZZER = """int LLVMFuzzerTestOneInput(const char *data, unsigned long size) {
     if (size > 0 && data[0] == '!') abort();
     return 0;
@@ -35,8 +37,8 @@ def corpus(sources, tmp_path, monkeypatch):
     return folder
 
 
-def test_the_default_run_replays_every_input_and_names_the_one_that_fails(corpus):
-    assert stages.corpora in stages.choose_stages([]) and stages.corpora().passed == 1
+def test_the_sanitized_run_replays_every_input_and_names_the_one_that_fails(corpus):
+    assert stages.corpora in stages.choose_stages(["--sanitize"]) and stages.corpora().passed == 1
     (corpus / "regression").write_text("!")
     outcome = stages.corpora()
     assert (outcome.passed, outcome.failed) == (0, 1) and "sample/regression" in outcome.output

@@ -33,14 +33,11 @@ def test_a_failure_report_keeps_the_errors_and_omits_the_progress():
     assert without_progress(MESON) == MESON.partition("\n")[2]
 
 
-def test_a_background_command_is_shown_only_while_nothing_else_runs(tmp_path):
-    progress, lint, build = Progress(io.StringIO()), tmp_path / "a-lint.log", tmp_path / "build.log"
-    lint.write_text("[7/9] tidy\n")
+def test_a_command_is_shown_only_while_it_runs(tmp_path):
+    progress, build = Progress(io.StringIO()), tmp_path / "build.log"
     build.write_text("[1/2] cc\n")
-    with progress.command(lint, background=True):
-        with progress.command(build):
-            assert progress.line("gcc", 65) == "  gcc 1:05  build.log  1/2"
-        assert progress.line("lint", 3) == "  lint 0:03  a-lint.log  7/9"
+    with progress.command(build):
+        assert progress.line("gcc", 65) == "  gcc 1:05  build.log  1/2"
     assert progress.line("lint", 4) == "  lint 0:04"
 
 

@@ -33,7 +33,7 @@ def project(tmp_path, monkeypatch):
     monkeypatch.setenv("HERALD_ETCD", "")
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     monkeypatch.setenv("PYTEST_PLUGINS", "xdist.plugin")
-    for name, value in {"ROOT": tmp_path, "LOGS": tmp_path / "log", "WORKERS": 0, "NICE": 0, "build": lambda *_: None,
+    for name, value in {"ROOT": tmp_path, "LOGS": tmp_path / "log", "WORKERS": 0, "build": lambda *_: None,
                         "build_programs": lambda _: None}.items():
         monkeypatch.setattr(stages, name, value)
     return tmp_path
@@ -59,9 +59,9 @@ def test_a_unit_test_is_repeated(project, monkeypatch):
     monkeypatch.setattr(selection, "MESON_FOLDERS", [project / "sample"])
     (project / "sample" / "flaky.sh").write_text("mkdir fails_if_it_exists")
     (project / "meson.build").write_text("project('sample')\ntest('flaky', find_program('sh'), args: files('sample/flaky.sh'))")
-    subprocess.run(["meson", "setup", "build-quick"], check=True, capture_output=True)
+    subprocess.run(["meson", "setup", "build-gcc"], check=True, capture_output=True)
     outcome = run("--quick", "--repeat", "2", "sample")
-    assert outcome.report == "1 of 2 runs failed: build-quick flaky\n", outcome.output
+    assert outcome.report == "1 of 2 runs failed: build-gcc flaky\n", outcome.output
 
 
 @pytest.mark.parametrize("words, remedy", [

@@ -1,19 +1,19 @@
 """scripts/test runs the stages, folders and files that it is given, and refuses anything else with a remedy."""
 
-import subprocess
+import os
 
 import pytest
 import selection
-import sources
 import stages
 from herald_harness import binary
 from sources import ROOT
 
 BUILD = binary().parent
+FILES = sorted(file for folder in selection.PYTEST_FOLDERS for file in folder.rglob("test_*.py"))
 
 
 def test_the_names_of_stages_select_them_in_the_given_order():
-    names = "lint gcc clang unit corpora harness conformance system long repeats packages arm threads fuzz".split()
+    names = "lint gcc clang unit corpora harness conformance system asan_system repeats packages arm threads fuzz".split()
     assert stages.choose_stages(names) == [getattr(stages, name) for name in names]
 
 
@@ -56,49 +56,68 @@ def test_a_long_test_runs_with_all_or_by_name_and_an_empty_selection_fails(words
     folder.mkdir()
     (folder / "test_usual.py").write_text("def test_usual(): pass")
     (folder / "test_long.py").write_text("import pytest\n@pytest.mark.long\ndef test_long(): pass")
-    (tmp_path / "build-asan").symlink_to(BUILD)
+    for build in "build-asan", "build-gcc":
+        (tmp_path / build).symlink_to(BUILD)
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("HERALD_ETCD", "")
     monkeypatch.setattr(selection, "PYTEST_FOLDERS", [folder])
-    for name, value in {"ROOT": tmp_path, "LOGS": tmp_path / "log", "WORKERS": 0, "NICE": 0, "build": lambda *_: None}.items():
+    for name, value in {"ROOT": tmp_path, "LOGS": tmp_path / "log", "WORKERS": 0, "build": lambda *_: None}.items():
         monkeypatch.setattr(stages, name, value)
     [stage] = stages.choose_stages(words)
     outcome = stage()
     assert (outcome.passed, outcome.failed, "add --all" in outcome.output) == (passed, not passed, not passed), outcome.output
 
 
-def test_each_system_test_runs_once_by_default_and_with_sanitizers_under_all(monkeypatch):
-    runs = []
+@pytest.fixture
+def record(monkeypatch):
+    """Returns a function that runs scripts/test without its commands. It returns the builds, and (file, build, markers)."""
+    def run(*words):
+        def note_tests(what, build, *_, marks="", **__):
+            for path in (ROOT / name for name in ([what] if isinstance(what, str) else what)):
+                runs.extend((file, build, marks) for file in ([path] if path.is_file() else path.rglob("test_*.py")))
+            return stages.Outcome()
 
-    def record(files, build, *_, **options):
-        if options.get("marks") == "not long":
-            runs.extend((file, build) for file in files)
-        return stages.Outcome()
-
+        builds, runs = set(), []
+        for name in "build", "build_programs", "meson_tests", "run_fuzzers":
+            monkeypatch.setattr(stages, name, lambda folder, *_, **__: builds.add(folder))
+        monkeypatch.setattr(stages, "pytest", note_tests)
+        monkeypatch.setattr(stages, "lint", lambda *_: None)
+        for stage in stages.choose_stages(words):
+            stage()
+        return builds, sorted(runs)
     monkeypatch.setenv("HERALD_ETCD", "")
-    for name, value in {"pytest": record, "build": lambda *_: None, "build_programs": lambda _: None}.items():
+    return run
+
+
+def test_the_default_run_makes_one_build_and_runs_each_file_once(record):
+    assert record() == ({"build-gcc"}, [(file, "build-gcc", "not long and not sanitize") for file in FILES])
+
+
+def test_sanitize_adds_what_the_default_run_leaves_out_and_repeats_adds_the_remaining_files(record):
+    _, runs = record("--sanitize")
+    assert {build for _, build, _ in runs} == {"build-asan"}
+    assert set(selection.marked_files("sanitize")) <= {file for file, _, marks in runs if "not sanitize" not in marks}
+    whole = [file for file, _, marks in runs if "sanitize" not in marks]
+    assert selection.ALWAYS_SANITIZED <= {file.name for file in whole}
+    repeated = [file for file, build, marks in record("repeats")[1] if (build, marks) == ("build-asan", "not long")]
+    assert sorted(whole + repeated) == FILES
+
+
+def test_sanitize_changes_the_build_of_a_path_and_refuses_a_stage(record, capsys):
+    assert record("tests/conformance")[0] == {"build-gcc"}
+    assert record("--sanitize", "tests/conformance")[0] == {"build-asan"}
+    with pytest.raises(SystemExit, match="2"):
+        stages.choose_stages(["--sanitize", "unit"])
+    assert "name a path" in capsys.readouterr().err
+
+
+def test_pytest_runs_at_the_priority_of_the_runner(tmp_path, monkeypatch):
+    (tmp_path / "test_sample.py").write_text(f"import os\ndef test_priority(): assert os.nice(0) == {os.nice(0)}")
+    for name, value in {"ROOT": tmp_path, "LOGS": tmp_path / "log", "WORKERS": 0}.items():
         monkeypatch.setattr(stages, name, value)
-    files = sorted((ROOT / "tests" / "system").rglob("test_*.py"))
-    stages.system()
-    assert sorted(file for file, _ in runs) == files
-    assert selection.ALWAYS_SANITIZED <= {file.name for file, build in runs if build == "build-asan"}
-    stages.repeats()
-    assert sorted(file for file, build in runs if build == "build-asan") == files
+    assert stages.pytest("test_sample.py", "out").passed == 1
 
 
 def test_the_folder_of_each_feature_has_a_quick_test():
     features = {file.parent.name for file in (ROOT / "tests" / "system").rglob("test_*.py")} - {"docs", "tools"}
-    assert features - {file.parent.name for file in selection.quick_files()} == set()
-
-
-def test_uncommitted_files_are_those_that_are_changed_staged_renamed_or_new(tmp_path, monkeypatch):
-    def shell(script):
-        subprocess.run(["sh", "-ec", script], cwd=tmp_path, check=True, capture_output=True)
-
-    monkeypatch.setattr(sources, "ROOT", tmp_path)
-    assert sources.uncommitted() == [tmp_path]
-    shell("git init; for name in same changed staged old; do echo $name >$name; done; echo ignored >.gitignore; git add .;"
-          "git -c user.name=Test -c user.email=test@example.org -c commit.gpgsign=false commit -m first")
-    assert sources.uncommitted() == []
-    shell("echo >changed; echo >staged; git add staged; git mv old renamed; mkdir new; touch 'new/a file' ignored")
-    assert set(sources.uncommitted()) == {tmp_path / name for name in ("changed", "staged", "old", "renamed", "new/a file")}
+    assert features - {file.parent.name for file in selection.marked_files("quick")} == set()

@@ -24,7 +24,6 @@ def project(tmp_path, monkeypatch):
     monkeypatch.setattr(stages, "ROOT", tmp_path)
     monkeypatch.setattr(stages, "LOGS", tmp_path / "log")
     monkeypatch.setattr(stages, "WORKERS", 1)
-    monkeypatch.setattr(stages, "NICE", 0)  # A nicer pytest than this one would starve on a busy machine.
     return tmp_path
 
 

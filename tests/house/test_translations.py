@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from herald_harness import needs
 
 ROOT = Path(__file__).resolve().parents[2]
 GREETING = 'msgid "Hello {name},\\nwelcome"\nmsgstr "Ciao {name},\\nè qui"\n'
@@ -28,6 +29,8 @@ class Project:
         return subprocess.run(command, cwd=self.folder, capture_output=True, text=True, timeout=60)
 
     def command(self, *words):
+        if "--update" in words:
+            needs.program("msgmerge")
         return self.run(self.root / "scripts/translations", *words)
 
     def lint(self):

@@ -1,0 +1,84 @@
+"""The stage `long` builds the earlier releases first, runs one folder at a time, and resumes after an interruption."""
+
+import subprocess
+
+import pytest
+import resume
+import selection
+import sources
+import stages
+from herald_harness import earlier
+from sources import ROOT
+
+
+@pytest.fixture
+def run_long(tmp_path, monkeypatch):
+    """Returns a function that runs a stage `long` with the parts a, b and c, and returns the parts that it started."""
+    def run(**results):
+        def part(name):
+            def stage():
+                started.append(name)
+                if results.get(name) == "interrupted":
+                    raise KeyboardInterrupt
+                return stages.Outcome(failed=int(name in results))
+            stage.__name__ = name
+            return stage
+        started = []
+        monkeypatch.setattr(stages, "LONG", [*map(part, "abc")])
+        assert bool(stages.main()) == bool(results)
+        return "".join(started)
+
+    (tmp_path / "src").mkdir()
+    monkeypatch.setattr("sys.argv", ["stages.py", "long"])
+    monkeypatch.setattr(stages, "LOGS", tmp_path / "build-test" / "log")
+    monkeypatch.setattr(stages, "build_releases", lambda _: None)
+    for module in resume, sources, stages:
+        monkeypatch.setattr(module, "ROOT", tmp_path)
+    return run
+
+
+def test_long_repeats_only_the_parts_that_have_not_passed_and_then_starts_over(run_long):
+    assert run_long(b="interrupted") == "ab"
+    assert run_long(b="failed") == "bc"
+    assert run_long() == "b"
+    assert run_long() == "abc"
+
+
+def test_long_starts_over_after_a_change_of_the_sources(run_long, tmp_path):
+    (tmp_path / "src" / "main.c").write_text("1")
+    assert run_long(c="failed") == "abc"
+    (tmp_path / "src" / "main.c").write_text("2")
+    assert run_long() == "abc"
+
+
+def test_long_builds_every_release_before_its_first_test_and_covers_every_folder(monkeypatch):
+    steps = []
+    monkeypatch.setenv("HERALD_ETCD", "")
+    monkeypatch.setattr(stages, "resumable", lambda parts: parts)
+    for name in "build", "build_programs", "meson_tests":
+        monkeypatch.setattr(stages, name, lambda *_: None)
+    monkeypatch.setattr(stages, "run", lambda command, *_, **__: steps.append(command[-1]) or (0, ""))
+    monkeypatch.setattr(stages, "pytest", lambda folders, *_, **__: steps.extend(folders))
+    first, *parts = stages.choose_stages(["long"])
+    first()
+    assert set(steps) == {name for name in vars(earlier) if name.startswith("LEVEL_")}
+    for part in parts:
+        part()
+    assert {ROOT / "tests/conformance", *(file.parent for file in selection.TESTS.glob("system/*/test_*.py"))} <= set(steps)
+
+
+def test_both_programs_of_a_release_are_built_once_and_kept_in_the_cache(tmp_path, monkeypatch):
+    def check_out(commit, source):
+        checkouts.append(commit)
+        source.mkdir()
+        (source / "main.c").write_text("int main(void) { return 7; }")
+        (source / "meson.build").write_text(
+            "project('old', 'c')\nexecutable('heraldd', 'main.c')\nexecutable('herald', 'main.c')")
+
+    checkouts = []
+    monkeypatch.setenv("HERALD_CACHE", str(tmp_path))
+    monkeypatch.setattr(earlier, "_check_out", check_out)
+    for name in "heraldd", "herald", "heraldd":
+        program = earlier.earlier(earlier.LEVEL_23, name)
+        assert program.is_relative_to(tmp_path) and subprocess.run([program], check=False).returncode == 7
+    assert checkouts == [earlier.LEVEL_23]
