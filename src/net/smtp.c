@@ -260,6 +260,7 @@ static const char *remedy(CURLcode code) {
         return "; check that smtp has smtps:// for port 465, and smtp:// for 587 or 25";
     case CURLE_USE_SSL_FAILED: return "; the mail server must offer TLS";
     case CURLE_PEER_FAILED_VERIFICATION: return "; check the host name, or set smtp_ca for a private CA";
+    case CURLE_SSL_CACERT_BADFILE: return "; install ca-certificates, or set smtp_ca to a PEM file";
     case CURLE_LOGIN_DENIED: return "; check the user in the option smtp, and smtp_password_file";
     default: return "";
     }
