@@ -13,6 +13,7 @@ from herald_harness.cluster import await_tree, needs_etcd
 from herald_harness.freezer import frozen
 from herald_harness.http import basic
 from herald_harness.places import Volume
+from herald_harness.preload import preload
 from herald_harness.room_delivery import Subscriber, message, post, posted, request
 from herald_harness.room_requests import texts
 from herald_harness.rooms import Pupil, School
@@ -78,8 +79,26 @@ def test_a_full_disk_keeps_old_messages_and_accepts_new_ones_after_a_deletion(st
     eventually(lambda: post(school, "x", "to=7b", "x" * 200_000).status == 202, "messages are accepted again")
 
 
-def test_a_slow_search_returns_early_and_can_be_continued(start):
-    school = School(start(max_message="1MiB", publish_limit=0), {"7b": ["x"]})
+# The search thread's clock runs 50 times as fast, so that a fast machine also reaches the time limit.
+SLOW_SEARCH = """
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+int clock_gettime(clockid_t id, struct timespec *now) {
+    char thread[16];
+    int status = (int)syscall(SYS_clock_gettime, id, now);
+    if (id == CLOCK_MONOTONIC && prctl(PR_GET_NAME, thread) == 0 && strcmp(thread, "search") == 0)
+        *now = (struct timespec){now->tv_sec * 50 + now->tv_nsec / 20000000, now->tv_nsec % 20000000 * 50};
+    return status;
+}
+"""
+
+
+def test_a_slow_search_returns_early_and_can_be_continued(start, tmp_path):
+    school = School(start(max_message="1MiB", publish_limit=0, env=preload(tmp_path, SLOW_SEARCH)), {"7b": ["x"]})
     wanted = posted(school, "x", "to=7b", "needle")["id"]
 
     def search(before=""):
