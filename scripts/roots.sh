@@ -4,6 +4,7 @@
 
 suite=trixie
 older_suites=(bookworm bullseye)
+policy_mark='# Herald wrote this file for an installation.' # After a kill, the next installation deletes the file.
 keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 
 # log_with_progress LOG: appends its input to LOG, and prints the latest line every 15 seconds.
@@ -26,14 +27,6 @@ lock_cache() {
     flock --wait 5 9 || { note "waiting for another download into $cache"; flock 9; }
 }
 
-# disable_services ROOT: stops package scripts from starting daemons, unless the administrator has a policy already.
-disable_services() {
-    local policy=$1/usr/sbin/policy-rc.d
-    [ -e "$policy" ] && return 0
-    printf '#!/bin/sh\nexit 101\n' >"$policy"
-    chmod 755 "$policy"
-}
-
 # change_packages CMD...: runs apt-get or dpkg. In a root, the machine's user lists are mounted over the root's own, and
 # packages must add their users to the latter.
 change_packages() {
@@ -51,9 +44,10 @@ install_packages() {
     (
         exec 8>/run/herald-env.lock
         flock 8
-        if [ ! -e /usr/sbin/policy-rc.d ]; then
+        # This policy stops package scripts from starting daemons, unless the administrator has a policy already.
+        if [ ! -e /usr/sbin/policy-rc.d ] || grep -qxF "$policy_mark" /usr/sbin/policy-rc.d; then
             trap 'rm -f /usr/sbin/policy-rc.d' EXIT
-            disable_services ''
+            printf '#!/bin/sh\n%s\nexit 101\n' "$policy_mark" | install /dev/stdin /usr/sbin/policy-rc.d
         fi
         export DEBIAN_FRONTEND=noninteractive
         echo "Installing $*"
@@ -297,7 +291,7 @@ install_root() {
         --include="${base// /,}" --keyring="$work/debian/keys" --dpkgopt=force-unsafe-io "${settings[@]/#/--aptopt=}" \
         "$suite" "$root" "deb $mirror $suite main" 2>&1 | log_with_progress "$work/update.log" ||
         fail_download 'mmdebstrap failed. Its output is above.'
-    disable_services "$root"
+    printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d" # No daemon may ever start in a root.
 }
 
 # create_root DIR: the root gets its final name only when it is complete, so an interrupted run leaves nothing usable.

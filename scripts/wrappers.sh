@@ -41,11 +41,12 @@ write_wrappers() {
 esac
 run "$root/usr/bin/gcc" --sysroot="$root" -B "$root/usr/wrappers/" "$@"'
     done
-    # PKG_CONFIG_SYSROOT_DIR cannot contain a space, but gcc reads a leading = in a path as the root.
+    # PKG_CONFIG_SYSROOT_DIR cannot contain a space, so sed adds the root, which is escaped for Meson and for sed.
     write_wrapper pkg-config 'export PKG_CONFIG_LIBDIR="$lib/pkgconfig:$root/usr/share/pkgconfig"
 unset PKG_CONFIG_ALLOW_SYSTEM_CFLAGS PKG_CONFIG_ALLOW_SYSTEM_LIBS
 output=$(run "$root/usr/bin/pkg-config" "$@") || exit
-[ -z "$output" ] || printf "%s\n" "$output" | sed -E "s,(-I|-isystem) ?/usr/,\1=/usr/,g"'
+prefix=$(printf "%s" "$root" | sed -E "s/[ \"'\''&,\\\\]/\\\\\\\\\\\\&/g")
+[ -z "$output" ] || printf "%s\n" "$output" | sed -E "s,(-I|-isystem ?)/usr/,\1$prefix/usr/,g"'
     # Started as usr/bin/meson, Meson would write that script into build.ninja, and the script names the machine's Python.
     write_wrapper meson 'exec "$root/usr/wrappers/python3" -m mesonbuild.mesonmain "$@"'
     write_wrapper openssl 'export OPENSSL_CONF="${OPENSSL_CONF:-$root/etc/ssl/openssl.cnf}"; run "$root/usr/bin/openssl" "$@"'

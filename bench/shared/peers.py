@@ -5,6 +5,7 @@
     NATS, REDIS, MOSQUITTO: a configuration, a process on a free port of loopback  ◄────────────┘
 
 The folders are kept in peers/ of $HERALD_CACHE, /var/cache/herald or ~/.cache/herald, whichever can be written first.
+A root that scripts/env enters has its own, because a package is fetched without the libraries that are installed.
 Once fetched, a package stays as it is: remove its folder to have a newer one. Needs apt and dpkg, not root."""
 
 import contextlib
@@ -48,17 +49,19 @@ class Package:
         return os.environ | {"DO_NOT_TRACK": "1"} | ({"LD_LIBRARY_PATH": ":".join(libraries)} if libraries else {})
 
 
-def cache():
-    """The folder of fetched packages: the first of its places that can be written."""
+def cache(name="peers"):
+    """Returns the folder with this name in the first cache that can be written."""
     home = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "herald"
     places = [pathlib.Path("/var/cache/herald"), home]
     if "HERALD_CACHE" in os.environ:
         places.insert(0, pathlib.Path(os.environ["HERALD_CACHE"]))
+    if name == "peers" and os.environ.get("IN_HERALD_ROOT") == "1":
+        places = [pathlib.Path("/var/cache")]
     for place in places:
         with contextlib.suppress(OSError):
-            (place / "peers").mkdir(parents=True, exist_ok=True)
-            if os.access(place / "peers", os.W_OK):
-                return place / "peers"
+            (place / name).mkdir(parents=True, exist_ok=True)
+            if os.access(place / name, os.W_OK):
+                return place / name
     raise Unavailable(f"none of {', '.join(map(str, places))} can be written; set HERALD_CACHE to a folder that can")
 
 

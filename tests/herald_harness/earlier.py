@@ -52,8 +52,8 @@ def _built_once(commit: str, name: str, build: Callable[[Path], dict[str, Path]]
     assert any(commit.startswith(recording.name) for recording in RELEASED.iterdir()), \
         f"upgrade tests start from recorded releases only, and tests/released has no recording of {commit}"
     # The programs run only with the libraries that they were built for.
-    system = hashlib.sha256(os.environb.get(b"IN_HERALD_ROOT", b"")).hexdigest()[:8]
-    folder = peers.cache().parent / "releases" / f"{commit[:8]}-{system}"
+    system = hashlib.sha256(Path("/etc/os-release").read_bytes() + os.environb.get(b"IN_HERALD_ROOT", b"")).hexdigest()[:8]
+    folder = peers.cache("releases") / f"{commit[:8]}-{system}"
     result, source = folder / name, folder / "source"
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / "lock", "w", encoding="utf-8") as lock:

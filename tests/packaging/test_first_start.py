@@ -244,7 +244,7 @@ def test_the_next_call_completes_what_a_kill_interrupted(tmp_path, release, mome
                 system.run(ROOT_USER, "kill -KILL -1")  # The system has its own PID namespace.
             assert interrupted.returncode == -signal.SIGKILL
         assert system.run(ROOT_USER, command).startswith("1.7.")
-        assert system.run(ROOT_USER, "dpkg --audit") == ""
+        assert system.run(ROOT_USER, "dpkg --audit") == "" and not (system.root / "usr/sbin/policy-rc.d").exists()
         assert not any(system.root.glob("var/cache/herald/*.half")) and not (system.root / "var/cache/herald/downloads").exists()
 
 

@@ -2,8 +2,10 @@
 
 The tests use the real pkg-config and apt with a made-up library. tests/packaging/test_first_start.py covers whole systems."""
 
+import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 from pathlib import Path
@@ -101,7 +103,7 @@ def imitate_root(clone):
 
 
 def test_a_restricted_user_builds_programs_that_outlive_the_cache(clone):
-    clone.env |= {"HERALD_CACHE": str(clone.path / "the user's cache"), "CC": "false"}
+    clone.env |= {"HERALD_CACHE": str(clone.path / "Zoë's cache, R&D"), "CC": "false"}
     root = imitate_root(clone)
     shutil.copytree(ROOT / "packaging", clone.path / "packaging")
     shutil.copy(ROOT / "meson_options.txt", clone.path)
@@ -109,8 +111,10 @@ def test_a_restricted_user_builds_programs_that_outlive_the_cache(clone):
     (clone.path / "main.c").write_text('#include <unzip.h>\nint main(void) { return unzOpen("absent") ? 1 : 7; }')
     done = clone.run(*RESTRICTED_USER, "scripts/build")
     assert done.returncode == 0, done.stderr
-    assert f"{root}/usr/include/minizip/unzip.h" in clone.run("scripts/env", "--outside", "sh", "-c", "cc -M main.c $(pkg-config "
-                                                              "--cflags minizip)").stdout.replace("\\ ", " ")
+    command = json.loads((clone.path / "build/compile_commands.json").read_text())[0]["command"]
+    assert f"-I{root}/usr/include/minizip" in shlex.split(command)
+    (clone.path / "main.c").touch()
+    assert clone.run("ninja", "-C", "build").returncode == 0, "the build must also continue inside the root"
     shutil.rmtree(root.parent)
     assert clone.run("build/heraldd").returncode == 7
 
@@ -124,6 +128,18 @@ def test_a_command_outside_the_root_gets_its_tools_and_keeps_the_process(clone, 
     script = "import os, sys; print(os.getppid(), sys.prefix, os.getenv('LD_LIBRARY_PATH')); exit(7)"
     done = clone.run(*command, "python3", "-c", script, HERALD_PACKAGES=lists)
     assert (done.returncode, done.stdout, done.stderr) == (7, f"{os.getpid()} {root}/usr None\n", "")
+
+
+def test_a_restricted_user_who_has_installed_every_package_gets_them_all(clone):
+    imitate_root(clone)
+    clone.install("2.0")
+    done = clone.run(*RESTRICTED_USER, "scripts/env", "--partial", "sh", "-c", "echo ${IN_HERALD_ROOT:-machine}")
+    assert done.stdout == "machine\n"
+
+
+def test_a_cache_with_a_colon_is_refused(clone):
+    done = clone.run("scripts/env", "true", HERALD_CACHE="a:b")
+    assert done.returncode == 1 and "without a colon" in done.stderr
 
 
 @pytest.mark.parametrize("command", ["run", "demo all", "test", "package"])
