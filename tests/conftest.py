@@ -24,7 +24,7 @@ sys.pycache_prefix, sys.dont_write_bytecode = str(Path(__file__).resolve().paren
 pytest.register_assert_rewrite("herald_harness")
 gc.set_threshold(100_000)  # Frequent garbage collection takes a fifth of the time that a worker needs to load the tests.
 
-from herald_harness import Parent, Peer, Server, built, empty_database, priority  # noqa: E402
+from herald_harness import Parent, Peer, Server, built, empty_database, needs, priority  # noqa: E402
 from herald_harness.clock import patience, set_patience  # noqa: E402
 from herald_harness.server import EMULATOR, MEMBER, ROOT, binary, is_sanitized  # noqa: E402
 
@@ -91,6 +91,11 @@ def pytest_timeout_set_timer(item, settings):
 @pytest.hookimpl(tryfirst=True, optionalhook=True)
 def pytest_timeout_cancel_timer():
     faulthandler.cancel_dump_traceback_later()
+
+
+def pytest_runtest_setup(item):
+    if item.get_closest_marker("sanitize"):
+        needs.program("clang")
 
 
 @pytest.hookimpl(tryfirst=True)

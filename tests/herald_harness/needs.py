@@ -22,7 +22,7 @@ import pytest
 
 PREFIX = "this machine lacks "
 CAPABILITIES = {"CAP_NET_ADMIN": 12, "CAP_SYS_PTRACE": 19}
-ANY_VERSION = {"apt-get", "git"}
+ANY_VERSION = {"apt-get", "dpkg", "git"}
 MOUNT = ["mount", "--no-mtab", "-t", "tmpfs", "tmpfs", "/tmp"]
 LOOPBACK_UP = "import fcntl, socket, struct; fcntl.ioctl(socket.socket(), 0x8914, struct.pack('16sH22x', b'lo', 1))"
 

@@ -4,6 +4,7 @@ heraldd lowers their priority (step_back in src/net/pool.c), so other work on th
 a test's deadline. tests/conftest.py compiles this library, and server.environment() preloads it."""
 
 import contextlib
+import os
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -23,8 +24,9 @@ int setpriority(int which, unsigned who, int priority) {
 
 @contextlib.contextmanager
 def compiled_library() -> Iterator[str]:
-    """Yields a path that every user can read. It ignores TMPDIR, because LD_PRELOAD cannot hold a path with a space."""
-    with tempfile.TemporaryDirectory(prefix="herald-priority-", dir="/tmp") as folder:
+    """Yields a path that every user can read. LD_PRELOAD cannot hold a space, which TMPDIR may have."""
+    parent = tempfile.gettempdir() if os.statvfs("/tmp").f_flag & os.ST_NOEXEC else "/tmp"
+    with tempfile.TemporaryDirectory(prefix="herald-priority-", dir=parent) as folder:
         # With -nostdlib, it also loads into programs whose C library is older than the compiler's.
         library = Path(preload(Path(folder), SOURCE, "-nostdlib")["LD_PRELOAD"]).rename(f"{folder}/same_priority.so")
         for path in library, library.parent:

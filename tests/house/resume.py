@@ -1,8 +1,9 @@
 """Remembers which parts of the stage `long` have passed, so that a run continues where an interrupted or failed run ended.
 
-The record counts only for the same sources. It is deleted once every part has passed."""
+The record counts only for the same sources and user. It is deleted once every part has passed."""
 
 import hashlib
+import os
 import shutil
 from pathlib import Path
 
@@ -10,7 +11,7 @@ from sources import CODE, ROOT, files
 
 
 def digest_of_sources() -> str:
-    digest = hashlib.sha256()
+    digest = hashlib.sha256(b"%d" % os.geteuid())  # Root runs tests that other users skip.
     top = [path for path in sorted(ROOT.iterdir()) if path.suffix in (".build", ".cfg", ".json", ".md", ".yaml")]
     for path in [*top, *files([*CODE, "clients", "docs", "examples", "packaging", "scripts"])]:
         digest.update(bytes(path) + hashlib.sha256(path.read_bytes()).digest())

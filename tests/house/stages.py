@@ -295,7 +295,7 @@ def build_releases(path, *options):
 
 
 def releases():
-    return build_releases(selection.TESTS / "system") or Outcome(passed=1)
+    return build_releases(selection.TESTS / "system") or Outcome()
 
 
 def long_unit():

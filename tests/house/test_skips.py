@@ -76,12 +76,12 @@ def test_a_skipped_unit_test_is_counted_once_with_its_reason(project):
                                        ("cases silent", "no reason given"), ("whole", "this machine lacks etcd")]
 
 
-@pytest.mark.parametrize("failing, calls", [("none", 3), ("", 1), ("--sanitize", 2), ("lint", 3)])
-def test_ci_runs_the_command_of_the_readme_then_sanitizers_and_lint_and_fails_with_each(tmp_path, failing, calls):
+@pytest.mark.parametrize("failing", ["none", "", "--sanitize", "lint"])
+def test_ci_runs_the_command_of_the_readme_then_sanitizers_and_lint_and_fails_with_each(tmp_path, failing):
     shutil.copytree(ROOT / ".ci", tmp_path / ".ci")
     (tmp_path / "scripts").mkdir()
     (tmp_path / "scripts/test").write_text(f'#!/bin/sh\necho "${skips.STRICT}" "$0" "$@"\n[ "$*" != "{failing}" ]')
     (tmp_path / "scripts/test").chmod(0o755)
     done = subprocess.run([tmp_path / ".ci/run"], capture_output=True, text=True, check=False)
-    assert done.stdout.splitlines() == ["1 ./scripts/test", "1 ./scripts/test --sanitize", "1 ./scripts/test lint"][:calls]
+    assert done.stdout.splitlines() == ["1 ./scripts/test", "1 ./scripts/test --sanitize", "1 ./scripts/test lint"]
     assert (done.returncode == 0) == (failing == "none")

@@ -58,17 +58,15 @@ def test_the_shared_library_exports_the_header_and_nothing_else(plain):
 def test_the_header_is_plain_c_and_plain_cpp(tmp_path):
     header = ROOT / "include" / "herald.h"
     for language, standard in (("c", "c99"), ("c", "c17"), ("c++", "c++11"), ("c++", "c++20")):
-        needs.program("clang")
         done = shell("clang", "-x", language, f"-std={standard}", "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic",
                      "-Werror", header)
         assert done.returncode == 0, f"{standard}: {done.stderr}"
     both = tmp_path / "both.cc"
     both.write_text('#include <herald.h>\n#include <herald.h>\nint main() { return herald_version() == 0; }\n')
-    done = shell(needs.program("clang"), "-x", "c++", "-fsyntax-only", f"-I{header.parent}", both)
+    done = shell("clang", "-x", "c++", "-fsyntax-only", f"-I{header.parent}", both)
     assert done.returncode == 0, done.stderr
 
 
-@pytest.mark.sanitize
 def test_the_manual_is_clean_and_tells_of_everything(tmp_path):
     manual = ROOT / "docs" / "man" / "herald.3"
     done = shell(needs.program("mandoc"), "-Tlint", "-Wwarning", manual)
@@ -84,7 +82,7 @@ def test_the_manual_is_clean_and_tells_of_everything(tmp_path):
     example = re.search(r"^\.Bd -literal.*?\n(.*?)^\.Ed", manual.read_text(), re.S | re.M)[1].replace("\\e", "\\")
     source = tmp_path / "example.c"
     source.write_text(f"#include <herald.h>\n#include <stdio.h>\nint main(void) {{\n{example}}}\n")
-    done = shell(needs.program("clang"), "-Wall", "-Wextra", "-Werror", "-fsyntax-only", f"-I{ROOT / 'include'}", source)
+    done = shell("cc", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", f"-I{ROOT / 'include'}", source)
     assert done.returncode == 0, done.stderr
 
 

@@ -8,6 +8,7 @@ import subprocess
 import tomllib
 
 import pytest
+from herald_harness import needs
 from herald_harness.server import ROOT, version
 from packaging.version import parse  # pytest depends on this package.
 
@@ -56,7 +57,7 @@ def test_the_debian_package_has_the_version(tmp_path):
     assert debian_version(VERSION, tmp_path) == VERSION.replace("-dev", "~dev") + "-1"
 
 
-@pytest.mark.skipif(not shutil.which("dpkg"), reason="dpkg is not installed")
+@needs.mark(needs.program, "dpkg")
 @pytest.mark.parametrize("older, newer", [("0.5.0", f"{RELEASE}-dev"), (f"{RELEASE}-dev", RELEASE)])
 def test_dpkg_sorts_a_development_version_between_two_releases(tmp_path, older, newer):
     first, second = (debian_version(one, tmp_path / one) for one in (older, newer))
