@@ -208,7 +208,7 @@ def with_only_tools(reader, **scripts):
     for name, script in scripts.items():
         (tools / name).write_text(f"#!/bin/sh\n{script}\n")
         (tools / name).chmod(0o755)
-    (reader.checkout / "scripts" / "env").write_text('#!/bin/sh\nexec "$@"\n')
+    (reader.checkout / "scripts" / "env").write_text('#!/bin/sh\nshift # --outside\nexec "$@"\n')
     reader.script = "./scripts/demo"
 
 
