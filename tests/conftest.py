@@ -65,6 +65,10 @@ def pytest_make_collect_report(collector):
         return (yield)
 
 
+def pytest_collection_finish():
+    gc.freeze()  # The collected tests live until the end, so garbage collection need not visit them.
+
+
 # The timeouts in seconds of tests that need more than the default in setup.cfg, by marker or folder.
 LONGER_TIMEOUTS = {"long": 1200, "packaging": 2400, "soak": 7200}
 TIMEOUT = pytest.StashKey()

@@ -37,6 +37,8 @@ KEYS = {"Enter": "\ue007", "Tab": "\ue004", "Escape": "\ue00c", "Shift": "\ue008
 # No sandbox: root has none, and all pages are ours. No GPU, no traffic of the browser's own.
 FLAGS = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
          "--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-proxy-server", "--lang=en-GB",
+         # Separate processes for graphics and the network would cost a tenth of the web tests' CPU time.
+         "--in-process-gpu", "--disable-software-rasterizer", "--enable-features=NetworkServiceInProcess2",
          # plain.test is loopback under a name that browsers do not treat as a secure context.
          # The other names are the sites of protected_sites.py.
          "--host-resolver-rules=MAP plain.test 127.0.0.1, MAP tv.example.net 127.0.0.1, MAP files.example.org 127.0.0.1, "

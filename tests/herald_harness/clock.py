@@ -59,11 +59,12 @@ def eventually(attempt, what, seconds=None):
 
     For states that no event announces (another process's memory, a remote table)."""
     deadline = Deadline(seconds)
-    pause = threading.Event()
+    pause, started = threading.Event(), time.monotonic()
     while True:
         result = attempt()
         if result:
             return result
         assert not deadline.passed(), \
             f"not within {deadline.seconds:g} s: {what() if callable(what) else what} (last: {result!r})"
-        pause.wait(0.02)
+        # An attempt often starts a process, so a long wait polls less often.
+        pause.wait(min(0.02 + (time.monotonic() - started) / 10, 0.2))
