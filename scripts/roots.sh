@@ -156,11 +156,13 @@ EOF
         fail_download "cannot get Debian's signing keys. Install the package debian-archive-keyring (on Ubuntu it is in universe)."
     fi
     select_suite "$suite" && return
+    cp "$work/update.log" "$work/first.log"
     # An old keyring, such as that of Ubuntu 22.04, can verify only an older release. That release has newer keys.
     for older in "${older_suites[@]}"; do
         select_suite "$older" && unpack_download debian_apt debian-archive-keyring &&
             cp "$work/files$keyring" "$dir/keys/debian.gpg" && select_suite "$suite" && return
     done
+    mv "$work/first.log" "$work/update.log" # Errors about the older releases would mislead.
     fail_download "cannot download and verify the package index at $mirror. Check the network and that the package" \
         'debian-archive-keyring is up to date, or set HERALD_MIRROR to another mirror.'
 }
@@ -221,7 +223,8 @@ unpack_packages() {
     [ ${#archives[@]} = 0 ] || printf '%s\0' "${archives[@]}" |
         xargs -0 -n 1 -P "$(nproc)" bash -o pipefail -c "$(declare -f unpack_archive); unpack_archive \"\$@\"" bash "$dir" 2>&1 |
         log_with_progress "$work/update.log" ||
-        fail_download "cannot unpack the packages. Check the free disk space, delete $cache/downloads, and try again."
+        fail_download "cannot unpack the packages. The error is above. Check the free disk space, or if a file is damaged, run:" \
+            "rm -r $(printf %q "$cache/downloads")"
     have dpkg-deb || archives=()
     cat "$root/var/lib/herald-status" "${archives[@]/%/.status}" >"$dir/var/lib/herald-status.new"
 }

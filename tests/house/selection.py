@@ -30,7 +30,7 @@ def parse(word: str) -> tuple[Path, str]:
     name, _, test = word.partition("::")
     path = (Path(name) if Path(name).exists() else ROOT / name).resolve()
     if not path.exists():
-        raise ValueError(f"no such stage, folder or file: {name}; --help lists the stages")
+        raise ValueError(f"no such stage, folder or file: {name}; tests/README.md lists the stages")
     for folder, command in OTHER_COMMANDS.items():
         if path.is_relative_to(folder):
             raise ValueError(f"to run {name}, use: {command}")

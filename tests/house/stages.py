@@ -1,13 +1,6 @@
 """Runs Herald's tests in stages (scripts/test).
 
-    stages.py [--quick | --sanitize | --all | --coverage] [STAGE | PATH]...
-    stages.py [--sanitize | --all] --repeat N PATH...
-
-Without arguments it makes one build, runs the short tests, and lints what has changed. --quick tests each main feature only once.
---sanitize runs the short tests with AddressSanitizer and UBSan. --all adds the whole lint, the stages that repeat tests with other
-builds and transports, the long scenarios, and packaging.
-A PATH runs the tests of one folder or file (selection.py). --coverage reports what the tests execute (coverage_report.py).
---repeat runs the tests N times beside a CPU load (cpu_load.py), and prints how often each test failed.
+`scripts/test --help` explains the arguments. See selection.py for paths, coverage_report.py for --coverage, and cpu_load.py for --repeat.
 
 It shows the progress of the running stage (progress.py), and then prints one line with the stage's result and time.
 The output of a stage is shown if it fails, and is kept in build-test/log/.
@@ -475,22 +468,14 @@ def show(stage, outcome, seconds):
 
 def choose_stages(words):
     """Parses the command line."""
-    names = {stage.__name__: stage for stage in [*DEFAULT, *QUICK, *SANITIZE, lint, releases, *LONG, *RARE]}
-    parser = argparse.ArgumentParser(prog="scripts/test", description="builds Herald and runs its tests", allow_abbrev=False)
+    names = {stage.__name__: stage for stage in [*DEFAULT, *QUICK, *SANITIZE, lint, releases, *LONG, *RARE]} | ALIASES
+    parser = argparse.ArgumentParser(prog="scripts/test", description="builds Herald and runs its tests")
     scope = parser.add_mutually_exclusive_group()
-    scope.add_argument("--quick", action="store_true", help="run only the unit tests and one test of each main feature")
-    scope.add_argument("--sanitize", action="store_true",
-                       help="run the short tests, or those of each PATH, with AddressSanitizer and UBSan")
-    scope.add_argument("--all", action="store_true", help="run every stage; with a PATH, use sanitizers and include its long tests")
-    scope.add_argument("--coverage", action="store_true",
-                       help="run the default tests, or those of each PATH, without sanitizers, and report the lines and "
-                            "branches that they execute in each folder of src")
-    parser.add_argument("--repeat", type=int, metavar="N",
-                        help="run the tests of each PATH N times while every core is busy, and print how often each test failed")
-    parser.add_argument("words", nargs="*", metavar="STAGE|PATH",
-                        help="a folder or file of tests, FILE.py::TEST, or one of these stages: " + ", ".join([*names, "long"]))
+    for option in "--quick", "--sanitize", "--all", "--coverage":
+        scope.add_argument(option, action="store_true")
+    parser.add_argument("--repeat", type=int, metavar="N")
+    parser.add_argument("words", nargs="*", metavar="STAGE|PATH")
     arguments = parser.parse_intermixed_args(words)
-    names |= ALIASES
     names_stage = {*names, "long"} & {*arguments.words}
     folder = "build-asan" if arguments.sanitize or arguments.all else coverage_report.FOLDER if arguments.coverage else "build-gcc"
     if arguments.coverage and names_stage:

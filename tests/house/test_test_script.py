@@ -49,6 +49,12 @@ def test_every_other_stage_gets_its_packages(shell):
     assert provided(shell, "--all") == {"packages", "packages-checkers", "packages-long", "packages-arm"}
 
 
+def test_help_and_a_mistyped_option_download_nothing(shell):
+    shell("rm scripts/env")
+    assert "\n  --sanitize " in shell("scripts/test --help")
+    assert shell("scripts/test --quik 2>&1 || echo $?") == "scripts/test: unknown option --quik; --help lists the options\n2\n"
+
+
 def test_changed_files_differ_from_the_merge_base_with_origin_or_else_from_head(shell, tmp_path):
     assert sources.changed() is None
     shell("git init; for name in same changed staged old; do echo $name >$name; done; echo ignored >.gitignore")
