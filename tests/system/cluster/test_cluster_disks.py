@@ -226,8 +226,8 @@ class Restless(Cluster):
         folder.mkdir()
         (folder / "more").touch()
         program, etcd, place = folder / "etcd", shlex.quote(needs.etcd()), shlex.quote(str(folder))
-        program.write_text(f'#!/bin/sh\n[ "$1" = --version ] && exec {etcd} --version\n[ -e {place}/ends ] && exit 1\n'
-                           f'exec {etcd} "$@" $(cat {place}/more)\n')
+        program.write_text(f'#!/bin/sh\n[ "$1" = --version ] && exec "{etcd}" --version\n[ -e {place}/ends ] && exit 1\n'
+                           f'exec "{etcd}" "$@" $(cat {place}/more)\n')
         program.chmod(0o755)
         return options | {"etcd": str(program)}
 

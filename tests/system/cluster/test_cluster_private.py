@@ -43,7 +43,7 @@ def test_every_node_becomes_private_including_returning_and_joining_nodes(cluste
     # The new node cannot get the database while its etcd waits for the gate.
     gate, slow_etcd = tmp_path / "gate", tmp_path / "slow-etcd"
     slow_etcd.write_text(f'#!/bin/sh\n[ "$1" = --version ] || until [ -e {gate} ]; do sleep 0.1; done\n'
-                         f'exec {needs.etcd()} "$@"\n')
+                         f'exec "{needs.etcd()}" "$@"\n')
     slow_etcd.chmod(0o700)
     options = cluster._options() | {"etcd": slow_etcd, "data": tmp_path / "joiner", "join_file": cluster.new_token()}
     joiner = cluster.start(**options)

@@ -31,7 +31,7 @@ def test_a_starting_node_authenticates_only_after_it_has_caught_up(cluster, star
     # The node cannot catch up while its etcd waits for the gate, although the other two nodes have a quorum.
     gate, slow_etcd = tmp_path / "gate", tmp_path / "slow-etcd"
     slow_etcd.write_text(f'#!/bin/sh\n[ "$1" = --version ] || until [ -e {gate} ]; do sleep 0.1; done\n'
-                         f'exec {needs.etcd()} "$@"\n')
+                         f'exec "{needs.etcd()}" "$@"\n')
     slow_etcd.chmod(0o700)
     cluster.options[2]["etcd"] = slow_etcd
     node = cluster.back(2, ldap="127.0.0.1:0")

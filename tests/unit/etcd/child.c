@@ -313,7 +313,7 @@ static void one_that_always_ends_is_given_up_and_tried_all_the_same(void **state
     snprintf(path, sizeof path, "%s/program", keep->machine.scratch.root);
     assert_int_equal(buf_printf(&script,
                                 "#!/bin/sh\n[ \"$1\" = --version ] || [ -e %s/well ] || exit 1\n"
-                                "exec %s \"$@\"\n",
+                                "exec '%s' \"$@\"\n",
                                 keep->machine.scratch.root, machine_need()),
                      0);
     int fd = open(path, O_CREAT | O_WRONLY | O_CLOEXEC, 0700);
@@ -341,7 +341,7 @@ static void an_etcd_that_reports_its_removal_is_killed(void **state) {
         dprintf(fd,
                 "#!/bin/sh\n[ \"$1\" = --version ] || echo '{\"level\":\"warn\",\"msg\":\"server error\","
                 "\"error\":\"the member has been permanently removed from the cluster\"}' >&2\n"
-                "exec %s \"$@\"\n",
+                "exec '%s' \"$@\"\n",
                 machine_need()) > 0);
     close(fd);
     keep->settings.program = path;
