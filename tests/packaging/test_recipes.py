@@ -115,6 +115,19 @@ def test_users_sign_in_without_the_disk_of_the_uploads(disks, host):
     assert upload().returncode == 0 and len(list(host.path("/mnt/data/herald-files").glob("[!.]*"))) == 3
 
 
+def test_a_machine_that_lost_its_data_directory_links_the_uploads_on_its_other_disk_again(disks, host):
+    recipe, folder = code_block("admin/rooms-and-files.md", "sh", "systemctl stop"), host.path("/mnt/data/herald-files")
+    host.run("herald", "post", *AS_ANN, "--to", "@general", "--attach", "/etc/os-release", "a file")
+    plug_in(host, disks[0], "/mnt/data")
+    shell(host, recipe)
+    (upload,) = folder.glob("[!.]*")
+    shell(host, "systemctl stop herald.socket herald && rm -r /var/lib/herald")
+    shell(host, recipe)
+    host.reboot()
+    assert host.run("readlink", "/var/lib/herald/files").stdout == "/mnt/data/herald-files\n" and upload.exists()
+    eventually(lambda: "/#link=" in host.run("herald", "admin", "link", check=False).stdout, "the server runs")
+
+
 def restore_in_place(host):
     """Takes a backup, adds a user, and returns the recipe that restores the backup."""
     configure(host, "backup_dir = /var/backups/herald")
