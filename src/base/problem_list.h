@@ -21,6 +21,7 @@
     X(CONNECTIONS, "connections", "the server has reached its connection limit")                             \
     X(CLUSTER, "cluster", "a node of the cluster needs attention")                                           \
     X(OFFLINE, "offline", "a node of the cluster is offline")                                                \
+    X(PARENT, "parent", "this federated server has no link to its parent")                                   \
     X(SLOW_DISK, "slow_disk", "the disk of a node is too slow for a cluster")                                \
     X(CERTIFICATE, "certificate", "the TLS certificate needs attention")                                     \
     X(LINUX_HOSTS, "linux_hosts", "a Linux host uses an outdated secret")                                    \

@@ -187,6 +187,7 @@ static void stream_turn(void *context) {
     uint64_t now = loop_now(stream->loop);
     if (!stream->draining) {
         node_tick(&stream->node, now);
+        stream_check_parent(stream, now);
         desk_ripe(stream->desk, now);
         uint64_t load = stream_load(stream);
         if (load != stream->announced_load) node_load_changed(&stream->node, now);

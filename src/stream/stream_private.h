@@ -38,6 +38,7 @@ struct stream {
     struct tls_tunnel *pipes;    // of the links that were dialled
     struct door *door;
     uint64_t announced_load;
+    uint64_t orphan_ms; // since when this server has lacked its parent, or 0
 
     // draining
     bool draining;
@@ -47,3 +48,6 @@ struct stream {
     void (*drained)(void *context);
     void *drained_context;
 };
+
+// Lists the problem `parent` once this server has lacked its parent for a while, or clears it (links/tree_status.c).
+void stream_check_parent(struct stream *stream, uint64_t now_ms);

@@ -182,6 +182,8 @@ enum locks_result node_register(struct node *node, const struct login *login, st
                                 void *request, uint64_t now_ms);
 void node_tick(struct node *node, uint64_t now_ms);
 uint64_t node_deadline(const struct node *node); // when node_tick has work
+// Without a parent, returns the first server of `connect` that is outside this server's tree. Otherwise returns NULL.
+const struct settings_target *node_missing_parent(struct node *node);
 
 // We are stopping: tells the other Herald servers, who forget us; our children look for another parent.
 void node_goodbye(struct node *node);

@@ -129,14 +129,24 @@ static bool is_linked_member(struct node *node, const struct settings_target *ta
     return false;
 }
 
+// Returns why a server that `connect` names cannot be the parent, or NULL.
+static const char *refusal_of(struct node *node, const struct settings_target *target) {
+    if (is_us(node, target)) return "the address is this server's own";
+    if (peers_at(&node->peers, node_target_host(target), target->port) == NULL) return NULL;
+    return "that server is already linked to this one; a second link would form a cycle";
+}
+
+const struct settings_target *node_missing_parent(struct node *node) {
+    const struct tree *tree = &node->tree;
+    for (size_t i = 0; tree->state != TREE_LINKED && i < tree->count; i++)
+        if (!tree->targets[i].member && refusal_of(node, &tree->targets[i]) == NULL) return &tree->targets[i];
+    return NULL;
+}
+
 static bool target_refused(void *context, const struct settings_target *target) {
     struct node *node = context;
-    const char *why = NULL;
     if (target->member) return is_linked_member(node, target);
-    if (is_us(node, target))
-        why = "the address is this server's own";
-    else if (peers_at(&node->peers, node_target_host(target), target->port) != NULL)
-        why = "that server is already linked to this one; a second link would form a cycle";
+    const char *why = refusal_of(node, target);
     if (why == NULL) return false;
     // This parent may stay unusable for good, so warn only until the retry delay is at its maximum.
     enum log_level level = node->tree.backoff_ms < node->tree.most_ms ? LOG_WARN : LOG_DEBUG;

@@ -1,11 +1,14 @@
 // Reports the tree of linked servers as this server sees it. See say.h.
 #include "stream/say.h"
 
+#include "base/problem_list.h"
 #include "stream/stream_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define ORPHAN_MS 10000u // A parent restarts sooner, and a fallback parent is found sooner.
 
 // Returns the id of the server at the other end of a link. A third-party server does not identify itself, so
 // the first server announced through that link is used.
@@ -57,6 +60,23 @@ static void look(struct mail *mail, void *context) {
 void stream_look(struct stream *stream, struct stream_servers *all) {
     all->mail.deliver = look;
     mailbox_post(stream->mailbox, &all->mail);
+}
+
+void stream_check_parent(struct stream *stream, uint64_t now_ms) {
+    const struct settings_target *parent = node_missing_parent(&stream->node);
+    char cause[LISTED_TEXT_SIZE], address[ADDRESS_HOST_MAX + 16];
+    if (parent == NULL && stream->orphan_ms != 0) problem_list_clear(LISTED_PARENT);
+    if (parent == NULL || stream->orphan_ms == 0) stream->orphan_ms = parent != NULL ? now_ms : 0;
+    if (parent == NULL || now_ms - stream->orphan_ms < ORPHAN_MS) return;
+    (void)address_join(str_of(parent->host), parent->port, address, sizeof address);
+    (void)snprintf(cause, sizeof cause,
+                   "%s does not accept a link, so the two parts of the tree exchange no messages, and can "
+                   "register the same username",
+                   address);
+    problem_list_set(
+        LISTED_PARENT, cause,
+        "start that server, or look for \"connect failed\" and \"link refused\" in this server's "
+        "log; a second address in the option connect is a fallback parent");
 }
 
 // --- federated servers outside the cluster ----------------------------------------------------------------

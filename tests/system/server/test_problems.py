@@ -10,7 +10,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from herald_harness import Http, control, eventually, needs, new_name
+from herald_harness import Http, control, eventually, needs, new_name, reserve_port
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.command import herald_run, url
 from herald_harness.disk import SlowDisk
@@ -478,6 +478,22 @@ def test_the_checks_run_without_http(start):
         database.execute("UPDATE meta SET at_ms = at_ms + 3600000")
     server.wait_log("problem=clock ")
     await_problems(server, "clock")
+
+
+def test_a_federated_server_lists_its_missing_parent_unless_that_is_in_its_own_tree(start):
+    port = reserve_port()
+    first = start(parent=f"127.0.0.1:{port}")
+    second = start(listen=f"127.0.0.1:{port}", parent=first)  # These two name each other, so one stays without a parent.
+    parent = start()
+    child = start(parent=parent)
+    child.wait_log(msg="link up")
+    parent.kill()
+    await_problems(child, "parent", seconds=30)
+    listed = problems(child)["parent"]
+    assert parent.address in listed["cause"] and "fallback parent" in listed["remedy"]
+    assert metrics(child)["parent"] == 1 and problems(first) == problems(second) == {}
+    start(listen=parent.address, secret=parent.secret)
+    await_problems(child, seconds=30)
 
 
 def test_the_manual_and_the_metric_name_every_problem(start):
