@@ -41,6 +41,7 @@
 
 struct child {
     struct process process;
+    struct version_check check;
     struct words *words;
     struct buf said; // line of etcd's output that is still incomplete
     char *line[WORDS_MOST + 1];
@@ -150,22 +151,27 @@ static int check_series(struct child *child, const char *version, struct err *er
     return 0;
 }
 
-static void start(struct child *child, uint64_t now_ms) {
-    char path[PATH_MAX], version[16];
+static void begin_start(struct child *child, uint64_t now_ms) {
+    struct err err = {0};
+    if (version_check_start(&child->check, child->program, &err) != 0)
+        wait_for_program(child, CHILD_ABSENT, &err, now_ms);
+}
+
+// Starts etcd if the check of its version ends within `wait_ms` and succeeds.
+static void start(struct child *child, int wait_ms, uint64_t now_ms) {
+    char version[16];
     const char *line[WORDS_MOST + 2];
     struct err err = {0};
+    int checked = version_check_poll(&child->check, wait_ms, version, &err);
+    if (checked < 0) wait_for_program(child, CHILD_ABSENT, &err, now_ms);
+    if (checked <= 0) return;
     look_for_log(child);
-    if (child_find(child->program, version, &err) != 0 ||
-        process_find(child->program, path, sizeof path, &err) != 0) {
-        wait_for_program(child, CHILD_ABSENT, &err, now_ms);
-        return;
-    }
     if (check_series(child, version, &err) != 0) {
         wait_for_program(child, CHILD_OTHER, &err, now_ms);
         return;
     }
     for (size_t i = 0; i < child->count; i++) line[i] = child->line[i];
-    line[0] = path;
+    line[0] = child->check.path;
     line[child->count] = child->founding ? "--initial-cluster-state=new" : "--initial-cluster-state=existing";
     line[child->count + 1] = NULL;
     words_begin(child->words);
@@ -207,9 +213,7 @@ struct child *child_open(const struct child_settings *settings, struct err *err)
     str_copy(str_of(settings->directory), child->directory, sizeof child->directory);
     if (settings->series) str_copy(str_of(settings->series), child->series, sizeof child->series);
     child->founding = settings->founding;
-    start(child, clock_monotonic_ms());
-    if (child->state == CHILD_RUNS || child->state == CHILD_OTHER) return child;
-    err_set(err, child->state == CHILD_ABSENT ? ERR_ABSENT : ERR_SYSTEM, "%s", child->why);
+    if (version_check_start(&child->check, child->program, err) == 0) return child;
     child_close(child, 0);
     return NULL;
 }
@@ -254,16 +258,27 @@ static void take_end(struct child *child, int status, uint64_t now_ms) {
 
 enum child_state child_step(struct child *child, uint64_t now_ms) {
     int status;
-    if (child->state == CHILD_RUNS) {
+    if (version_check_is_running(&child->check)) {
+        start(child, 0, now_ms);
+    } else if (child->state == CHILD_RUNS) {
         look_for_log(child);
         bool ended = process_ended(&child->process, &status);
         listen_to(child, now_ms < child->started + STARTING_MS, now_ms);
         // A removed etcd waits for its requests before it exits, and one to a dead machine has no timeout.
         if (ended || words_report_removal(child->words)) take_end(child, ended ? status : SIGKILL, now_ms);
     } else if (child->state != CHILD_REMOVED && now_ms >= child->again) {
-        start(child, now_ms);
+        begin_start(child, now_ms);
     }
     return child->state;
+}
+
+enum child_state child_await_start(struct child *child, uint64_t now_ms) {
+    while (version_check_is_running(&child->check)) start(child, 100, now_ms);
+    return child->state;
+}
+
+uint64_t child_uptime_ms(const struct child *child, uint64_t now_ms) {
+    return child && child->process.pid != 0 && now_ms > child->started ? now_ms - child->started : 0;
 }
 
 const char *child_series(const struct child *child) {
@@ -285,6 +300,7 @@ void child_close(struct child *child, uint32_t patience_ms) {
         listen_to(child, true, now);
     }
     process_kill(&child->process);
+    version_check_cancel(&child->check);
     words_close(child->words);
     buf_free(&child->said);
     for (size_t i = 0; i < child->count; i++) free(child->line[i]);

@@ -6,6 +6,7 @@
 
 #include "base/err.h"
 #include "base/text.h"
+#include "etcd/find_program.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -28,7 +29,7 @@ struct child_settings {
 };
 
 enum child_state {
-    CHILD_RUNS,
+    CHILD_RUNS,    // also while the version is checked before the first start
     CHILD_WAITS,   // etcd exited and will be restarted, for example after a full disk or a missing address
     CHILD_REMOVED, // etcd was removed from the cluster, and its data directory is obsolete
     // etcd's data directory is unusable. The node must set it aside and rejoin the cluster. Until then, etcd
@@ -40,18 +41,17 @@ enum child_state {
 };
 
 struct child;
-// Finds a supported etcd and fills in `version`. Returns -1 with an error that says what to install.
-int child_find(const char *program, char version[16], struct err *err);
-// Checks that an etcd of this version can join a cluster that runs the major.minor version `series`, and can
-// read its data. Returns -1 with an error that gives the remedy.
-int child_check(const char *version, const char *series, struct err *err);
-// Copies the settings and starts etcd. If the installed etcd has the wrong version for the cluster, it waits
-// in the state CHILD_OTHER instead. Returns NULL on failure, with ERR_ABSENT if no supported etcd is
-// installed, or ERR_INVALID if the directory is unsuitable.
+// Copies the settings and begins to check etcd's version. child_step then starts etcd, or reports CHILD_OTHER or
+// CHILD_ABSENT. Returns NULL on failure, with ERR_ABSENT if the program is missing, or ERR_INVALID if the directory
+// is unsuitable.
 struct child *child_open(const struct child_settings *settings, struct err *err);
-// Reads etcd's output, restarts etcd if it is due, and returns the state. A restart blocks for about 0.1 s.
-// `now_ms` comes from clock_monotonic_ms.
+// Reads etcd's output, restarts etcd if it is due, and returns the state. It never blocks. Each start begins with a
+// check of the version, during which the state stays the same. `now_ms` comes from clock_monotonic_ms.
 enum child_state child_step(struct child *child, uint64_t now_ms);
+// Blocks until that check has ended, and returns the state. Use it only where nothing else waits for the thread.
+enum child_state child_await_start(struct child *child, uint64_t now_ms);
+// Returns for how long the etcd process has been running, or 0. Accepts NULL.
+uint64_t child_uptime_ms(const struct child *child, uint64_t now_ms);
 // Returns etcd's major.minor version from the settings, or else that of the etcd that was found.
 const char *child_series(const struct child *child);
 const char *child_why(const struct child *child); // why etcd is not running; empty while it runs

@@ -168,19 +168,26 @@ static bool is_stalled(const struct member *member, uint64_t now_ms) {
     return now_ms - member->able.added_ms >= SYNC_MS + member->able.pause_ms;
 }
 
-static void give_up(struct member *member, const char *why, uint64_t now_ms) {
+static void give_up(struct member *member, uint64_t now_ms) {
     member->able.pause_ms = member->able.pause_ms == 0 ? LEAST_MS : 2 * member->able.pause_ms;
     if (member->able.pause_ms > MOST_MS) member->able.pause_ms = MOST_MS;
     member->able.fails = true;
     member->able.look_ms = now_ms + member->able.pause_ms;
     member->last.reported_ms = 0; // report at once: the coordinator is waiting
     log_warn(L_MSG("etcd does not work on this node, so another node should become a voter"),
-             L_STR("why", why), L_UINT("again_s", member->able.pause_ms / 1000));
+             L_STR("why", member->able.why.text), L_UINT("again_s", member->able.pause_ms / 1000));
 }
 
 static void look_at_program(struct member *member, uint64_t now_ms) {
+    struct version_check *check = &member->able.check;
     struct err err = {0};
-    bool fits = member_check_etcd(member, &err) == 0;
+    char version[16];
+    int rc = version_check_is_running(check) ? version_check_poll(check, 0, version, &err)
+                                             : version_check_start(check, member->settings.etcd, &err);
+    if (rc == 0) return;
+    bool fits = rc > 0 && child_check(version, member_etcd_series(member), &err) == 0;
+    // A working program does not refute a failure of the etcd process.
+    if (!fits || member->able.why.code != ERR_SYSTEM) member->able.why = err;
     if (!fits && !member->able.fails)
         log_warn(L_MSG("this node stays a standby and cannot become a voter"), L_STR("why", err.text));
     member->able.fails = !fits;
@@ -191,6 +198,7 @@ void member_judge_etcd(struct member *member, uint64_t now_ms) {
     const struct roster_member *own = roster_find(&member->view.roster, member->state.id);
     if (!own) return;
     if (own->role != ROSTER_LEARNER) member->able.added_ms = 0;
+    if (own->role != ROSTER_STANDBY) version_check_cancel(&member->able.check);
     if (own->role == ROSTER_VOTER) {
         member->able.fails = false;
         member->able.pause_ms = 0;
@@ -200,12 +208,12 @@ void member_judge_etcd(struct member *member, uint64_t now_ms) {
             member->able.added_ms = now_ms;
         member->able.learner_ms = now_ms;
         if (!member->child && member->able.stumbled_ms == 0) member->able.stumbled_ms = now_ms;
-        if (!member->able.fails && fails(member, now_ms))
-            give_up(member, member->child ? child_why(member->child) : "", now_ms);
-        if (!member->able.fails && is_stalled(member, now_ms))
-            give_up(member, "etcd does not catch up: check that the nodes reach each other's etcd ports",
-                    now_ms);
-    } else if (now_ms >= member->able.look_ms) {
+        bool stalls = !member->able.fails && !fails(member, now_ms) && is_stalled(member, now_ms);
+        if (stalls)
+            (void)err_set(&member->able.why, ERR_BUSY,
+                          "etcd does not catch up: check that the nodes reach each other's etcd ports");
+        if (stalls || (!member->able.fails && fails(member, now_ms))) give_up(member, now_ms);
+    } else if (own->role == ROSTER_STANDBY && now_ms >= member->able.look_ms) {
         look_at_program(member, now_ms);
     }
     // A learner whose etcd keeps exiting abandons its data, and is a standby until the coordinator adds it

@@ -9,6 +9,7 @@
 #include "cluster/members/member_copies.h"
 #include "cluster/members/member_disk.h"
 #include "cluster/members/member_lag.h"
+#include "cluster/members/member_leadership.h"
 #include "cluster/members/member_lease.h"
 #include "cluster/members/member_problems.h"
 #include "cluster/members/member_requests.h"
@@ -114,11 +115,7 @@ struct member {
     struct child *child;               // NULL if there is no local etcd
     enum own_etcd stands;
     uint64_t former; // member ID of the local etcd when it lost its vote; 0 if unknown
-    struct {         // member_leadership.c: whether etcd can run on this machine
-        bool fails;
-        uint64_t look_ms, pause_ms, added_ms; // next check; last backoff delay; when it became a learner
-        uint64_t stumbled_ms, learner_ms; // since when a new etcd keeps exiting, or 0; last time as a learner
-    } able;
+    struct etcd_ability able;
     struct slow_disk slow;
 
     struct { // contact with a quorum
@@ -191,10 +188,3 @@ void member_greet(struct member *member, uint64_t now_ms); // coordinator only: 
 
 // member_discover.c
 void member_call(struct member *member, struct token *token); // finds the cluster by multicast
-
-// member_leadership.c
-void member_read_election(struct member *member, struct proposer *proposer);
-void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms); // for each report
-void member_lead_along(struct member *member, uint64_t now_ms);
-void member_look_after_coordinator(struct member *member, uint64_t now_ms);
-void member_judge_etcd(struct member *member, uint64_t now_ms);

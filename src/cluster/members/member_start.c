@@ -136,14 +136,14 @@ static int list_cluster(struct member *member, const char *peer, struct buf *lis
     return rc == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
-static const char *series_of(const struct member *member) {
+const char *member_etcd_series(const struct member *member) {
     return member->state.etcd[0] ? member->state.etcd : "3.5";
 }
 
 int member_check_etcd(const struct member *member, struct err *err) {
     char version[16];
     if (child_find(member->settings.etcd, version, err) != 0) return -1;
-    return member->state.id[0] ? child_check(version, series_of(member), err) : 0;
+    return member->state.id[0] ? child_check(version, member_etcd_series(member), err) : 0;
 }
 
 int member_run_etcd(struct member *member, bool founding, struct err *err) {
@@ -159,7 +159,7 @@ int member_run_etcd(struct member *member, bool founding, struct err *err) {
                    : list_cluster(member, peer, &list, err);
     struct child_settings settings = {
         .program = member->settings.etcd,
-        .series = founding ? NULL : series_of(member),
+        .series = founding ? NULL : member_etcd_series(member),
         .directory = member->home,
         .name = member->state.id,
         .cluster = list.data,
@@ -176,8 +176,20 @@ int member_run_etcd(struct member *member, bool founding, struct err *err) {
     };
     if (rc == 0) member->child = child_open(&settings, err);
     buf_free(&list);
-    if (!member->child) return -1;
-    if (child_step(member->child, clock_monotonic_ms()) == CHILD_OTHER)
+    return member->child ? 0 : -1;
+}
+
+// Like member_run_etcd, but waits for the check of etcd's version, and fails if that version is not supported.
+static int run_etcd_now(struct member *member, bool founding, struct err *err) {
+    if (member_run_etcd(member, founding, err) != 0) return -1;
+    enum child_state state = child_await_start(member->child, clock_monotonic_ms());
+    if (state == CHILD_ABSENT) {
+        (void)err_set(err, ERR_ABSENT, "%s", child_why(member->child));
+        child_close(member->child, 0);
+        member->child = NULL;
+        return -1;
+    }
+    if (state == CHILD_OTHER)
         member->stands = ETCD_WAITS;
     else if (member->stands == ETCD_WAITS)
         member->stands = ETCD_AS_KNOWN;
@@ -266,8 +278,7 @@ int member_found_etcd(struct member *member, struct err *err) {
     struct roster_member self = {.rank = member->state.rank ? (unsigned)member->state.rank : 1,
                                  .role = ROSTER_VOTER};
     struct etcd_state etcd;
-    if (member_place(member, err) != 0 || (!member->child && member_run_etcd(member, true, err) != 0))
-        return -1;
+    if (member_place(member, err) != 0 || (!member->child && run_etcd_now(member, true, err) != 0)) return -1;
     if (!member->etcd) member->etcd = etcd_open(&member->place, err);
     if (!member->etcd || await_etcd(member, &etcd, err) != 0) return -1;
     if (!str_copy(str_of(member->state.name), self.name, sizeof self.name) || !self.name[0])
@@ -317,7 +328,7 @@ static int come_back(struct member *member, struct err *err) {
             L_MSG("this node was the only voter, and its etcd data is gone: run herald cluster recover"));
     // Start etcd whenever it has data: this node may have been given a vote just before it stopped.
     if ((has_etcd(member) && member->stands != ETCD_SURPASSED && member->stands != ETCD_OUSTED &&
-         member_run_etcd(member, false, err) != 0) ||
+         run_etcd_now(member, false, err) != 0) ||
         member_place(member, err) != 0)
         return -1;
     member->etcd = etcd_open(&member->place, err);

@@ -19,7 +19,9 @@ void member_drop_etcd(struct member *member);             // stops and deletes t
 // Stops the local etcd because its data is lost or unusable; it is then removed from the etcd cluster.
 // Returns false, and does nothing, if there is no other voter.
 bool member_lose_etcd(struct member *member);
+const char *member_etcd_series(const struct member *member); // the cluster's major.minor version of etcd
 // Checks for a supported etcd executable. Once this node is in a cluster, etcd must have the cluster's minor version.
+// It blocks, so call it only during startup.
 int member_check_etcd(const struct member *member, struct err *err);
 bool member_try_etcd(struct member *member);   // restarts etcd with its old data; false on failure
 bool member_keep_state(struct member *member); // saves the cluster state to disk; true if it changed

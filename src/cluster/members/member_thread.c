@@ -388,6 +388,7 @@ static void *member_thread(void *context) {
         (void)etcd_lease_end(member->etcd, member->leads.lease, &err);
     etcd_close(member->etcd);
     store_close(member->election.reader);
+    version_check_cancel(&member->able.check);
     child_close(member->child, 0); // SIGKILL loses nothing, and a slowly exiting leader stalls the others
     return NULL;
 }

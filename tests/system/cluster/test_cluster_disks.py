@@ -285,7 +285,7 @@ def test_a_member_whose_etcd_never_starts_makes_way(start, tmp_path):
 
 
 @pytest.mark.long
-def test_a_node_that_counts_as_offline_while_it_starts_etcd_becomes_a_voter(start, tmp_path):
+def test_a_node_whose_etcd_is_slow_to_report_its_version_stays_online_and_becomes_a_voter(start, tmp_path):
     cluster = Restless(start, tmp_path)
     cluster.found()
     cluster.join()

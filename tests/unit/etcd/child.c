@@ -300,7 +300,8 @@ static void one_that_is_killed_is_started_again_however_often(void **state) {
         assert_string_equal(child_why(keep->child), "etcd was killed by signal 9");
     }
     keep->ahead += 5000; // ever more rarely
-    assert_int_equal(keep_step(keep), CHILD_WAITS);
+    (void)keep_step(keep);
+    assert_int_equal(child_await_start(keep->child, clock_monotonic_ms() + keep->ahead), CHILD_WAITS);
     keep_again(keep);
     keep_ready(keep);
 }
@@ -385,6 +386,27 @@ static void a_program_that_goes_away_is_missed(void **state) {
     keep_again(keep);
 }
 
+static void a_slow_version_check_does_not_block_the_caller(void **state) {
+    struct keep *keep = *state;
+    char path[200], gate[200];
+    pid_t pid;
+    snprintf(path, sizeof path, "%s/program", keep->machine.scratch.root);
+    snprintf(gate, sizeof gate, "%s/gate", keep->machine.scratch.root);
+    assert_int_equal(mkfifo(gate, 0600), 0);
+    int gate_fd = open(gate, O_RDWR | O_CLOEXEC), fd = open(path, O_CREAT | O_WRONLY | O_CLOEXEC, 0700);
+    assert_true(dprintf(fd, "#!/bin/sh\n[ \"$1\" = --version ] && read line <%s\nexec '%s' \"$@\"\n", gate,
+                        machine_need()) > 0);
+    close(fd);
+    keep->settings.program = path;
+    keep->child = child_open(&keep->settings, NULL);
+    assert_non_null(keep->child);
+    assert_int_equal(keep_step(keep), CHILD_RUNS);
+    assert_false(runs(keep, &pid));
+    assert_int_equal(write(gate_fd, "\n", 1), 1);
+    keep_ready(keep);
+    close(gate_fd);
+}
+
 // It could not read what the cluster's etcds have written, and may be replaced while we live.
 static void one_of_another_series_is_not_started(void **state) {
     struct keep *keep = *state;
@@ -462,6 +484,7 @@ int main(void) {
         STORY(an_etcd_that_reports_its_removal_is_killed),
         STORY(it_founds_once),
         STORY(a_program_that_goes_away_is_missed),
+        STORY(a_slow_version_check_does_not_block_the_caller),
         STORY(one_of_another_series_is_not_started),
         STORY(a_folder_that_does_not_fit_is_refused),
         STORY(it_waits_for_room_on_a_full_disk),

@@ -56,6 +56,7 @@ static inline void keep_open(struct keep *keep) {
     struct err err = {0};
     keep->child = child_open(&keep->settings, &err);
     if (!keep->child) fail_msg("%s", err.text);
+    (void)child_await_start(keep->child, clock_monotonic_ms());
 }
 
 static inline enum child_state keep_step(struct keep *keep) {
@@ -70,7 +71,8 @@ static inline void keep_until(struct keep *keep, enum child_state state) {
 // The time has come when it is started again.
 static inline void keep_again(struct keep *keep) {
     keep->ahead += 20000;
-    assert_int_equal(keep_step(keep), CHILD_RUNS);
+    (void)keep_step(keep);
+    assert_int_equal(child_await_start(keep->child, clock_monotonic_ms() + keep->ahead), CHILD_RUNS);
 }
 
 // Steps until it answers and has a leader.
