@@ -15,6 +15,10 @@ endforeach
 # Who coordinates a cluster.
 test('sim election', executable('sim_election', 'election.c', dependencies: [cluster]), suite: 'sim', timeout: 300)
 
+# Every state of the membership rules. Five nodes take too long with sanitizers.
+sim_voters = executable('sim_voters', 'voters.c', c_args: ['-O2'], dependencies: [cluster])
+test('sim voters', sim_voters, args: get_option('b_sanitize').contains('address') ? ['4'] : [], suite: 'sim', timeout: 300)
+
 # What clients were told, held against what was promised: a program for any test, and its own.
 history = sim_shared.extract_objects('cluster/history.c', 'cluster/history_order.c', 'cluster/history_session.c')
 history_program = executable('history', 'cluster/history_main.c', objects: history, dependencies: [base])
@@ -48,11 +52,14 @@ test('sim survivors', sim_survivors, suite: 'long', timeout: 900)
 
 # What they must find: faults put into src/, each a patch.
 faults = {
+  'accepts_a_removal_without_a_majority': sim_voters,
   'answers_before_it_is_applied': sim_roll,
   'applies_before_it_is_ordered': sim_roll,
   'calls_synced_what_is_not': sim_roll,
   'counts_a_disk_too_early': sim_roll,
+  'counts_no_unfit_node': sim_voters,
   'counts_time_by_its_own_batches': sim_roll,
+  'demotes_by_rank_alone': sim_voters,
   'forgets_the_version_of_a_slot': sim_roll,
   'forgets_too_much_of_the_journal': sim_roll,
   'forgets_what_did_not_fit': sim_survivors,
@@ -63,6 +70,7 @@ faults = {
   'passes_over_what_only_a_log_had': sim_generations,
   'reads_without_asking': sim_roll,
   'remembers_what_was_before_an_image': sim_roll,
+  'removes_a_needed_voter': sim_voters,
   'resumes_from_the_wrong_revision': sim_roll,
 }
 foreach fault, program : faults

@@ -181,6 +181,25 @@ static int demote(struct etcd *etcd, const struct roster *roster, const struct r
     return change_role(etcd, roster, member, ROSTER_STANDBY, 0, err);
 }
 
+int mark_leaving(struct etcd *etcd, const struct roster *roster, const struct roster_member *member,
+                 struct err *err) {
+    struct writing writing = {0};
+    struct roster_member leaving = *member;
+    struct etcd_guard guards[ROSTER_MEMBERS];
+    char keys[ROSTER_MEMBERS][STORE_MEMBER_SIZE + 8];
+    for (size_t i = 0; i < roster->count; i++) {
+        (void)snprintf(keys[i], sizeof keys[i], "member/%s", roster->members[i].id);
+        guards[i] = (struct etcd_guard){keys[i], roster->members[i].record};
+    }
+    if (member->role == ROSTER_LEARNER) { // With an etcd member ID, it would count as a voter (roster_votes).
+        if (etcd_member_remove(etcd, member->etcd, err) != 0) return -1;
+        leaving.etcd = 0;
+    }
+    leaving.role = ROSTER_LEAVING;
+    put_record(&writing, &leaving);
+    return commit(etcd, &writing, guards, roster->count, err);
+}
+
 // Updates this node's own membership record in etcd. A node may do that without being the coordinator.
 static int change_own(struct etcd *etcd, const struct roster_member *self,
                       const struct roster_member *changed, struct err *err) {
@@ -195,7 +214,7 @@ static int change_own(struct etcd *etcd, const struct roster_member *self,
 int stand_by(struct etcd *etcd, const struct roster_member *self, struct err *err) {
     struct roster_member changed = *self;
     if (self->etcd != 0 && etcd_member_remove(etcd, self->etcd, err) != 0) return -1;
-    changed.role = ROSTER_STANDBY;
+    if (self->role != ROSTER_LEAVING) changed.role = ROSTER_STANDBY;
     changed.etcd = 0;
     return change_own(etcd, self, &changed, err);
 }

@@ -37,10 +37,6 @@ static struct decision of(enum membership_change change, const struct roster_mem
     return (struct decision){.change = change, .member = member};
 }
 
-static bool decides(const struct roster_member *member) {
-    return member->role == ROSTER_VOTER || member->role == ROSTER_LEARNER;
-}
-
 // Rule 1: decides whether this node takes or releases the etcd key that marks the coordinator, so that the
 // elected node ends up holding it.
 static struct decision lead(const struct election *election, const struct roster *roster,
@@ -56,14 +52,57 @@ static struct decision lead(const struct election *election, const struct roster
     return of(settled ? MEMBERSHIP_HAND_OVER : MEMBERSHIP_NONE, first);
 }
 
-// A summary of the nodes that vote in etcd, and of the nodes that could be promoted to vote.
+// --- the quorum -------------------------------------------------------------------------------------------
+
+bool voter_works(const struct roster_member *member, bool online) {
+    return roster_votes(member) && online && !member->etcd_stopped;
+}
+
+// Rule 9. Returns true if the working voters are still a majority after the node has left etcd.
+static bool keeps_majority(const struct roster *roster, const struct presence *presence,
+                           const struct roster_member *without, uint64_t now_ms) {
+    size_t voters = 0, working = 0;
+    for (size_t i = 0; i < roster->count; i++) {
+        const struct roster_member *member = &roster->members[i];
+        if (member == without) continue;
+        voters += roster_votes(member);
+        working += voter_works(member, presence_is_there(presence, member->id, now_ms));
+    }
+    return !roster_votes(without) || working * 2 > voters;
+}
+
+int check_removal(const struct roster *roster, const bool *online, const struct roster_member *leaver,
+                  struct err *err) {
+    size_t voters = 0, working = 0, down = 0;
+    for (size_t i = 0; i < roster->count; i++) {
+        const struct roster_member *member = &roster->members[i];
+        if (member == leaver || member->role != ROSTER_VOTER) continue;
+        voters++;
+        if (voter_works(member, online[i]))
+            working++;
+        else
+            down = i;
+    }
+    if (working * 2 > voters) return 0;
+    if (voters == 0)
+        return err_set(err, ERR_INVALID,
+                       "%s is the only voter, so all writes would stop: first give another node a vote, with "
+                       "voters = 2 on every node",
+                       leaver->name);
+    const char *name = roster->members[down].name;
+    return err_set(err, ERR_INVALID,
+                   "%s %s, so the remaining voters would have no quorum, and all writes would stop: first "
+                   "repair or remove %s",
+                   name, online[down] ? "has no working etcd" : "is offline", name);
+}
+
+// --- choosing the voters ----------------------------------------------------------------------------------
+
+// A summary of the nodes that are not leaving.
 struct staff {
-    const struct roster_member *learner, *next, *last,
-        *lost; // lost: the voter that has been offline longest
-    const struct roster_member *odd;
+    const struct roster_member *learner, *next, *weakest, *odd;
     bool has_spare; // A standby could vote, perhaps only after the voter at its address has been demoted.
-    size_t voters, there, staying; // there: online voters, except one whose etcd data diverged
-    uint64_t lost_ms;
+    size_t voters, nodes;
 };
 
 // A replacement can join at the address of a dead node. etcd identifies its members by their addresses, so the
@@ -74,28 +113,31 @@ static bool is_address_in_etcd(const struct roster *roster, const char *address)
     return false;
 }
 
+// Rule 5. The voter with the highest result is demoted first. An offline voter exceeds PRESENCE_AWAY_MS.
+static uint64_t weakness(const struct roster_member *voter, uint64_t away_ms, const char *self) {
+    if (away_ms > 0) return away_ms;
+    if (voter->etcd_stopped) return 3;
+    if (voter->unfit || voter->odd || voter->fitness != FITNESS_FIT) return 2;
+    return strcmp(voter->id, self) != 0;
+}
+
 static struct staff count_staff(const struct roster *roster, const struct presence *presence,
                                 const char *self, uint64_t now_ms) {
     struct staff staff = {0};
+    uint64_t highest = 0;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *member = &roster->members[i];
         uint64_t away_ms = presence_away_ms(presence, member->id, now_ms);
+        staff.nodes += member->role != ROSTER_LEAVING;
         if (member->role == ROSTER_LEARNER) staff.learner = member;
-        // Ignore an `unfit` flag that the node reported before its role last changed. From a voting node, the
-        // flag may only have meant a slow disk, not that etcd cannot run.
-        bool unable = member->unfit && member->report > member->record;
-        if (member->role == ROSTER_VOTER || (member->role != ROSTER_LEAVING && !unable)) staff.staying++;
         bool is_spare = member->role == ROSTER_STANDBY && away_ms == 0 && member->ready && !member->unfit;
         staff.has_spare |= is_spare;
         if (is_spare && !staff.next && !is_address_in_etcd(roster, member->address)) staff.next = member;
-        if (!decides(member)) continue;
+        if (member->role != ROSTER_VOTER) continue;
         staff.voters++;
-        if (strcmp(member->id, self) != 0) staff.last = member;
-        if (member->odd)
-            staff.odd = member;
-        else if (away_ms == 0)
-            staff.there++;
-        if (away_ms > staff.lost_ms) staff.lost = member, staff.lost_ms = away_ms;
+        if (member->odd) staff.odd = member;
+        uint64_t score = weakness(member, away_ms, self);
+        if (score >= highest) staff.weakest = member, highest = score;
     }
     return staff;
 }
@@ -105,31 +147,23 @@ size_t policy_voters(const struct policy *policy, size_t nodes) {
     return nodes >= policy->voters ? policy->voters : nodes >= 3 ? 3 : 1;
 }
 
-// Rule 6. A node sends no report while it runs `etcd --version`, which takes seconds on a busy machine.
-// Demoting it as soon as it is offline would interrupt every attempt.
-static struct decision decide_on_learner(const struct roster_member *learner, const struct presence *presence,
-                                         uint64_t now_ms) {
-    if (learner->unfit || presence_away_ms(presence, learner->id, now_ms) >= LEARNER_SILENCE_MS)
-        return of(MEMBERSHIP_DEMOTE, learner);
-    if (!presence_is_there(presence, learner->id, now_ms)) return of(MEMBERSHIP_NONE, NULL);
-    return of(MEMBERSHIP_PROMOTE, learner);
-}
-
-// Rules 5 to 8: adjusts the number of nodes that vote in etcd, and replaces a voting node that is offline,
-// cannot run etcd or has diverged etcd data.
+// Rules 5 to 8: adjusts the number of voters, and replaces a voter that is offline or has diverged etcd data.
 static struct decision choose_voters(const struct policy *policy, const struct roster *roster,
                                      const struct presence *presence, const char *self, uint64_t now_ms) {
     struct staff staff = count_staff(roster, presence, self, now_ms);
-    if (staff.learner) return decide_on_learner(staff.learner, presence, now_ms);
-    bool enough = staff.there > (staff.voters - 1) / 2; // a majority remains after one demotion
-    if (staff.odd && enough)
-        return of(MEMBERSHIP_DEMOTE, staff.odd); // rule 8: demote a diverged voter before any other
-    size_t wanted = policy_voters(policy, staff.staying);
+    size_t wanted = policy_voters(policy, staff.nodes);
+    if (staff.learner) {
+        bool works = !staff.learner->unfit && presence_is_there(presence, staff.learner->id, now_ms);
+        return of(works && staff.voters < wanted ? MEMBERSHIP_PROMOTE : MEMBERSHIP_DEMOTE, staff.learner);
+    }
+    if (staff.odd && staff.voters > 2 && keeps_majority(roster, presence, staff.odd, now_ms))
+        return of(MEMBERSHIP_DEMOTE, staff.odd);
     if (staff.voters < wanted && staff.next) return of(MEMBERSHIP_ADD, staff.next);
-    if (staff.voters > wanted && staff.last) return of(MEMBERSHIP_DEMOTE, staff.last);
-    bool replaced =
-        policy->replace_after_ms > 0 && staff.lost_ms >= policy->replace_after_ms && staff.has_spare;
-    if (replaced && enough) return of(MEMBERSHIP_DEMOTE, staff.lost);
+    if (!staff.weakest) return of(MEMBERSHIP_NONE, NULL);
+    bool replaced = policy->replace_after_ms > 0 && staff.has_spare &&
+                    presence_away_ms(presence, staff.weakest->id, now_ms) >= policy->replace_after_ms;
+    if ((staff.voters > wanted || replaced) && keeps_majority(roster, presence, staff.weakest, now_ms))
+        return of(MEMBERSHIP_DEMOTE, staff.weakest);
     return of(MEMBERSHIP_NONE, NULL);
 }
 
@@ -143,6 +177,8 @@ struct decision decide(const struct policy *policy, const struct election *elect
         if (!roster->joins[i].member[0] && roster->count < ROSTER_MEMBERS)
             return (struct decision){.change = MEMBERSHIP_ADMIT, .join = &roster->joins[i]};
     for (size_t i = 0; i < roster->count; i++) // rule 4: remove leaving nodes
-        if (roster->members[i].role == ROSTER_LEAVING) return of(MEMBERSHIP_DISMISS, &roster->members[i]);
+        if (roster->members[i].role == ROSTER_LEAVING &&
+            keeps_majority(roster, presence, &roster->members[i], now_ms))
+            return of(MEMBERSHIP_DISMISS, &roster->members[i]);
     return choose_voters(policy, roster, presence, self, now_ms);
 }

@@ -14,17 +14,22 @@
 //  4. A node that is marked as leaving is removed.
 //  5. The cluster has as many voters as the policy asks for, if it has enough nodes. Otherwise it has three
 //     or one, because with two voters either failure would stop both. A policy of two accepts that for
-//     the sake of a second copy, and still gives a third node a vote. To add a voter, the online standby with
-//     the lowest rank is promoted. To drop one, the voter with the highest rank is demoted. A standby at
-//     the address of a dead voter is promoted only after that voter has been removed or demoted.
+//     the sake of a second copy, and still gives a third node a vote. Offline and unfit nodes count, so that
+//     a fault of one node never takes another node's vote. To add a voter, the online standby with the lowest
+//     rank is promoted. A standby at the address of a dead voter waits until that voter has been removed or
+//     demoted. To drop a voter, the first of these is demoted: an offline voter, an unfit voter, and the
+//     voter with the highest rank other than the coordinator.
 //  6. Voters change one at a time: a learner (a new etcd member without a vote) is promoted or demoted before
-//     the next change starts. A node whose etcd does not run or catch up (`unfit`) is demoted, skipped and not
-//     counted in rule 5 until it reports otherwise. A silent learner is demoted after LEARNER_SILENCE_MS.
-//  7. A voter that has been offline for `replace_after` is demoted if a standby can replace it and the online
-//     voters are a majority without it.
+//     the next change starts. It is demoted if it is offline or no longer needed. A node whose etcd does not
+//     run or catch up (`unfit`) is demoted too, and skipped until it reports otherwise.
+//  7. A voter that has been offline for `replace_after` is demoted if a standby can replace it.
 //  8. The voters' etcd data is compared periodically. If more than half of the voters agree and one differs,
-//     that voter is demoted and resyncs from the others, even if it is the coordinator. This requires the
-//     other online voters to be a majority without it. If no majority agrees, no node discards any data.
+//     that voter is demoted and resyncs from the others, even if it is the coordinator. Two voters must
+//     remain. If no majority agrees, no node discards any data.
+//  9. A voter is removed or demoted only while the other working voters are a majority without it. Until then,
+//     the change waits, and a leaving voter keeps voting.
+//
+// tests/sim/voters.c checks rules 4 to 9 in every state that five nodes can reach.
 #pragma once
 
 #include "cluster/members/member_election.h"
@@ -41,7 +46,6 @@ enum membership_change {
 };
 
 #define COORDINATOR_SETTLE_MS 5000u
-#define LEARNER_SILENCE_MS    15000u // longer than the timeout of `etcd --version`
 
 // The hash of the etcd data on one voting node.
 struct etcd_holding {
@@ -59,6 +63,13 @@ struct policy {                // membership settings; only those of the coordin
 };
 size_t policy_voters(const struct policy *policy,
                      size_t nodes); // the number of voters among `nodes` (rule 5)
+
+// Returns true if the node has a vote and can cast it.
+bool voter_works(const struct roster_member *member, bool online);
+// Checks whether `leaver` may be marked as leaving: the other working voters must be a majority of the voters that
+// stay. `online` is indexed like roster->members. Returns -1 with ERR_INVALID and the remedy otherwise.
+int check_removal(const struct roster *roster, const bool *online, const struct roster_member *leaver,
+                  struct err *err);
 
 struct decision {
     enum membership_change change;

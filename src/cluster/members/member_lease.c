@@ -39,9 +39,8 @@ static bool needs_repeat(const struct member *member, const struct roster_member
     if (!roster_is_leased(roster, own)) return true;
     // Two processes that run as one node detect each other by their reports (recover_rejoin.c).
     if (own->number != report->number) return true;
-    // `unfit` counts only in a report that is newer than the node's role. A new coordinator can mean that the
-    // other nodes have taken this node for dead.
-    if (own->report < own->record || own->report < roster->coordinator_since) return true;
+    // A new coordinator can mean that the other nodes have taken this node for dead.
+    if (own->report < roster->coordinator_since) return true;
     if (llabs((long long)(report->wall_ms - own->wall_ms)) > CLOCK_JUMP_MS) return true;
     if (space_has_drifted(&own->space, &report->space)) return true;
     // etcd counts compacted entries as used until later writes release their pages, and paused uploads write nothing.

@@ -6,6 +6,7 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/secret.h"
+#include "cluster/members/member_actions.h"
 #include "cluster/members/member_token.h"
 #include "net/thread.h"
 #include "store/backup/image.h"
@@ -65,23 +66,16 @@ static struct member_write *take_writes(struct member *member) {
     return writes;
 }
 
-// Marks a node as leaving the cluster. Sets *done to false if the node's record in etcd has changed since it
-// was last read, so that the caller must retry.
+// Marks a node as leaving. Sets *done once the roster shows the mark, or if the removal is no longer allowed.
 static int take_out(struct member *member, const char *id, bool *done, struct err *err) {
-    const struct roster_member *found = roster_find(&member->view.roster, id);
-    struct buf value = {0};
-    char key[STORE_MEMBER_SIZE + 8];
+    const struct member_view *view = &member->view;
+    const struct roster_member *found = roster_find(&view->roster, id);
     *done = !found || found->role == ROSTER_LEAVING;
     if (*done) return 0;
-    struct roster_member leaving = *found;
-    leaving.role = ROSTER_LEAVING;
-    (void)snprintf(key, sizeof key, "member/%s", id);
-    struct etcd_guard guard = {key, found->record};
-    int rc = roster_write_record(&leaving, &value) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
-    struct etcd_write write = {.key = key, .value = buf_str(&value)};
-    if (rc == 0) rc = etcd_commit(member->etcd, &guard, 1, &write, 1, done, err);
-    buf_free(&value);
-    return rc;
+    *done = check_removal(&view->roster, view->there, found, err) != 0;
+    if (!*done) return mark_leaving(member->etcd, &view->roster, found, err);
+    log_warn(L_MSG("the removal of a node was cancelled"), L_STR("why", err->text));
+    return 0;
 }
 
 static int write_one(struct member *member, const struct member_write *one, struct err *err) {
@@ -172,11 +166,12 @@ void member_tend_tokens(struct member *member, uint64_t now_ms) {
     }
 }
 
-// Fills in the addresses that a joining machine should try, starting with this node's.
+// Fills in the addresses that a joining machine should try, starting with this node's. An offline node is left
+// out, because the wait for it could use up the time for the join.
 static void fill_addresses(struct token *token, const struct member_view *view, const char *own) {
     (void)str_copy(str_of(own), token->addresses[token->count++], sizeof token->addresses[0]);
     for (size_t i = 0; i < view->roster.count && token->count < TOKEN_ADDRESSES; i++)
-        if (strcmp(view->roster.members[i].address, own) != 0)
+        if (view->there[i] && strcmp(view->roster.members[i].address, own) != 0)
             (void)str_copy(str_of(view->roster.members[i].address), token->addresses[token->count++],
                            sizeof token->addresses[0]);
 }
@@ -482,15 +477,11 @@ static int dismiss(struct member *member, const struct member_view *view, struct
         pthread_mutex_unlock(&member->mutex);
         return 0;
     }
-    if (!view->reached && view->trouble[0] != '\0') // The removal would otherwise happen when quorum returns.
+    if (!view->reached) // The removal would otherwise happen when quorum returns.
         return err_set(
             err, ERR_BUSY,
             "no node can be removed without quorum: start the other nodes, or run herald cluster recover");
-    if (leaver == roster_sole_voter(&view->roster))
-        return err_set(err, ERR_INVALID,
-                       "%s is the only voter, so all writes would stop: first give another node a vote, with "
-                       "voters = 2 on every node",
-                       leaver->name);
+    if (check_removal(&view->roster, view->there, leaver, err) != 0) return -1;
     struct member_write *made = calloc(1, sizeof *made);
     if (!made) return err_set(err, ERR_MEMORY, "out of memory");
     memcpy(made->leaves, leaver->id, sizeof made->leaves);

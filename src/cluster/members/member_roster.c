@@ -17,6 +17,10 @@ const struct roster_member *roster_find(const struct roster *roster, const char 
     return NULL;
 }
 
+bool roster_votes(const struct roster_member *member) {
+    return member->role == ROSTER_VOTER || (member->role == ROSTER_LEAVING && member->etcd != 0);
+}
+
 const struct roster_member *roster_sole_voter(const struct roster *roster) {
     const struct roster_member *voter = NULL;
     for (size_t i = 0; i < roster->count; i++) {
@@ -125,6 +129,8 @@ static bool add_report(struct roster *roster, struct str id, const struct value 
     member->fitness = fitness_parse(value_member_text(value, "fitness"));
     member->wall_ms = read_number(value, "time");
     member->unfit = read_number(value, "unfit") == 1;
+    member->etcd_stopped = read_number(value, "etcd_stopped") == 1;
+    member->peer_port_blocked = read_number(value, "peer_port_blocked") == 1;
     member->knows_leases = read_number(value, "leases") == 1;
     member->level = (unsigned)read_number(value, "level");
     member->number = read_number(value, "number");
@@ -311,6 +317,8 @@ int roster_write_report(const struct roster_member *member, struct buf *out) {
            write_text(out, "http", member->http) | write_text(out, "stream", member->stream) |
            write_text(out, "server", member->server) | write_text(out, "version", member->version) |
            write_text(out, "fitness", fitness_name(member->fitness)) |
+           (member->etcd_stopped ? buf_append_text(out, ",\"etcd_stopped\":1") : 0) |
+           (member->peer_port_blocked ? buf_append_text(out, ",\"peer_port_blocked\":1") : 0) |
            (member->url[0] ? write_text(out, "url", member->url) : 0) |
            (member->trouble[0] ? write_text(out, "trouble", member->trouble) : 0) | buf_append_text(out, "}");
 }

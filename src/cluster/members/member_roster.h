@@ -38,7 +38,7 @@ enum roster_role {
     ROSTER_STANDBY, // has the account database but no etcd; uses another node's etcd
     ROSTER_LEARNER, // is starting its own etcd, which has no vote yet
     ROSTER_VOTER,   // runs a voting etcd member
-    ROSTER_LEAVING, // is being removed
+    ROSTER_LEAVING, // is being removed; a former voter keeps its etcd and its vote until then
 };
 
 struct roster_roll {            // a node's database digest at one log revision (recover_compare.h)
@@ -84,7 +84,9 @@ struct roster_member {
     bool ready;
     enum fitness fitness; // of its database and clock
     bool unfit;           // its etcd should not lead, because its disk is slow or etcd does not work
-    bool odd;             // its etcd data has diverged; set locally by the coordinator (member_coordinator.h)
+    bool etcd_stopped;    // It uses another node's etcd, because its own cannot run. `unfit` can be set too.
+    bool peer_port_blocked; // It cannot reach the etcd of another node (member_ports.h).
+    bool odd; // its etcd data has diverged; set locally by the coordinator (member_coordinator.h)
     char trouble[ROSTER_TROUBLE];   // its problems with the cluster and their remedies; empty if none
     int64_t problems[LISTED_COUNT]; // since when it has listed each problem, in Unix milliseconds, or 0
     struct roster_mail mail;
@@ -140,6 +142,8 @@ bool roster_has_slow_quorum(const struct roster *roster);
 bool roster_is_slowed(const struct roster *roster, const struct roster_member *member);
 unsigned roster_free_rank(const struct roster *roster); // the lowest unused node number; numbers are reused
 const struct roster_member *roster_find(const struct roster *roster, const char *id); // NULL if not found
+// Returns true if the node's etcd counts towards the quorum. That includes a voter that is leaving.
+bool roster_votes(const struct roster_member *member);
 const struct roster_member *
 roster_sole_voter(const struct roster *roster); // NULL unless exactly one node votes
 // Returns the first node at `address`. If `there` is not NULL, only the nodes flagged in it are considered.

@@ -352,14 +352,14 @@ bool member_keep_state(struct member *member) {
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *one = &roster->members[i];
         if (strcmp(one->id, now.id) == 0) {
-            now.votes = one->role == ROSTER_VOTER;
+            now.votes = roster_votes(one);
             now.rank = one->rank;
             memcpy(now.name, one->name, sizeof now.name);
             continue;
         }
         if (strcmp(one->address, member->reach.found) == 0) member->reach.found[0] = '\0';
         memcpy(now.others[now.count].address, one->address, sizeof one->address);
-        now.others[now.count++].votes = one->role == ROSTER_VOTER;
+        now.others[now.count++].votes = roster_votes(one);
     }
     state_find(&now);
     bool news = !knows_same(&now, &member->state);

@@ -120,10 +120,8 @@ static void play_role(struct member *member) {
     const struct roster_member *own = own_of(member);
     struct err err;
     if (!own) return;
-    // Of two voters, the one that stays needs the other's vote to remove it.
-    if (own->role == ROSTER_LEAVING && roster_sole_voter(&member->view.roster)) return;
-    bool wanted = own->role == ROSTER_VOTER || own->role == ROSTER_LEARNER;
-    bool decides = own->role == ROSTER_VOTER, decided = member->state.votes;
+    bool decides = roster_votes(own), decided = member->state.votes;
+    bool wanted = decides || own->role == ROSTER_LEARNER;
     bool another = member->former != 0 && own->etcd != member->former; // etcd re-added under a new ID
     bool ousted = member->stands == ETCD_OUSTED, beside = member->stands == ETCD_BESIDE;
     if (ousted && wanted && !another) { // the cluster state does not show this node's demotion yet
@@ -229,17 +227,6 @@ static bool keep_lease(struct member *member, struct err *err) {
     return true;
 }
 
-static int carry_out(struct member *member, const struct decision *decision, uint64_t now_ms,
-                     struct err *err) {
-    const struct roster_member *whose = decision->member;
-    if (decision->change == MEMBERSHIP_DEMOTE) member_unseat(member, whose, now_ms);
-    if (decision->change != MEMBERSHIP_DEMOTE || whose != own_of(member))
-        return change_membership(member->etcd, &member->view.roster, decision, member->state.id,
-                                 member->leads.lease, err);
-    member->leads.comparison.odd = 0; // the next iteration records this node's demotion
-    return give_up_etcd(member) ? 0 : err_set(err, ERR_ABSENT, "no other voter is known");
-}
-
 static void coordinate(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
     struct err err;
@@ -259,11 +246,13 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
         ours && roster->coordinator_lease == member->leads.lease ? member->leads.lease_s : MEMBER_LEASE_S;
     atomic_store(&member->term_ms, now_ms + (uint64_t)lease_s * 1000);
     if ((ours || decision.change == MEMBERSHIP_COORDINATE) && !keep_lease(member, &err)) return;
-    if (carry_out(member, &decision, now_ms, &err) != 0)
+    if (decision.change == MEMBERSHIP_DEMOTE || decision.change == MEMBERSHIP_DISMISS)
+        member_unseat(member, decision.member, now_ms);
+    if (change_membership(member->etcd, roster, &decision, member->state.id, member->leads.lease, &err) != 0)
         log_warn(L_MSG("a cluster membership change failed and will be retried"), L_STR("why", err.text));
     member->hurries = decision.change != MEMBERSHIP_NONE;
     if (!ours) (void)member_trouble(member, TROUBLE_ANEW, ""); // the coordinator reports this
-    if (!ours || !member->etcd) return;
+    if (!ours) return;
     member_greet(member, now_ms);
     member_tend_tokens(member, now_ms);
     member_compare(member, now_ms);

@@ -242,9 +242,7 @@ static void rules_5_and_6_one_or_three_decide(void **state) {
     assert_int_equal(whose, 3);
     pass(&world, 4000, 3); // who is not there is not asked
     assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
-    world.roster.members[2].role = ROSTER_LEARNER; // It may be starting its etcd.
-    assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
-    pass(&world, LEARNER_SILENCE_MS - 4000, 3);
+    world.roster.members[2].role = ROSTER_LEARNER;
     assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_DEMOTE);
     world.roster.count = 2; // it was removed: two are left, and one of them is to decide
     assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_DEMOTE);
@@ -266,27 +264,39 @@ static void rule_6_whose_etcd_does_not_run_holds_up_nobody(void **state) {
     assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_DEMOTE);
     assert_int_equal(whose, 2);
     world.roster.members[1].role = ROSTER_STANDBY;
-    world.roster.count = 3; // of three that are there two could decide, so one does
-    assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
-    world.roster.members[2].role = ROSTER_VOTER;
-    assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_DEMOTE);
+    world.roster.count = 3; // The other two nodes vote, so that every write has a second copy.
+    assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_ADD);
     assert_int_equal(whose, 3);
+    world.roster.members[2].role = ROSTER_VOTER;
+    assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
     world.roster.members[1].role =
         ROSTER_VOTER; // who decides already is one of three, whatever its disk is like
     assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
 }
 
-static void rule_6_who_was_slow_as_a_voter_is_counted_until_it_reports_as_a_standby(void **state) {
+static void rule_5_a_voter_whose_database_fails_is_demoted_before_a_healthy_voter(void **state) {
     (void)state;
-    struct world world = {.policy = {.voters = 3}};
-    for (unsigned rank = 1; rank <= 3; rank++) add(&world, rank, rank < 3 ? ROSTER_VOTER : ROSTER_STANDBY);
+    struct world world = {.policy = {.voters = 1}};
+    unsigned whose;
+    for (unsigned rank = 1; rank <= 3; rank++) add(&world, rank, ROSTER_VOTER);
     pass(&world, 2000, 0);
     coordinates(&world, 1);
-    world.roster.members[2].unfit = true;
-    world.roster.members[2].record = world.roster.members[2].report + 1; // it has just lost its etcd
-    assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
-    pass(&world, 1000, 0);
+    world.roster.members[1].fitness = FITNESS_FAILING;
+    assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_DEMOTE);
+    assert_int_equal(whose, 2);
+}
+
+// The etcd of a node whose heraldd hangs can be all that keeps the quorum.
+static void rule_9_an_offline_voter_is_not_replaced_while_the_others_are_no_majority(void **state) {
+    (void)state;
+    struct world world = {.policy = {.voters = 3, .replace_after_ms = 60000}};
+    for (unsigned rank = 1; rank <= 4; rank++) add(&world, rank, rank < 4 ? ROSTER_VOTER : ROSTER_STANDBY);
+    pass(&world, 2000, 0);
+    coordinates(&world, 1);
+    pass(&world, 70000, 2);
     assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_DEMOTE);
+    presence_lose(&world.presence, id(3), world.now_ms);
+    assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
 }
 
 static void rule_5_as_many_decide_as_is_wanted(void **state) {
@@ -533,7 +543,8 @@ int main(void) {
         cmocka_unit_test(rule_5_as_many_decide_as_is_wanted),
         cmocka_unit_test(rule_5_two_nodes_both_vote_only_on_request),
         cmocka_unit_test(rule_6_whose_etcd_does_not_run_holds_up_nobody),
-        cmocka_unit_test(rule_6_who_was_slow_as_a_voter_is_counted_until_it_reports_as_a_standby),
+        cmocka_unit_test(rule_5_a_voter_whose_database_fails_is_demoted_before_a_healthy_voter),
+        cmocka_unit_test(rule_9_an_offline_voter_is_not_replaced_while_the_others_are_no_majority),
         cmocka_unit_test(rule_7_who_is_away_for_long_is_replaced),
         cmocka_unit_test(rule_5_a_replacement_waits_until_its_address_is_free_in_etcd),
         cmocka_unit_test(rule_8_the_odd_one_stands_against_most),

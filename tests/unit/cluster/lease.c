@@ -114,8 +114,6 @@ static void a_node_writes_once_for_each_change(void **state) {
     assert_one_write();
     roster->term++;
     assert_one_write();
-    own->record = ++roster->revision;
-    assert_one_write();
     roster->coordinator_since = ++roster->revision;
     assert_one_write();
     own->number = 9; // A second process runs as this node.

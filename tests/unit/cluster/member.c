@@ -3,6 +3,7 @@
 #include "cluster/members/member_private.h"
 
 #include "base/clock.h"
+#include "cluster/members/member_token.h"
 
 #include <setjmp.h>
 #include <signal.h>
@@ -133,6 +134,47 @@ static void a_new_token_is_written_again_after_a_failure_but_not_for_ever(void *
     buf_free(&text);
 }
 
+static void a_token_leaves_out_the_addresses_of_offline_nodes(void **state) {
+    static struct member member = {.state.address = "10.0.0.1:3782",
+                                   .view = {.roster = {.count = 3,
+                                                       .members = {{.address = "10.0.0.1:3782"},
+                                                                   {.address = "10.0.0.2:3782"},
+                                                                   {.address = "10.0.0.3:3782"}}},
+                                            .there = {true, false, true}}};
+    struct buf text = {0};
+    struct token token;
+    struct err err;
+    (void)state;
+    member.authority = tls_authority_of_cluster(STR("0123456789abcdef0123456789abcdef"), &err);
+    assert_int_equal(member_write_token(&member, &member.view, 0, &text, &err), 0);
+    assert_int_equal(token_read(buf_str(&text), &token, &err), 0);
+    assert_int_equal(token.count, 2);
+    assert_string_equal(token.addresses[1], "10.0.0.3:3782");
+    tls_certificate_close(member.authority);
+    buf_free(&text);
+}
+
+// The fake etcd_commit fails the test for any write of a node's record.
+static void an_accepted_removal_is_cancelled_if_a_voter_dies_before_it_is_written(void **state) {
+    static struct member member = {
+        .mutex = PTHREAD_MUTEX_INITIALIZER,
+        .changed = PTHREAD_COND_INITIALIZER,
+        .view = {.roster = {.count = 3,
+                            .members = {{.id = "1", .role = ROSTER_VOTER},
+                                        {.id = "2", .role = ROSTER_VOTER},
+                                        {.id = "3", .name = "s3", .role = ROSTER_VOTER}}},
+                 .there = {true, true, true}}};
+    struct err err;
+    (void)state;
+    assert_int_equal(member_dismiss(&member, STR("s3"), &err), -1); // Without quorum, presence is unknown.
+    assert_int_equal(err.code, ERR_BUSY);
+    member.view.reached = true;
+    assert_int_equal(member_dismiss(&member, STR("s3"), &err), 0);
+    member.view.there[1] = false;
+    member_write_noted(&member);
+    assert_null(member.asked.writes);
+}
+
 static void look(struct member *member, bool coordinates, uint64_t now_ms) {
     member->view.roster = roster;
     member_time_tokens(member, &roster, now_ms);
@@ -195,6 +237,8 @@ int main(void) {
         cmocka_unit_test(whom_nobody_has_answered_does_not_take_the_place_of_one_that_reports),
         cmocka_unit_test(who_comes_to_another_address_is_no_twin_of_itself),
         cmocka_unit_test(an_hour_is_an_hour),
+        cmocka_unit_test(a_token_leaves_out_the_addresses_of_offline_nodes),
+        cmocka_unit_test(an_accepted_removal_is_cancelled_if_a_voter_dies_before_it_is_written),
         cmocka_unit_test(a_new_token_is_written_again_after_a_failure_but_not_for_ever),
         cmocka_unit_test(a_server_by_itself_has_no_trouble),
         cmocka_unit_test(the_ports_of_etcd_follow_that_of_the_members),
