@@ -2065,6 +2065,74 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /health/live:
+    get:
+      operationId: live
+      tags: [health]
+      summary: Check liveness
+      description: >-
+        Returns 200 as long as every worker thread responds.
+      security: []
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Health'}
+              example: {status: live}
+        "503":
+          $ref: '#/components/responses/Problem'
+  /health/ready:
+    get:
+      operationId: ready
+      tags: [health]
+      summary: Check readiness
+      description: >-
+        Returns 200 if the server can read its database, accepts writes and is not stopping.
+      security: []
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Health'}
+              example: {status: ready}
+        "503":
+          $ref: '#/components/responses/Problem'
+  /metrics:
+    get:
+      operationId: metrics
+      tags: [health]
+      summary: Get Prometheus metrics
+      description: >-
+        Returns metrics in the Prometheus text format. The option `metrics` controls access to them.
+      security: [{}, {account: []}, {session: []}, {admin: []}, {scopedToken: [metrics]}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            text/plain:
+              schema: {type: string}
+              example: "# TYPE herald_accounts gauge\nherald_accounts 42\n"
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
   /v1/cluster:
     get:
       operationId: getCluster
@@ -2078,6 +2146,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Add what decides the election of the coordinator."
+        - name: redundancy
+          in: query
+          schema: {type: boolean, default: false}
+          description: "`true` adds the field `redundancy`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -2175,74 +2247,6 @@ paths:
         "404":
           $ref: '#/components/responses/Problem'
         "409":
-          $ref: '#/components/responses/Problem'
-        "429":
-          $ref: '#/components/responses/Problem'
-        "503":
-          $ref: '#/components/responses/Problem'
-  /health/live:
-    get:
-      operationId: live
-      tags: [health]
-      summary: Check liveness
-      description: >-
-        Returns 200 as long as every worker thread responds.
-      security: []
-      responses:
-        "200":
-          description: OK.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/Health'}
-              example: {status: live}
-        "503":
-          $ref: '#/components/responses/Problem'
-  /health/ready:
-    get:
-      operationId: ready
-      tags: [health]
-      summary: Check readiness
-      description: >-
-        Returns 200 if the server can read its database, accepts writes and is not stopping.
-      security: []
-      responses:
-        "200":
-          description: OK.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/Health'}
-              example: {status: ready}
-        "503":
-          $ref: '#/components/responses/Problem'
-  /metrics:
-    get:
-      operationId: metrics
-      tags: [health]
-      summary: Get Prometheus metrics
-      description: >-
-        Returns metrics in the Prometheus text format. The option `metrics` controls access to them.
-      security: [{}, {account: []}, {session: []}, {admin: []}, {scopedToken: [metrics]}]
-      parameters:
-        - name: Herald-Clock
-          in: header
-          schema: {type: string}
-          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
-        - name: Herald-Consistency
-          in: header
-          schema: {enum: [local, causal, linearizable]}
-          description: "The consistency level for reads."
-      responses:
-        "200":
-          description: OK.
-          content:
-            text/plain:
-              schema: {type: string}
-              example: "# TYPE herald_accounts gauge\nherald_accounts 42\n"
-        "400":
-          $ref: '#/components/responses/Problem'
-        "401":
-          $ref: '#/components/responses/Problem'
-        "403":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -8116,39 +8120,6 @@ components:
         has_admin: {type: boolean, description: Whether an enabled admin has a password.}
         accounts: {type: integer, format: int32, description: The number of users. Only with `metrics = public`.}
         connections: {type: integer, format: int32, description: Open connections. Only with `metrics = public`.}
-    Cluster:
-      type: object
-      required: [id, epoch, clock, majority, election, coordinator, members]
-      properties:
-        id: {type: string, description: "The cluster ID, which is the same on all nodes."}
-        epoch: {type: integer, format: int64}
-        clock: {type: integer, format: int64, description: "The database revision of the responding node."}
-        majority: {type: boolean, description: "Whether the cluster has quorum and can accept writes."}
-        election: {enum: [stable, bully, random, rank, chain], description: "The algorithm that elects the coordinator."}
-        coordinator: {type: string, description: "The name of the coordinator. Empty if there is none."}
-        members: {type: array, items: {$ref: '#/components/schemas/Member'}}
-        chain: {type: array, items: {type: string}, description: The chain. Only with `election=true`.}
-        trouble: {type: string, description: "A cluster problem and its remedy. Absent if there is none."}
-    Member:
-      type: object
-      required: [name, rank, role, state, clock, lag_ms, address, http, stream, version]
-      properties:
-        name: {type: string}
-        rank: {type: integer, format: int32, description: "The node number, which is the lowest that was unused when the node joined."}
-        role: {enum: [voter, standby], description: "Voters count towards quorum. Standbys do not."}
-        state: {enum: [coordinator, follower, joining, away]}
-        clock: {type: integer, format: int64}
-        lag_ms: {type: integer, format: int64, description: "The replication lag behind the responding node, in milliseconds."}
-        address: {type: string, description: "The HOST:PORT for traffic between nodes."}
-        http: {type: string, description: "The HOST:PORT of the HTTP API. Empty if it is disabled."}
-        stream: {type: string, description: "The HOST:PORT of the stream protocol."}
-        version: {type: string}
-        number: {type: string, description: The node's random number. Only with `election=true`.}
-        fitness:
-          type: string
-          description: Whether the node is fit to coordinate, or why not. Only with `election=true`.
-          x-extensible-enum: [fit, recovering, catching_up, behind, failing, hung, slow_disk, wrong_clock]
-        trouble: {type: string, description: "A problem with this node and its remedy. Absent if there is none."}
     Servers:
       type: object
       required: [servers]
@@ -8285,6 +8256,53 @@ components:
         with: {type: string, description: "The other user's login, or the UUID if deleted."}
         peer: {$ref: '#/components/schemas/Uuid'}
         read: {type: integer, format: int64, description: The ID of the last message that was read.}
+    Cluster:
+      type: object
+      required: [id, epoch, clock, majority, election, coordinator, members]
+      properties:
+        id: {type: string, description: "The cluster ID, which is the same on all nodes."}
+        epoch: {type: integer, format: int64}
+        clock: {type: integer, format: int64, description: "The database revision of the responding node."}
+        majority: {type: boolean, description: "Whether the cluster has quorum and can accept writes."}
+        election: {enum: [stable, bully, random, rank, chain], description: "The algorithm that elects the coordinator."}
+        coordinator: {type: string, description: "The name of the coordinator. Empty if there is none."}
+        members: {type: array, items: {$ref: '#/components/schemas/Member'}}
+        chain: {type: array, items: {type: string}, description: The chain. Only with `election=true`.}
+        redundancy:
+          type: object
+          description: What the next failure would do. Only with `redundancy=true` and quorum.
+          required: [copies, tolerated_failures, summary]
+          properties:
+            copies:
+              type: integer
+              format: int32
+              description: An acknowledged write is on at least this many nodes.
+            tolerated_failures:
+              type: integer
+              format: int32
+              description: How many more voters can fail, whichever they are, without stopping writes.
+            summary: {type: string, description: Both figures in one sentence.}
+        trouble: {type: string, description: "A cluster problem and its remedy. Absent if there is none."}
+    Member:
+      type: object
+      required: [name, rank, role, state, clock, lag_ms, address, http, stream, version]
+      properties:
+        name: {type: string}
+        rank: {type: integer, format: int32, description: "The node number, which is the lowest that was unused when the node joined."}
+        role: {enum: [voter, standby], description: "Voters count towards quorum. Standbys do not."}
+        state: {enum: [coordinator, follower, joining, away]}
+        clock: {type: integer, format: int64}
+        lag_ms: {type: integer, format: int64, description: "The replication lag behind the responding node, in milliseconds."}
+        address: {type: string, description: "The HOST:PORT for traffic between nodes."}
+        http: {type: string, description: "The HOST:PORT of the HTTP API. Empty if it is disabled."}
+        stream: {type: string, description: "The HOST:PORT of the stream protocol."}
+        version: {type: string}
+        number: {type: string, description: The node's random number. Only with `election=true`.}
+        fitness:
+          type: string
+          description: Whether the node is fit to coordinate, or why not. Only with `election=true`.
+          x-extensible-enum: [fit, recovering, catching_up, behind, failing, hung, slow_disk, wrong_clock]
+        trouble: {type: string, description: "A problem with this node and its remedy. Absent if there is none."}
     AuthorizationRequest:
       type: object
       required: [request]

@@ -351,6 +351,7 @@ static const struct {
 } ends[] = {
     {"permanently removed", "this node's etcd was removed from the cluster", CHILD_REMOVED},
     {"no space left on device", "the disk is full: etcd restarts when space is available", CHILD_WAITS},
+    {"read-only file system", "the disk is read-only: etcd restarts when it is writable", CHILD_WAITS},
     {"address already in use", "another program is using a port that etcd needs", CHILD_WAITS},
     {"cannot assign requested address", "this machine does not have the address that etcd is to listen on",
      CHILD_WAITS},

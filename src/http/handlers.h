@@ -40,9 +40,8 @@ void settings_get(struct call *call);
 bool settings_put(struct call *call);
 bool settings_delete(struct call *call);
 
-void cluster_get(struct call *call);
+extern const struct api_section cluster_api;
 void cluster_token(struct call *call);
-void cluster_remove(struct call *call);
 
 void servers_get(struct call *call);
 void load_get(struct call *call);

@@ -58,11 +58,6 @@ const struct openapi_example core_examples[] = {
     {"Load", NULL,
      "{cores: 4, numbers: [at, activities, sign_ins, wrong, cpu_ms, listeners, connections, sent_us, "
      "disk_free, away], steps: [[1769851800000, 25, 2, 0, 40, 12, 14, 250, 52000000000, 0]]}"},
-    {"Cluster", NULL,
-     "{id: CLUSTER_ID, epoch: 1, clock: 42, majority: true, election: stable, coordinator: node1, members: "
-     "[{name: node1, rank: 1, role: voter, state: coordinator, clock: 42, lag_ms: 0, address: "
-     "'192.0.2.1:3782', http: '192.0.2.1:3781', stream: '192.0.2.1:3780', version: 0.4.0}]}"},
-    {"JoinToken", NULL, "{token: TOKEN}"},
     {"Health", "live", "{status: live}"},
     {"Health", "ready", "{status: ready}"},
     {"Metrics", NULL, "\"# TYPE herald_accounts gauge\\nherald_accounts 42\\n\""},

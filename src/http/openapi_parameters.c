@@ -48,8 +48,6 @@ const struct openapi_parameter core_parameters[] = {
      "already verified them."},
     {"options", "query", "{type: boolean, default: false}",
      "Also return the options `self_service`, `password_min` and `web`."},
-    {"election", "query", "{type: boolean, default: false}",
-     "Add what decides the election of the coordinator."},
     {"status", "query", "{type: boolean, default: false}",
      "Add the field `disabled` to each disabled member."},
     {"details", "query", "{type: boolean, default: false}",

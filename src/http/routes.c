@@ -273,21 +273,6 @@ static const struct route routes[] = {
      .operation = "getLoad", .tag = "health", .summary = "Get the load history",
      .about = "Returns this server's load during the last hour, with one sample (a step) every ten seconds.",
      .gives = "200 Load"},
-    {METHOD_GET, "/v1/cluster", WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = cluster_get,
-     .query = "election", .operation = "getCluster", .tag = "cluster", .summary = "Get the cluster status",
-     .about = "Returns the nodes of the cluster in the order in which they joined, as this node sees them.",
-     .gives = "200 Cluster,404"},
-    {METHOD_POST, "/v1/cluster/tokens", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = cluster_token,
-     .operation = "makeJoinToken", .tag = "cluster", .summary = "Create a join token",
-     .about =
-         "Creates a token with which one new node can join the cluster. The token expires after an hour.",
-     .gives = "201 JoinToken,404"},
-    {METHOD_DELETE, "/v1/cluster/members/{name}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
-     .handle = cluster_remove, .operation = "removeMember", .tag = "cluster",
-     .summary = "Remove a cluster node",
-     .about = "Removes a node from the cluster. The name `self` means the node that receives the request. "
-              "The removed node keeps its copy of the database.",
-     .gives = "202,404,409"},
 
     {METHOD_GET, "/health/live", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = health_live,
      .operation = "live", .tag = "health", .summary = "Check liveness",
@@ -306,12 +291,13 @@ static const struct api_section core_api = {routes, sizeof routes / sizeof *rout
                                             core_schemas, core_examples};
 
 static const struct api_section *const sections[] = {
-    &core_api,        &backup_api,      &oauth_api,           &apps_api,       &link_check_api,
-    &credentials_api, &mail_api,        &history_api,         &user_rooms_api, &read_markers_api,
-    &threads_api,     &preferences_api, &features_api,        &reactions_api,  &typing_api,
-    &status_api,      &privacy_api,     &forward_api,         &webhooks_api,   &incoming_api,
-    &push_api,        &files_api,       &download_api,        &avatars_api,    &erasure_api,
-    &signups_api,     &unix_api,        &account_history_api, &leavers_api,    &missed_api,
+    &core_api,         &cluster_api,     &backup_api,      &oauth_api,           &apps_api,
+    &link_check_api,   &credentials_api, &mail_api,        &history_api,         &user_rooms_api,
+    &read_markers_api, &threads_api,     &preferences_api, &features_api,        &reactions_api,
+    &typing_api,       &status_api,      &privacy_api,     &forward_api,         &webhooks_api,
+    &incoming_api,     &push_api,        &files_api,       &download_api,        &avatars_api,
+    &erasure_api,      &signups_api,     &unix_api,        &account_history_api, &leavers_api,
+    &missed_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

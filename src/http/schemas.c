@@ -413,50 +413,6 @@ const char *const core_schemas[] = {
      "= public`.}"),
     ("        connections: {type: integer, format: int32, description: Open connections. Only with `metrics "
      "= public`.}"),
-    "    Cluster:",
-    "      type: object",
-    "      required: [id, epoch, clock, majority, election, coordinator, members]",
-    "      properties:",
-    "        id: {type: string, description: \"The cluster ID, which is the same on all nodes.\"}",
-    "        epoch: {type: integer, format: int64}",
-    ("        clock: {type: integer, format: int64, description: \"The database revision of the responding "
-     "node.\"}"),
-    ("        majority: {type: boolean, description: \"Whether the cluster has quorum and can accept "
-     "writes.\"}"),
-    ("        election: {enum: [stable, bully, random, rank, chain], description: \"The algorithm that "
-     "elects the coordinator.\"}"),
-    ("        coordinator: {type: string, description: \"The name of the coordinator. Empty if there is "
-     "none.\"}"),
-    "        members: {type: array, items: {$ref: '#/components/schemas/Member'}}",
-    "        chain: {type: array, items: {type: string}, description: The chain. Only with `election=true`.}",
-    ("        trouble: {type: string, description: \"A cluster problem and its remedy. Absent if there is "
-     "none.\"}"),
-    "    Member:",
-    "      type: object",
-    "      required: [name, rank, role, state, clock, lag_ms, address, http, stream, version]",
-    "      properties:",
-    "        name: {type: string}",
-    ("        rank: {type: integer, format: int32, description: \"The node number, which is the lowest that "
-     "was unused when "
-     "the node joined.\"}"),
-    "        role: {enum: [voter, standby], description: \"Voters count towards quorum. Standbys do not.\"}",
-    "        state: {enum: [coordinator, follower, joining, away]}",
-    "        clock: {type: integer, format: int64}",
-    ("        lag_ms: {type: integer, format: int64, description: \"The replication lag behind the "
-     "responding node, in "
-     "milliseconds.\"}"),
-    "        address: {type: string, description: \"The HOST:PORT for traffic between nodes.\"}",
-    "        http: {type: string, description: \"The HOST:PORT of the HTTP API. Empty if it is disabled.\"}",
-    "        stream: {type: string, description: \"The HOST:PORT of the stream protocol.\"}",
-    "        version: {type: string}",
-    "        number: {type: string, description: The node's random number. Only with `election=true`.}",
-    "        fitness:",
-    "          type: string",
-    "          description: Whether the node is fit to coordinate, or why not. Only with `election=true`.",
-    ("          x-extensible-enum: [fit, recovering, catching_up, behind, failing, hung, slow_disk, "
-     "wrong_clock]"),
-    ("        trouble: {type: string, description: \"A problem with this node and its remedy. Absent if "
-     "there is none.\"}"),
     "    Servers:",
     "      type: object",
     "      required: [servers]",

@@ -180,6 +180,12 @@ static const char *readable_ca_file(CURL *handle) {
     return file && access(file, R_OK) == 0 ? file : NULL;
 }
 
+static CURLcode note_handshake(CURL *handle, void *tls, void *context) {
+    (void)handle, (void)tls;
+    ((struct client_request *)context)->began_handshake = true;
+    return CURLE_OK;
+}
+
 static int set_up(CURL *handle, struct client_request *request) {
     char pin[PIN_SIZE];
     int failed = 0;
@@ -204,6 +210,8 @@ static int set_up(CURL *handle, struct client_request *request) {
     SET(HEADERDATA, request);
     SET(TCP_KEEPALIVE, 1L);
     if (request->proxy_header) SET(HAPROXYPROTOCOL, 1L);
+    if (request->notes_handshake) SET(SSL_CTX_FUNCTION, note_handshake);
+    if (request->notes_handshake) SET(SSL_CTX_DATA, request);
     if (request->probe_s) SET(TCP_KEEPIDLE, (long)request->probe_s);
     if (request->probe_s) SET(TCP_KEEPINTVL, (long)request->probe_s);
     if (request->body.ptr) {
@@ -246,7 +254,7 @@ int http_client_send(struct http_client *client, struct client_request *request,
     request->end = HTTP_UNREACHED;
     request->status = request->retry_after_s = request->connect_us = 0;
     request->clock[0] = request->etag[0] = request->session[0] = '\0';
-    request->replayed = false;
+    request->replayed = request->began_handshake = false;
     request->crc = -1;
     request->fault = HTTP_NONE;
     request->words[0] = request->here[0] = '\0';

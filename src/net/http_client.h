@@ -58,6 +58,7 @@ struct client_request {
     const char *certificate, *private_key; // PEM files for client authentication; may be NULL
     bool any_name;                         // skip host name verification
     bool proxy_header;                     // start a connection with the header of the PROXY protocol
+    bool notes_handshake;                  // set `began_handshake`
     const char *key;                       // pinned server key ("SHA256:..."); replaces CA verification
     unsigned connect_ms;                   // connect timeout
     unsigned answer_ms;                    // timeout of the whole request; 0 for none
@@ -79,7 +80,8 @@ struct client_request {
     bool replayed; // the server replayed the response to an earlier request with the same idempotency key
     // For on_bytes: the total body length (0 if unknown), and the bytes delivered before the current call.
     uint64_t length, taken;
-    uint32_t connect_us; // time taken to connect; 0 if a connection was reused
+    uint32_t connect_us;  // time taken to connect; 0 if a connection was reused
+    bool began_handshake; // A new TCP connection was established, even if TLS then timed out.
     // Size and ID of a database snapshot, from the Herald-Size and Herald-Image headers; 0 if absent.
     uint64_t size, image;
     int64_t crc;   // the CRC-32 of a downloaded file, from the Herald-Checksum header; -1 if absent

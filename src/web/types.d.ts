@@ -132,6 +132,7 @@ interface Cluster {
   chain?: string[];
   coordinator: string;
   members: Member[];
+  redundancy?: { summary: string };
   trouble?: string;
 }
 

@@ -3,7 +3,8 @@
 //   cluster 3f0a..., epoch 1, clock 314, coordinator s1 (stable)
 //   s1  coordinator  voter    clock 314            http://192.0.2.1:3781
 //   s2  follower     voter    clock 312, 40 ms     http://192.0.2.2:3781
-//   s3  away         standby  clock 290, 61 s      http://192.0.2.3:3781
+//   s3  away         voter    clock 290, 61 s      http://192.0.2.3:3781
+//   redundancy: An acknowledged write is on at least 2 nodes, and no more voters can fail: writes stop without s1 or s2
 //   election: The coordinator keeps its role, and the lowest rank succeeds it
 //       s1 has rank 1; s2 has rank 2; s3 is offline
 #include "cli/manage/cluster.h"
@@ -153,6 +154,8 @@ int cluster_write(const struct value *cluster, struct buf *out) {
     const struct value *member;
     while (!rc && (member = value_next(&walk)))
         rc = buf_append_text(out, "\n") || add_member(out, member) || add_replacement(out, cluster, member);
+    struct str redundancy = value_member_text(value_member(cluster, "redundancy"), "summary");
+    if (!rc && redundancy.len > 0) rc = plain_append_after(out, "\nredundancy: ", redundancy);
     return rc || add_election(out, cluster) ? -1 : 0;
 }
 
@@ -169,12 +172,15 @@ void cluster_warn_of_two_nodes(const struct value *cluster) {
     buf_free(&name);
 }
 
-enum exits cluster_read(struct api *api, bool with_election, const struct value **cluster) {
+enum exits cluster_read(struct api *api, bool with_details, const struct value **cluster) {
+    // A node of an earlier release refuses a parameter that it does not know.
+    static const char *const paths[] = {CLUSTER "?election=true&redundancy=true", CLUSTER "?election=true"};
     struct ask ask;
     enum exits outcome = EXIT_DONE;
     *cluster = NULL;
-    if (with_election) {
-        api_fill(api, &ask, "GET", CLUSTER "?election=true", (struct str){0});
+    for (size_t i = 0; with_details && outcome == EXIT_DONE && !*cluster && i < sizeof paths / sizeof *paths;
+         i++) {
+        api_fill(api, &ask, "GET", paths[i], (struct str){0});
         outcome = exchange_try_send(api, &ask, cluster);
     }
     if (outcome == EXIT_DONE && *cluster == NULL) {
@@ -369,8 +375,9 @@ static enum exits cluster_run(struct args *args) {
 
 static const struct cli_row subcommands[] = {
     {"status", "", 0, 0, "show the nodes, the coordinator and any lag", .action = status,
-     .manual = "An offline node is shown as `away`. The last lines state the election rule and the values "
-               "that it compares."},
+     .manual = "An offline node is shown as `away`. The line `redundancy` says how many nodes hold an "
+               "acknowledged write, and how many more can fail. The last lines state the election rule and "
+               "the values that it compares."},
     {"events", "", 0, 0, "print cluster events as they happen", .action = cluster_watch,
      .more = "Press Ctrl-C to stop.",
      .manual = "The events are nodes joining, leaving, going offline, coming back, or becoming a voter or a "
@@ -381,7 +388,8 @@ static const struct cli_row subcommands[] = {
              "use an admin's --user. An admin token works only while no application exists."},
     {"remove", "NODE", 1, 1, "remove a node from the cluster", .action = take_away,
      .more = "The node keeps its copy of the database and stops. To replace a node, add the new node first, "
-             "because two nodes have only one voter.\n" NEEDS_ADMIN},
+             "because two nodes have only one voter.\n" NEEDS_ADMIN,
+     .manual = "A removal is refused unless most of the remaining voters work."},
     {"transfer", "NODE", 1, 1, "make another node the coordinator", .action = transfer_run,
      .more = "The command waits for the handover.\n" NEEDS_ADMIN,
      .manual = "It reports why a handover failed. Under the election rule `stable`, the node remains the "

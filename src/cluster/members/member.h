@@ -78,11 +78,14 @@ void member_close(struct member *member); // accepts NULL
 struct member_view {
     struct roster roster;
     bool there[ROSTER_MEMBERS]; // whether each node is online, indexed like roster.members
+    // The offline nodes that run without quorum. Their `trouble` in `roster` is their current explanation.
+    bool outside[ROSTER_MEMBERS];
     uint64_t lag_ms[ROSTER_MEMBERS];
     char self[STORE_MEMBER_SIZE];
-    bool reached;  // etcd responds, so there is quorum
-    bool moves;    // the database still follows the log of another generation
-    bool has_lost; // An automatic recovery has left out nodes that have not returned.
+    bool reached;   // etcd responds, so there is quorum
+    bool moves;     // the database still follows the log of another generation
+    bool has_lost;  // An automatic recovery has left out nodes that have not returned.
+    bool etcd_runs; // This node's own etcd has been running for a few seconds.
     // Without quorum: the nodes that still answer on their cluster port, including this one.
     bool answers[ROSTER_MEMBERS];
     // A problem of the whole cluster, or empty. The problems of single nodes are in `roster`.
@@ -95,6 +98,7 @@ struct member_view {
     bool looked;                 // the other nodes have been asked for their status
     char better[ROSTER_ADDRESS]; // a node with quorum, or else with newer data; empty if none
     bool better_reached;
+    char cause[ROSTER_TROUBLE]; // see member_lost_cause
 };
 void member_look(struct member *member, struct member_view *view);
 // Lists the other online nodes, which link into a tree to relay messages (tree/cluster_peers.h). Returns
@@ -157,6 +161,7 @@ bool member_may_come(struct member *member, uint64_t generation, struct str jour
 // Writes the response to a status request from the node `who`. `run` identifies the requesting process (0 if
 // not given). `at` lists the requester's address and the node addresses that it has recently learned, as
 // HOST:PORT,... Returns -1 if out of memory.
+#define MEMBER_STANDING_ROUTE "/cluster/1/standing"
 int member_host_standing(struct member *member, const char *who, uint64_t run, struct str at,
                          struct buf *out);
 // Writes the position from which this node last recovered the cluster automatically. Returns -1 if there is none.

@@ -61,7 +61,8 @@ static bool read_standing(struct member *member, const char *address, struct str
 static int write_path(const struct member *member, struct buf *path) {
     const struct state *state = &member->state;
     size_t first = state->count - (member->reach.learned < TELLS_MOST ? member->reach.learned : TELLS_MOST);
-    int rc = buf_printf(path, "/cluster/1/standing?run=%" PRIu64 "&at=%s", member->number, member->address);
+    int rc =
+        buf_printf(path, MEMBER_STANDING_ROUTE "?run=%" PRIu64 "&at=%s", member->number, member->address);
     for (size_t i = first; i < state->count; i++) rc |= buf_printf(path, ",%s", state->others[i].address);
     return rc | buf_append(path, "", 1);
 }
@@ -127,6 +128,13 @@ static int write_known(const struct member *member, const char *who, uint64_t ru
            value_write_text(out, str_of(known->address));
 }
 
+// Writes what the other nodes need to judge this node's ports, and to explain why it is offline (member_ports.h).
+static int write_health(const struct member_view *view, struct buf *out) {
+    bool has_cause = view->trouble[0] != '\0' && view->cause[0] != '\0';
+    return buf_printf(out, ",\"id\":\"%s\",\"etcd_runs\":%d,\"trouble\":", view->self, view->etcd_runs) |
+           value_write_text(out, str_of(has_cause ? view->cause : view->trouble));
+}
+
 int member_host_standing(struct member *member, const char *who, uint64_t run, struct str at,
                          struct buf *out) {
     pthread_mutex_lock(&member->mutex);
@@ -146,7 +154,7 @@ int member_host_standing(struct member *member, const char *who, uint64_t run, s
                         ",\"clock\":%" PRIu64 ",\"revision\":%" PRIu64 ",\"reached\":%d,\"survives\":%d",
                         view->journal, view->generation, view->root, clock, revision, view->reached,
                         member->settings.survive_ms > 0) |
-             write_known(member, who, run, out) |
+             write_known(member, who, run, out) | write_health(view, out) |
              buf_printf(out, ",\"time\":%" PRId64 "}", clock_system_ms());
     pthread_mutex_unlock(&member->mutex);
     return rc;

@@ -11,6 +11,7 @@
 #include "cluster/members/member_lag.h"
 #include "cluster/members/member_leadership.h"
 #include "cluster/members/member_lease.h"
+#include "cluster/members/member_ports.h"
 #include "cluster/members/member_problems.h"
 #include "cluster/members/member_requests.h"
 #include "cluster/members/member_space.h"
@@ -102,6 +103,7 @@ struct member {
     struct clock_check clock;
     struct fitness_history fitness;
     struct setup_check setup;
+    struct port_check ports;
     struct token_times tokens;
     struct member_copies copies;
     char troubles[TROUBLE_COUNT][ROSTER_TROUBLE];
@@ -120,6 +122,7 @@ struct member {
 
     struct { // contact with a quorum
         uint64_t last_ms, looked_ms;
+        uint64_t outside_ms;        // since when other nodes have had quorum without this node, or 0
         bool lost;                  // the loss of quorum has been logged
         size_t turn;                // which address of `state.lost` to ask for its status next
         size_t learned;             // entries at the end of state.others learned without quorum

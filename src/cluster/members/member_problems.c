@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define REJOIN_MS 30000u // A working node rejoins a quorum sooner, and a blocked port is found sooner.
+
 // Appends `part` only if all of it fits.
 static void join(char text[ROSTER_TROUBLE], struct str part) {
     size_t len = strlen(text);
@@ -169,7 +171,7 @@ void member_note_url(struct member *member, const char *url) {
 static void name_silent(const struct member_view *view, char *text, size_t size) {
     size_t len = 0;
     for (size_t i = 0; i < view->roster.count && len < size; i++) {
-        if (view->answers[i] || view->roster.members[i].role == ROSTER_STANDBY) continue;
+        if (view->answers[i] || !roster_votes(&view->roster.members[i])) continue;
         len += (size_t)snprintf(text + len, size - len, "%s%s", len > 0 ? ", " : " (",
                                 view->roster.members[i].name);
     }
@@ -179,11 +181,35 @@ static void name_silent(const struct member_view *view, char *text, size_t size)
         text[0] = '\0';
 }
 
-void member_tell_lost(struct member_view *view) {
+const char *member_lost_cause(const struct member *member) {
+    static const enum member_trouble causes[] = {TROUBLE_LOST, TROUBLE_PORTS, TROUBLE_ETCD};
+    for (size_t i = 0; i < sizeof causes / sizeof *causes; i++)
+        if (member->troubles[causes[i]][0] != '\0') return member->troubles[causes[i]];
+    return "";
+}
+
+static void tell_outside(struct member_view *view) {
+    (void)snprintf(
+        view->trouble, sizeof view->trouble,
+        "the other nodes have quorum without this node, so it refuses writes: %s",
+        view->cause[0] != '\0'
+            ? "solve the problem with its etcd or ports, which herald status shows on its machine"
+            : "if this persists, as after a restore of several machines, stop this node, run herald "
+              "cluster reset, join it again, and remove its old name");
+}
+
+void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms) {
+    struct member_view *view = &member->view;
+    uint64_t *outside_ms = &member->reach.outside_ms;
+    if (!is_outside || *outside_ms == 0) *outside_ms = is_outside ? now_ms : 0;
+    if (is_outside && (view->cause[0] != '\0' || now_ms - *outside_ms >= REJOIN_MS)) {
+        tell_outside(view);
+        return;
+    }
     char names[ROSTER_TROUBLE / 4];
     unsigned voters = 0, silent = 0;
     for (size_t i = 0; i < view->roster.count; i++) {
-        bool votes = view->roster.members[i].role != ROSTER_STANDBY;
+        bool votes = roster_votes(&view->roster.members[i]);
         voters += votes;
         silent += votes && !view->answers[i];
     }

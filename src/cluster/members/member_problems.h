@@ -8,7 +8,6 @@
 #include <stdint.h>
 
 struct member;
-struct member_view;
 struct proposer;
 struct roster;
 struct roster_member;
@@ -21,8 +20,8 @@ enum member_trouble {
     TROUBLE_DIFFERS, // the voters' etcd data differs; reported by the coordinator
     TROUBLE_ROLL,    // the account database differs from that of the other nodes
     TROUBLE_ADDRESS, // the other nodes or a local proxy cannot reach this node's addresses
-    TROUBLE_VOTERS,  // a node that should vote does not; reported by the coordinator
-    TROUBLE_PORTS,   // this node cannot reach the etcd of an online voter
+    TROUBLE_VOTERS,  // a node that should vote does not, or cannot leave; reported by the coordinator
+    TROUBLE_PORTS,   // this node cannot reach a port of another node (member_ports.h)
     TROUBLE_TWIN,    // a copy of this node's data was started elsewhere
     TROUBLE_ANEW,    // a second cluster runs on this cluster's data; reported by the coordinator
     TROUBLE_DISK,    // this node's disk is slow
@@ -54,18 +53,18 @@ const struct roster_member *member_latest_clock(const struct member *member);
 // Updates what member_is_stale returns. Call it on the cluster thread.
 void member_check_lag(struct member *member, struct proposer *proposer, uint64_t now_ms);
 
-// Fills view->trouble with a description of the lost quorum, based on view->answers.
-void member_tell_lost(struct member_view *view);
+// Returns the problem of this node that would explain why it has no quorum, or an empty text.
+const char *member_lost_cause(const struct member *member);
+// Fills view.trouble with a description of the lost quorum, based on view.answers. `is_outside` means that other nodes
+// of this generation have quorum. The caller holds the mutex.
+void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms);
 
 // --- member_setup.c ----------------------------------------------------------------------------------------
 struct setup_check {              // It starts zeroed.
-    uint64_t enough_voters_ms;    // when no voter was last missing
+    uint64_t right_voters_ms;     // when no voter was last missing or leaving
     uint64_t mail_ms, version_ms; // since when each of these has differed between the nodes, or 0
-    uint64_t probe_ms;            // when the next etcd port is due
-    unsigned voters, next;        // the number of voters to probe, and whose turn it is
-    unsigned failures;            // in a row, of that voter's peer port
 };
-// Updates TROUBLE_ADDRESS, TROUBLE_VOTERS, TROUBLE_PORTS and the differences between nodes. Call it on the cluster thread.
+// Updates TROUBLE_ADDRESS, TROUBLE_VOTERS, TROUBLE_ETCD and the differences between nodes. Call it on the cluster thread.
 void member_check_setup(struct member *member, uint64_t now_ms);
 // Returns a node whose cluster address is not on loopback, or NULL.
 const struct roster_member *member_find_remote(const struct roster *roster);

@@ -86,6 +86,8 @@ void member_send_report(struct member *member, struct proposer *proposer, uint64
     // Only a voting node reports a slow disk. Any other node must remain eligible for promotion.
     bool slow = member->state.votes && now_ms < member->slow.until_ms;
     now.unfit = slow || member->stands == ETCD_WAITS || member->able.fails;
+    now.etcd_stopped = member->stands == ETCD_WAITS || member->stands == ETCD_OUSTED;
+    now.peer_port_blocked = member->ports.is_peer_port_blocked;
     if (proposer) {
         now.applied = proposer_revision(proposer, NULL);
         now.synced = proposer_synced(proposer);

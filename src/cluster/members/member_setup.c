@@ -1,17 +1,12 @@
 // Reports setups that cannot work. See member_problems.h.
 #include "cluster/members/member_private.h"
 
-#include "cluster/members/recover_decide.h"
 #include "store/signin/apps.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define PROMOTION_MS   30000u // A working node that has the database gets its vote in less time.
-#define PROBE_MS       500u   // The cluster thread waits, and must still renew its leases in time.
-#define PROBE_PAUSE_MS 2000u
-#define ROUND_PAUSE_MS 60000u
-#define PROBE_FAILURES 4u
+#define PROMOTION_MS 30000u // A working node that has the database gets its vote in less time.
 // A starting node reports its mail settings sooner than this, and a scripted change reaches every node sooner.
 #define DIFFERENCE_MS 10000u
 
@@ -55,66 +50,39 @@ static const struct roster_member *find_missing_voter(const struct member *membe
     return voters < policy_voters(&member->settings.policy, voters + candidates) ? missing : NULL;
 }
 
+static const struct roster_member *find_leaving_voter(const struct roster *roster) {
+    for (size_t i = 0; i < roster->count; i++)
+        if (roster->members[i].role == ROSTER_LEAVING && roster_votes(&roster->members[i]))
+            return &roster->members[i];
+    return NULL;
+}
+
 static void check_voters(struct member *member, uint64_t now_ms) {
     const struct roster_member *missing = member->leads.now ? find_missing_voter(member) : NULL;
+    const struct roster_member *leaving = member->leads.now ? find_leaving_voter(&member->view.roster) : NULL;
     char text[ROSTER_TROUBLE] = "";
-    if (missing == NULL) member->setup.enough_voters_ms = now_ms;
-    if (missing != NULL && now_ms - member->setup.enough_voters_ms >= PROMOTION_MS)
+    if (missing == NULL && leaving == NULL) member->setup.right_voters_ms = now_ms;
+    bool lasts = now_ms - member->setup.right_voters_ms >= PROMOTION_MS;
+    if (lasts && missing != NULL)
         (void)snprintf(
             text, sizeof text,
             "the cluster has too few voters, because %s does not become one: check that etcd is "
             "installed there and that the nodes reach each other's etcd ports, and look for \"etcd\" "
             "in that node's log",
             missing->name);
+    else if (lasts && leaving != NULL)
+        (void)snprintf(text, sizeof text,
+                       "the removal of %s waits, because all writes would stop without its vote: repair or "
+                       "remove the voters that do not work",
+                       leaving->name);
     (void)member_trouble(member, TROUBLE_VOTERS, text);
 }
 
-static bool etcd_responds(const struct member *member, const char *address) {
-    struct member_papers papers = member_papers(member);
-    struct member_get get = {.path = "/version", .most = 4096, .patience_ms = PROBE_MS};
-    return member_client_get(address, &papers, &get, NULL) == 0;
-}
-
-// A port counts as blocked only while the node's cluster port responds, which rules out a dead or overloaded machine.
-static void probe_port(struct member *member, const struct roster_member *voter, uint64_t now_ms) {
-    struct setup_check *check = &member->setup;
-    struct standing standing;
-    char address[ROSTER_ADDRESS], text[ROSTER_TROUBLE] = "";
-    bool blocked = roster_etcd_at(voter->address, 1, address) == 0 && !etcd_responds(member, address) &&
-                   member_ask_standing(member, voter->address, &standing);
-    check->failures = blocked ? check->failures + 1 : 0;
-    if (!blocked) check->next = (check->next + 1) % check->voters;
-    check->probe_ms = now_ms + (blocked || check->next > 0 ? PROBE_PAUSE_MS : ROUND_PAUSE_MS);
-    if (check->failures >= PROBE_FAILURES)
-        (void)snprintf(
-            text, sizeof text,
-            "this node cannot reach the etcd of %s at %s, so the cluster may not survive a failure: "
-            "allow the cluster port and the next two ports between all nodes",
-            voter->name, address);
-    (void)member_trouble(member, TROUBLE_PORTS, text);
-}
-
-// etcd works as long as every voter reaches the leader, so a firewall between the others shows only when the leader fails.
-static void check_ports(struct member *member, uint64_t now_ms) {
-    const struct member_view *view = &member->view;
-    struct setup_check *check = &member->setup;
-    const struct roster_member *due = NULL;
-    unsigned voters = 0;
-    for (size_t i = 0; i < view->roster.count; i++) {
-        const struct roster_member *node = &view->roster.members[i];
-        if (node->role != ROSTER_VOTER || node->unfit || !view->there[i] ||
-            strcmp(node->id, member->state.id) == 0)
-            continue;
-        if (voters++ == check->next) due = node;
-    }
-    if (check->voters != voters) {
-        check->voters = voters;
-        check->next = check->failures = 0;
-        check->probe_ms = now_ms + PROBE_PAUSE_MS;
-        (void)member_trouble(member, TROUBLE_PORTS, "");
-    } else if (due != NULL && now_ms >= check->probe_ms) {
-        probe_port(member, due, now_ms);
-    }
+// A standby needs no etcd as long as the cluster has enough voters.
+static void check_etcd(struct member *member) {
+    bool is_needed =
+        member->child != NULL || member->stands == ETCD_OUSTED || find_missing_voter(member) != NULL;
+    (void)member_trouble(member, TROUBLE_ETCD, is_needed ? member->able.why.text : "");
 }
 
 // --- differences between the nodes ------------------------------------------------------------------------
@@ -187,7 +155,7 @@ static void check_versions(struct member *member, uint64_t now_ms) {
 void member_check_setup(struct member *member, uint64_t now_ms) {
     check_addresses(member);
     check_voters(member, now_ms);
-    check_ports(member, now_ms);
+    check_etcd(member);
     check_urls(member);
     check_mail(member, now_ms);
     check_versions(member, now_ms);

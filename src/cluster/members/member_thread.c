@@ -28,6 +28,10 @@ static const struct roster_member *own_of(const struct member *member) {
     return roster_find(&member->view.roster, member->state.id);
 }
 
+static bool is_etcd_steady(const struct member *member, uint64_t now_ms) {
+    return child_uptime_ms(member->child, now_ms) >= ETCD_STEADY_MS;
+}
+
 // --- reading the cluster state from etcd ------------------------------------------------------------------
 
 struct roster_reading {
@@ -64,10 +68,17 @@ static void publish(struct member *member, const struct roster *roster, uint64_t
     member->view.election = member->election.rule;
     if (roster) member->view.looked = false;
     if (roster) member->view.trouble[0] = '\0';
+    if (roster) member->reach.outside_ms = 0;
+    member->view.etcd_runs = is_etcd_steady(member, now_ms);
+    (void)str_copy(str_of(member_lost_cause(member)), member->view.cause, sizeof member->view.cause);
     for (size_t i = 0; i < member->view.roster.count; i++) {
         struct roster_member *one = &member->view.roster.members[i];
         if (strcmp(one->id, member->state.id) == 0) member_own_trouble(member, one->trouble);
         member->view.there[i] = roster && presence_is_there(&member->presence, one->id, now_ms);
+        const char *outside =
+            roster && !member->view.there[i] ? member_outside_trouble(member, one->id) : NULL;
+        member->view.outside[i] = outside != NULL;
+        if (outside) (void)str_copy(str_of(outside), one->trouble, sizeof one->trouble);
         member->view.lag_ms[i] = lag_of(member, one->applied, now_ms);
     }
     pthread_mutex_unlock(&member->mutex);
@@ -131,8 +142,8 @@ static void play_role(struct member *member) {
     }
     if (ousted) member_remove_etcd(member); // the remaining voters have all its data
     if (ousted) member->stands = ETCD_AS_KNOWN;
-    if (wanted && !member->child && member_run_etcd(member, false, &err) != 0)
-        log_error(L_MSG("etcd failed to start"), L_STR("why", err.text));
+    if (wanted && !member->child && member_run_etcd(member, false, &member->able.why) != 0)
+        log_error(L_MSG("etcd failed to start"), L_STR("why", member->able.why.text));
     if (!wanted) member_drop_etcd(member);
     bool news = member_keep_state(member); // a node without etcd must track the voters' addresses
     if (decides == decided && !beside && (decides || !news)) return;
@@ -163,7 +174,6 @@ static bool give_up_etcd(struct member *member) {
 }
 
 static void tend_child(struct member *member, uint64_t now_ms) {
-    if (!member->child) (void)member_trouble(member, TROUBLE_ETCD, "");
     if (!member->child) return;
     enum child_state state = child_step(member->child, now_ms);
     bool waits = state == CHILD_OTHER;
@@ -171,17 +181,17 @@ static void tend_child(struct member *member, uint64_t now_ms) {
         member->stands = waits ? ETCD_WAITS : ETCD_AS_KNOWN;
         move_etcd(member);
     }
-    if (state == CHILD_WAITS && member->able.stumbled_ms == 0) member->able.stumbled_ms = now_ms;
-    if (state == CHILD_RUNS || state == CHILD_WAITS) {
-        (void)member_trouble(member, TROUBLE_ETCD, child_why(member->child)); // empty while etcd runs
+    if ((state == CHILD_WAITS || state == CHILD_ABSENT) && member->able.stumbled_ms == 0)
+        member->able.stumbled_ms = now_ms;
+    if (state == CHILD_REMOVED && give_up_etcd(member)) return; // A demotion is no fault.
+    if (state != CHILD_RUNS || (is_etcd_steady(member, now_ms) && !member->able.fails))
+        (void)err_set(&member->able.why, ERR_SYSTEM, "%s", child_why(member->child)); // empty while etcd runs
+    if (state == CHILD_RUNS || state == CHILD_WAITS || (state == CHILD_DAMAGED && give_up_etcd(member)))
         return;
-    }
-    if ((state == CHILD_REMOVED || state == CHILD_DAMAGED) && give_up_etcd(member)) return;
     if (now_ms - member->last.told_ms >= 60000 || member->last.told_ms == 0)
         log_error(L_MSG(waits ? "etcd was not started" : "etcd has exited"),
                   L_STR("why", child_why(member->child)));
     member->last.told_ms = now_ms;
-    (void)member_trouble(member, TROUBLE_ETCD, child_why(member->child));
 }
 
 // --- telling the proposer about the other nodes -----------------------------------------------------------
@@ -276,6 +286,7 @@ static bool observe(struct member *member, struct proposer *proposer, uint64_t n
     member_check_links(member);
     member_check_quorum(member);
     member_check_setup(member, now_ms);
+    member_check_ports(member, now_ms);
     if (!member->etcd) move_etcd(member);
     member_check_disk(member);
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
@@ -373,6 +384,7 @@ static void *member_thread(void *context) {
     pthread_mutex_unlock(&member->mutex);
     member_stop_checking_saved(member);
     member_stop_checking_disk(member);
+    member_stop_checking_ports(member);
     if (member->leads.lease != 0 && member->etcd)
         (void)etcd_lease_end(member->etcd, member->leads.lease, &err);
     etcd_close(member->etcd);

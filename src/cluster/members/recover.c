@@ -268,7 +268,11 @@ static void note_better(struct member *member, const struct standing *better) {
     pthread_mutex_unlock(&member->mutex);
 }
 
-static void note_answers(struct member *member, const struct standing *others, size_t count) {
+static void note_answers(struct member *member, const struct standing *others, size_t count,
+                         uint64_t now_ms) {
+    bool is_outside = false;
+    for (size_t k = 0; k < count; k++)
+        is_outside |= others[k].reached && strcmp(others[k].journal, member->state.journal) == 0;
     pthread_mutex_lock(&member->mutex);
     struct member_view *view = &member->view;
     for (size_t i = 0; i < view->roster.count; i++) {
@@ -276,7 +280,7 @@ static void note_answers(struct member *member, const struct standing *others, s
         view->answers[i] = strcmp(one->id, member->state.id) == 0;
         for (size_t k = 0; k < count; k++) view->answers[i] |= strcmp(one->address, others[k].address) == 0;
     }
-    member_tell_lost(view);
+    member_tell_lost(member, is_outside, now_ms);
     pthread_mutex_unlock(&member->mutex);
 }
 
@@ -303,7 +307,7 @@ static void look_around(struct member *member, struct proposer *proposer, uint64
         if (!told && others[count].anew) anew = member->state.others[i].address;
         count += told;
     }
-    note_answers(member, others, count);
+    note_answers(member, others, count, now_ms);
     struct outlook outlook = standing_judge(&own, others, count, now_ms - member->reach.last_ms, survive_ms);
     // Wait STANDING_PATIENCE_MS before giving up on the other nodes, because they may just be restarting.
     bool late = now_ms - member->reach.last_ms >= STANDING_PATIENCE_MS;

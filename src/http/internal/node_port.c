@@ -16,7 +16,6 @@
 
 #define JOIN      "/cluster/1/join"
 #define IMAGE     "/cluster/1/image"
-#define STANDING  "/cluster/1/standing"
 #define JOIN_MOST 4096u
 
 static void reply(struct conn *conn, unsigned status, const char *type, struct str headers, struct str body) {
@@ -174,7 +173,7 @@ static const struct node_route {
 } node_routes[] = {
     {JOIN, true, join},
     {IMAGE, false, image},
-    {STANDING, false, standing},
+    {MEMBER_STANDING_ROUTE, false, standing},
     {MEMBER_FORK_ROUTE, false, fork_position},
     {FILE_ROUTE, false, file_piece},
     {FILE_WITNESS_ROUTE, false, file_witness},

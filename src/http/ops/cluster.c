@@ -1,5 +1,7 @@
 // The routes that show the cluster status, create join tokens and remove nodes.
 #include "cluster/members/member.h"
+#include "cluster/members/member_redundancy.h"
+#include "http/api_section.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
@@ -55,7 +57,7 @@ static int put_chain(struct buf *out, const struct election *election) {
 
 static int put_member(struct buf *out, const struct member_view *view, size_t i, bool with_election) {
     const struct roster_member *member = &view->roster.members[i];
-    const char *role = member->role == ROSTER_VOTER ? "voter" : "standby";
+    const char *role = roster_votes(member) ? "voter" : "standby";
     return buf_printf(out, "%s{\"rank\":%u,\"clock\":%" PRIu64 ",\"lag_ms\":%" PRIu64, i > 0 ? "," : "",
                       member->rank, member->clock, view->lag_ms[i]) |
            put_text(out, "name", member->name) | put_text(out, "role", role) |
@@ -65,8 +67,16 @@ static int put_member(struct buf *out, const struct member_view *view, size_t i,
            (member->trouble[0] ? put_text(out, "trouble", member->trouble) : 0) | buf_append_text(out, "}");
 }
 
+static int put_redundancy(struct buf *out, const struct member_view *view) {
+    struct redundancy redundancy;
+    redundancy_of(&view->roster, view->there, &redundancy);
+    return buf_printf(out, ",\"redundancy\":{\"copies\":%zu,\"tolerated_failures\":%zu", redundancy.copies,
+                      redundancy.tolerated_failures) ||
+           put_text(out, "summary", redundancy.summary) || buf_append_text(out, "}");
+}
+
 static int put_cluster(struct buf *out, const struct member_view *view, struct proposer *proposer,
-                       bool with_election) {
+                       bool with_election, bool with_redundancy) {
     const struct roster_member *coordinator = roster_find(&view->roster, view->roster.coordinator);
     int rc = buf_printf(out, "{\"id\":\"%s\",\"epoch\":%" PRIu64 ",\"clock\":%" PRIu64 ",\"majority\":%s",
                         view->roster.journal, proposer_epoch(proposer), proposer_clock(proposer),
@@ -77,18 +87,22 @@ static int put_cluster(struct buf *out, const struct member_view *view, struct p
     for (size_t i = 0; i < view->roster.count; i++) rc |= put_member(out, view, i, with_election);
     rc |= buf_append_text(out, "]");
     if (with_election && view->election.kind == ELECTION_CHAIN) rc |= put_chain(out, &view->election);
+    if (with_redundancy && view->reached) rc |= put_redundancy(out, view);
     if (view->trouble[0]) rc |= put_text(out, "trouble", view->trouble);
     return rc | buf_append_text(out, "}");
 }
 
-void cluster_get(struct call *call) {
+static void cluster_get(struct call *call) {
     struct http_worker *worker = call->worker;
-    bool with_election;
-    if (!is_member(call) || !call_switch(call, "election", &with_election)) return;
+    bool with_election, with_redundancy;
+    if (!is_member(call) || !call_switch(call, "election", &with_election) ||
+        !call_switch(call, "redundancy", &with_redundancy))
+        return;
     struct member_view *view = malloc(sizeof *view);
     call_fresh(call);
     if (view != NULL) member_look(worker->server->member, view);
-    if (view == NULL || put_cluster(&worker->body, view, worker->proposer, with_election) != 0)
+    if (view == NULL ||
+        put_cluster(&worker->body, view, worker->proposer, with_election, with_redundancy) != 0)
         call->conn->doomed = true;
     free(view);
     call_json(call, 200);
@@ -125,7 +139,7 @@ void cluster_token(struct call *call) {
     buf_wipe(&token);
 }
 
-void cluster_remove(struct call *call) {
+static void cluster_remove(struct call *call) {
     struct err err;
     struct str name = call->conn->params[0];
     if (!is_member(call)) return;
@@ -138,3 +152,108 @@ void cluster_remove(struct call *call) {
     call_fresh(call);
     call_reply(call, 202, NULL);
 }
+
+// --- the API's description --------------------------------------------------------------------------------
+
+static const struct route routes[] = {
+    {METHOD_GET, "/v1/cluster", WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = cluster_get,
+     .query = "election redundancy", .operation = "getCluster", .tag = "cluster",
+     .summary = "Get the cluster status",
+     .about = "Returns the nodes of the cluster in the order in which they joined, as this node sees them.",
+     .gives = "200 Cluster,404"},
+    {METHOD_POST, "/v1/cluster/tokens", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = cluster_token,
+     .operation = "makeJoinToken", .tag = "cluster", .summary = "Create a join token",
+     .about =
+         "Creates a token with which one new node can join the cluster. The token expires after an hour.",
+     .gives = "201 JoinToken,404"},
+    {METHOD_DELETE, "/v1/cluster/members/{name}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
+     .handle = cluster_remove, .operation = "removeMember", .tag = "cluster",
+     .summary = "Remove a cluster node",
+     .about = "Removes a node from the cluster. The name `self` means the node that receives the request. "
+              "The removed node keeps its copy of the database.",
+     .gives = "202,404,409"},
+};
+
+static const struct openapi_parameter parameters[] = {
+    {"redundancy", "query", "{type: boolean, default: false}", "`true` adds the field `redundancy`."},
+    {"election", "query", "{type: boolean, default: false}",
+     "Add what decides the election of the coordinator."},
+    {0},
+};
+
+static const char *const schemas[] = {
+    "    Cluster:",
+    "      type: object",
+    "      required: [id, epoch, clock, majority, election, coordinator, members]",
+    "      properties:",
+    "        id: {type: string, description: \"The cluster ID, which is the same on all nodes.\"}",
+    "        epoch: {type: integer, format: int64}",
+    ("        clock: {type: integer, format: int64, description: \"The database revision of the responding "
+     "node.\"}"),
+    ("        majority: {type: boolean, description: \"Whether the cluster has quorum and can accept "
+     "writes.\"}"),
+    ("        election: {enum: [stable, bully, random, rank, chain], description: \"The algorithm that "
+     "elects the coordinator.\"}"),
+    ("        coordinator: {type: string, description: \"The name of the coordinator. Empty if there is "
+     "none.\"}"),
+    "        members: {type: array, items: {$ref: '#/components/schemas/Member'}}",
+    "        chain: {type: array, items: {type: string}, description: The chain. Only with `election=true`.}",
+    "        redundancy:",
+    "          type: object",
+    "          description: What the next failure would do. Only with `redundancy=true` and quorum.",
+    "          required: [copies, tolerated_failures, summary]",
+    "          properties:",
+    "            copies:",
+    "              type: integer",
+    "              format: int32",
+    "              description: An acknowledged write is on at least this many nodes.",
+    "            tolerated_failures:",
+    "              type: integer",
+    "              format: int32",
+    "              description: How many more voters can fail, whichever they are, without stopping writes.",
+    "            summary: {type: string, description: Both figures in one sentence.}",
+    ("        trouble: {type: string, description: \"A cluster problem and its remedy. Absent if there is "
+     "none.\"}"),
+    "    Member:",
+    "      type: object",
+    "      required: [name, rank, role, state, clock, lag_ms, address, http, stream, version]",
+    "      properties:",
+    "        name: {type: string}",
+    ("        rank: {type: integer, format: int32, description: \"The node number, which is the lowest that "
+     "was unused when "
+     "the node joined.\"}"),
+    "        role: {enum: [voter, standby], description: \"Voters count towards quorum. Standbys do not.\"}",
+    "        state: {enum: [coordinator, follower, joining, away]}",
+    "        clock: {type: integer, format: int64}",
+    ("        lag_ms: {type: integer, format: int64, description: \"The replication lag behind the "
+     "responding node, in "
+     "milliseconds.\"}"),
+    "        address: {type: string, description: \"The HOST:PORT for traffic between nodes.\"}",
+    "        http: {type: string, description: \"The HOST:PORT of the HTTP API. Empty if it is disabled.\"}",
+    "        stream: {type: string, description: \"The HOST:PORT of the stream protocol.\"}",
+    "        version: {type: string}",
+    "        number: {type: string, description: The node's random number. Only with `election=true`.}",
+    "        fitness:",
+    "          type: string",
+    "          description: Whether the node is fit to coordinate, or why not. Only with `election=true`.",
+    ("          x-extensible-enum: [fit, recovering, catching_up, behind, failing, hung, slow_disk, "
+     "wrong_clock]"),
+    ("        trouble: {type: string, description: \"A problem with this node and its remedy. Absent if "
+     "there is none.\"}"),
+    NULL,
+};
+
+static const struct openapi_example examples[] = {
+    {"Cluster", NULL,
+     "{id: CLUSTER_ID, epoch: 1, clock: 42, majority: true, election: stable, coordinator: node1, members: "
+     "[{name: node1, rank: 1, role: voter, state: coordinator, clock: 42, lag_ms: 0, address: "
+     "'192.0.2.1:3782', http: '192.0.2.1:3781', stream: '192.0.2.1:3780', version: 0.4.0}]}"},
+    {"JoinToken", NULL, "{token: TOKEN}"},
+    {0},
+};
+
+const struct api_section cluster_api = {.routes = routes,
+                                        .count = sizeof routes / sizeof *routes,
+                                        .parameters = parameters,
+                                        .schemas = schemas,
+                                        .examples = examples};

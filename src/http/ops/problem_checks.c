@@ -471,20 +471,31 @@ static void check_connections(const struct problem_checks *checks) {
 // Without quorum, nothing is known about the other nodes.
 static void check_nodes(struct problem_checks *checks) {
     const struct member_view *view = checks->view;
-    char cause[LISTED_TEXT_SIZE] = "";
+    const struct roster_member *outside = NULL;
+    char names[LISTED_TEXT_SIZE / 2] = "", cause[LISTED_TEXT_SIZE + ROSTER_TROUBLE] = "";
     unsigned count = 0;
     for (size_t i = 0; view != NULL && view->reached && i < view->roster.count; i++) {
-        size_t len = strlen(cause);
+        size_t len = strlen(names);
         if (view->there[i]) continue;
-        (void)snprintf(cause + len, sizeof cause - len, "%s%s", count++ > 0 ? ", " : "",
-                       view->roster.members[i].name);
+        if (view->outside[i] && outside == NULL)
+            outside = &view->roster.members[i];
+        else
+            (void)snprintf(names + len, sizeof names - len, "%s%s", count++ > 0 ? ", " : "",
+                           view->roster.members[i].name);
     }
+    if (count > 0)
+        (void)snprintf(cause, sizeof cause, "%s %s not responded%s", names, count == 1 ? "has" : "have",
+                       outside != NULL ? "; " : "");
     size_t end = strlen(cause);
-    (void)snprintf(cause + end, sizeof cause - end, " %s not responded", count == 1 ? "has" : "have");
-    bool offline = has_lasted(checks, LISTED_OFFLINE, count > 0, CLUSTER_DELAY_MS);
+    if (outside != NULL)
+        (void)snprintf(cause + end, sizeof cause - end, "%s runs without quorum, and reports \"%s\"",
+                       outside->name, outside->trouble);
+    bool offline = has_lasted(checks, LISTED_OFFLINE, cause[0] != '\0', CLUSTER_DELAY_MS);
     report(LISTED_OFFLINE, offline && !is_ignored(checks, LISTED_OFFLINE), cause,
-           "start the node; if it is lost for good, first add its replacement, and then run herald cluster "
-           "remove NODE" LISTED_AS_ADMIN);
+           count == 0
+               ? "follow that report, and run herald status on the node's machine for the details"
+               : "start the node; if it is lost for good, first add its replacement, and then run herald "
+                 "cluster remove NODE" LISTED_AS_ADMIN);
 }
 
 static void check_two_nodes(struct problem_checks *checks) {

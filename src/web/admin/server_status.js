@@ -11,10 +11,10 @@ export const isUnfit = ({ state, fitness = "fit" }) =>
   state !== "away" && !["fit", "recovering", "catching_up"].includes(fitness);
 
 /** @param {string[]} names */
-const listed = (names, word = "or") => names.join(", ").replace(/, ([^,]*)$/, ` ${word} $1`);
+const listed = (names) => names.join(", ").replace(/, ([^,]*)$/, " and $1");
 
-// Returns [problem, consequence, remedy], or null if the cluster is healthy. The problem is empty if there is
-// only a risk.
+// Returns [problem, consequence, remedy]. The problem is empty if the cluster is healthy. The result is null if an
+// older node reports nothing about it.
 /** @param {Cluster | null} cluster @returns {[string, string, string] | null} */
 function trouble(cluster) {
   if (!cluster || cluster.members.length === 1) {
@@ -26,29 +26,25 @@ function trouble(cluster) {
         : "Keep a backup, or run heraldd with --cluster on three machines so that any one can fail.",
     ];
   }
-  const deciding = cluster.members.filter(({ role }) => role === "voter");
-  const away = cluster.members.filter(({ state }) => state === "away").map((one) => one.name);
-  const there = deciding.filter(({ state }) => state !== "away").map((one) => one.name);
-  const spare = there.length - Math.floor(deciding.length / 2) - 1;
+  const away = cluster.members.filter(({ state }) => state === "away");
+  const redundancy = cluster.redundancy ? sentence(cluster.redundancy.summary) : "";
   const ill = cluster.members.find((one) => one.trouble && one.state !== "away");
   // The server's messages already include the remedy.
   if (!cluster.majority) return ["The cluster has no quorum.", sentence(cluster.trouble ?? "writes are unavailable"), ""];
-  if (cluster.trouble) return [sentence(cluster.trouble), "", ""];
+  if (cluster.trouble) return [sentence(cluster.trouble), "", redundancy];
   // A lasting problem, such as a missing mail option, must not hide an outage.
   if (ill && (isUnfit(ill) || !away.length))
-    return [`${ill.name} ${isUnfit(ill) ? "is unfit" : "has a problem"}.`, sentence(ill.trouble ?? ""), ""];
+    return [`${ill.name} ${isUnfit(ill) ? "is unfit" : "has a problem"}.`, sentence(ill.trouble ?? ""), redundancy];
   if (away.length) {
+    const reports = away.flatMap(({ name, trouble }) => (trouble ? [`${name} reported: ${sentence(trouble)}`] : []));
     return [
-      `${listed(away, "and")} ${away.length > 1 ? "are" : "is"} offline.`,
-      spare > 0
-        ? "The cluster still works."
-        : `The cluster still works. If ${listed(there)} also fails, accounts become read-only.`,
-      "Check that the machine is on, and run systemctl start herald there. If it is permanently lost, first add a new node, and then remove the lost one here.",
+      `${listed(away.map(({ name }) => name))} ${away.length > 1 ? "are" : "is"} offline.`,
+      ["The cluster still works.", redundancy, ...reports].join(" "),
+      "If Herald does not run there, check that the machine is on, and run systemctl start herald. If it is permanently lost, first add a new node, and then remove the lost one here.",
     ];
   }
-  return spare > 0
-    ? null
-    : ["", `If ${listed(there)} fails, accounts become read-only.`, "Add a node: a cluster of three tolerates one failure."];
+  const remedy = cluster.members.length < 3 ? "Add a node: a cluster of three tolerates one failure." : "";
+  return redundancy || remedy ? ["", redundancy, remedy] : null;
 }
 
 // Converts a 404 response to null.
@@ -73,15 +69,16 @@ function read(herald, path) {
   });
 }
 
+// A load balancer may choose an older node, which refuses the parameters that it does not know.
+/** @param {Herald} herald @param {string[]} parameters @returns {Promise<any>} */
+const readCluster = (herald, parameters) =>
+  read(herald, `/v1/cluster${parameters.length ? "?" : ""}${parameters.join("&")}`).catch((why) => {
+    if (why instanceof Refused && why.status === 400 && parameters.length) return readCluster(herald, parameters.slice(0, -1));
+    throw why;
+  });
+
 /** @param {Herald} herald @returns {Promise<Cluster | null>} Null if the server is not in a cluster. */
-export const clusterOf = (herald) =>
-  perhaps(
-    read(herald, "/v1/cluster?election=true").catch((why) => {
-      // A load balancer may choose an older node, which refuses the parameter.
-      if (why instanceof Refused && why.status === 400) return read(herald, "/v1/cluster");
-      throw why;
-    }),
-  );
+export const clusterOf = (herald) => perhaps(readCluster(herald, ["election=true", "redundancy=true"]));
 
 // Fetches the state of all servers. Flags the Servers tab if there is a problem or this server is
 // unreachable.

@@ -113,7 +113,7 @@ def test_a_blocked_etcd_port_between_followers_is_reported_until_it_opens(start,
         change_rule("add")
         cluster = kind(start, tmp_path, machines)
         nodes = cluster.found(), cluster.join(), cluster.join()
-        await_status(cluster, 0, f"cannot reach the etcd of s3 at {cluster.options[2]['cluster']}:3783", 90)
+        await_status(cluster, 0, f"cannot reach s3 ({cluster.options[2]['cluster']}) on port 3783", 90)
         change_rule("delete")
         await_status(cluster, 0, "problems: none")
-        assert [node.count_log("cannot reach the etcd of") > 0 for node in nodes] == [False, True, False]
+        assert [node.count_log("this node cannot reach") > 0 for node in nodes] == [False, True, False]

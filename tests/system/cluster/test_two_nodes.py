@@ -31,7 +31,8 @@ def test_the_only_voter_is_named_and_cannot_be_removed(start, tmp_path):
     cluster = pair(start, tmp_path)
     done = command(cluster, "status")
     assert ONE_VOTER in done.stderr and "voters = 2" in done.stderr, done
-    assert [line.split()[0] for line in done.stdout.splitlines()] == ["cluster", "s1", "s2", "election:", "s1"], done
+    first_words = [line.split()[0] for line in done.stdout.splitlines()]
+    assert first_words == ["cluster", "s1", "s2", "redundancy:", "election:", "s1"], done
     done = command(cluster, "transfer", "s2")
     assert (done.returncode, done.stdout) == (DONE, "s2 is the coordinator\n") and ONE_VOTER in done.stderr, done
     for words in (["leave"], ["remove", "s1"]):

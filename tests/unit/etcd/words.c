@@ -95,6 +95,8 @@ static void its_last_words_decide(void **state) {
         CHILD_WAITS);
     assert_string_equal(
         why, "the disk is full: etcd restarts when space is available: write: no space left on device");
+    assert_int_equal(end("panic: write wal: read-only file system", 2 << 8, why), CHILD_WAITS);
+    assert_non_null(strstr(why, "the disk is read-only"));
     assert_int_equal(end("panic: tocommit(9) is out of range", 2 << 8, why), CHILD_DAMAGED);
     assert_int_equal(
         end("{\"level\":\"error\",\"msg\":\"x\",\"error\":\"new\",\"stacktrace\":\"gopanic\"}", 1 << 8, why),

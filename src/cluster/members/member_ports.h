@@ -1,0 +1,41 @@
+// Checks that this node reaches the ports of the other nodes. etcd works as long as one side of each pair can connect,
+// so a firewall would otherwise show only when a machine fails. The probes of a round run concurrently, and the
+// cluster thread never waits for them.
+//
+// Rules:
+//  1. A probe succeeds once it has a TCP connection. The kernel accepts that also for an overloaded process.
+//  2. The cluster port must be open on every node that is online and ready. The two ports of etcd must be open on every
+//     working voter, and on every node that responds that its etcd runs, because presence is unknown without quorum.
+//  3. A port counts as blocked once its probes have failed for longer than a dead node can count as online.
+//  4. The probe of the cluster port requests the node's status. A node that is offline but responds runs without
+//     quorum, and its response explains why.
+#pragma once
+
+#include "cluster/members/member_roster.h"
+#include "cluster/members/member_state.h"
+
+#define NODE_PORTS 3 // the cluster port, etcd's peer port and etcd's client port
+
+struct member;
+
+struct port_check { // It starts zeroed.
+    struct probed_node {
+        char address[ROSTER_ADDRESS];
+        uint64_t failing_ms[NODE_PORTS]; // since when each port has failed, or 0
+        char id[STORE_MEMBER_SIZE];      // This field and the next two are from the latest response.
+        char trouble[ROSTER_TROUBLE];
+        bool etcd_runs;
+    } nodes[STATE_OTHERS];
+    size_t count;
+    struct probe_round *round; // NULL between two rounds
+    uint64_t ended_ms;         // when the latest round ended
+    size_t expected;           // the number of ports that the roster required at its start
+    bool is_failing;           // A probe of the latest round has failed.
+    bool is_peer_port_blocked; // etcd's peer port of another node is blocked.
+};
+
+// Starts or continues a round of probes, and updates TROUBLE_PORTS. Call these functions on the cluster thread.
+void member_check_ports(struct member *member, uint64_t now_ms);
+// Returns the explanation of a node that runs without quorum (rule 4), or NULL.
+const char *member_outside_trouble(const struct member *member, const char *id);
+void member_stop_checking_ports(struct member *member);

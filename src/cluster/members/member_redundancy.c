@@ -1,0 +1,35 @@
+// The redundancy of a cluster. See member_redundancy.h.
+#include "cluster/members/member_redundancy.h"
+
+#include "cluster/members/member_coordinator.h"
+
+#include <stdio.h>
+#include <string.h>
+
+void redundancy_of(const struct roster *roster, const bool *online, struct redundancy *redundancy) {
+    char names[ROSTER_TROUBLE / 2] = "", copies[48] = "may be on only 1 node", failures[ROSTER_TROUBLE - 96];
+    size_t voters = 0, working = 0;
+    bool is_blocked = false;
+    for (size_t i = 0; i < roster->count; i++) {
+        const struct roster_member *member = &roster->members[i];
+        size_t len = strlen(names);
+        voters += roster_votes(member);
+        if (!voter_works(member, online[i])) continue;
+        (void)snprintf(names + len, sizeof names - len, "%s%s", working++ > 0 ? " or " : "", member->name);
+        is_blocked |= member->peer_port_blocked;
+    }
+    size_t quorum = voters / 2 + 1, spare = working > quorum ? working - quorum : 0;
+    if (quorum > 1) (void)snprintf(copies, sizeof copies, "is on at least %zu nodes", quorum);
+    if (spare == 0)
+        (void)snprintf(failures, sizeof failures, "and no more voters can fail: writes stop without %s",
+                       names);
+    else if (is_blocked)
+        (void)snprintf(failures, sizeof failures,
+                       "but a port is blocked, so the next failure may stop writes");
+    else
+        (void)snprintf(failures, sizeof failures, "and %zu more %s can fail without stopping writes", spare,
+                       spare == 1 ? "voter" : "voters");
+    *redundancy = (struct redundancy){.copies = quorum, .tolerated_failures = is_blocked ? 0 : spare};
+    (void)snprintf(redundancy->summary, sizeof redundancy->summary, "An acknowledged write %s, %s", copies,
+                   failures);
+}

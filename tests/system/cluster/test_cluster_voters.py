@@ -1,0 +1,212 @@
+"""A fault or a removal never costs the cluster its quorum or the second copy of a write, and the status says what is left."""
+
+import os
+import re
+import shutil
+import signal
+import subprocess
+
+import pytest
+from herald_harness import Http, admin, binary, eventually
+from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
+from herald_harness.cluster_admin import addresses, at_home, await_status, remove, status_of
+from herald_harness.command import DONE, REFUSED, herald_run, url
+from herald_harness.earlier import LEVEL_27, earlier
+from herald_harness.faults import Spread
+from herald_harness.network import network
+from herald_harness.places import Volume
+
+pytestmark = needs_etcd
+
+TWO_COPIES = "redundancy: An acknowledged write is on at least 2 nodes, "
+ONE_MORE = TWO_COPIES + "and 1 more voter can fail without stopping writes\n"
+NO_MORE = TWO_COPIES + "and no more voters can fail: writes stop without "
+
+
+def in_order(cluster, count=3, **options):
+    """Starts nodes one after another, so that node 0 is s1, and waits for three voters."""
+    cluster.found(**options)
+    for number in range(1, count):
+        cluster.join(cluster.token if number < 3 else cluster.new_token(), **options)
+    cluster.await_voters(3)
+    cluster.await_ready()
+    return cluster
+
+
+def cluster_status(cluster, number):
+    return herald_run(cluster.folder, "cluster", "status", "--server", url(cluster.members[number])).stdout
+
+
+def await_cluster_status(cluster, number, text):
+    eventually(lambda: text in cluster_status(cluster, number), lambda: f"{text} in:\n{cluster_status(cluster, number)}")
+
+
+def signal_etcd(node, number):
+    (etcd,) = node.children()
+    os.kill(etcd, number)
+
+
+def assert_kept_vote(*nodes):
+    for node in nodes:
+        assert node.count_log("now a standby|abandoning this node's etcd") == 0, node.log_text()
+
+
+def test_a_removal_is_refused_while_the_remaining_voters_would_have_no_quorum(start, tmp_path):
+    cluster = in_order(Cluster(start, tmp_path))
+    await_cluster_status(cluster, 0, ONE_MORE)
+    with Http(cluster.members[0]) as http:
+        assert "redundancy" not in http.get("/v1/cluster?election=true").json
+        figures = http.get("/v1/cluster?redundancy=true").json["redundancy"]
+    assert (figures["copies"], figures["tolerated_failures"]) == (2, 1)
+    cluster.kill(1)
+    await_cluster_status(cluster, 0, NO_MORE + "s1 or s3\n")
+    for name in "s1", "s3":
+        done = at_home(cluster, 0, "remove", name)
+        assert done.returncode == REFUSED and "s2 is offline" in done.stderr and "repair or remove s2" in done.stderr, done
+    Writer(cluster, "writer").make("ann")
+    assert at_home(cluster, 0, "remove", "s2").returncode == DONE
+    await_cluster_status(cluster, 0, "redundancy: An acknowledged write may be on only 1 node, and no more voters can fail")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("names", [("s3", "s2"), ("s2", "s3"), ("s1", "s2")], ids="-".join)
+def test_two_of_three_voters_can_be_removed_at_once(start, tmp_path, names):
+    cluster = in_order(Cluster(start, tmp_path), voters=2)
+    (last,) = {"s1", "s2", "s3"} - set(names)
+    remaining = cluster.members[cluster.number_of(last)]
+    headers = {"Authorization": "Bearer " + admin(remaining)}
+    for name in names:
+        assert ask(remaining, "DELETE", f"/v1/cluster/members/{name}", headers=headers)[0] == 202
+    for number, node in enumerate(cluster.members):
+        if node is not remaining:
+            assert node.wait_exit() == 0
+            cluster.members[number] = None
+    Writer(cluster, "writer").make("ann")
+    assert list(addresses(cluster)) == [last]
+
+
+@pytest.mark.long
+def test_the_other_dead_voter_is_demoted_when_one_of_five_is_removed(start, tmp_path):
+    cluster = Cluster(start, tmp_path)
+    cluster.found(voters=5)
+    for _ in range(4):
+        cluster.join(cluster.new_token(), voters=5)
+    cluster.await_voters(5)
+    for number in 1, 2:
+        cluster.kill(number)
+    await_cluster_status(cluster, 0, "on at least 3 nodes, and no more voters can fail")
+    remove(cluster, "s2")
+    await_cluster_status(cluster, 0, ONE_MORE)
+    assert_kept_vote(*cluster.living())
+
+
+@pytest.mark.long
+def test_a_replacement_without_etcd_is_named_and_takes_no_other_vote(start, tmp_path):
+    with network(4) as machines:
+        cluster = in_order(Spread(start, tmp_path, machines))
+        cluster.kill(2)
+        token = cluster.new_token()
+        options = cluster.options_at(machines[3]) | {"data": tmp_path / "fourth", "etcd": tmp_path / "absent"}
+        start(**options, join_file=token)
+        remove(cluster, "s3")
+        await_status(cluster, 0, "etcd is not installed: install the package etcd-server", 60)
+        await_status(cluster, 0, "too few voters, because s4 does not become one", 60)
+        await_cluster_status(cluster, 0, NO_MORE + "s1 or s2\n")
+        assert_kept_vote(*cluster.living())
+        for other in machines[1:]:
+            machines[0].lose(other)
+        assert ask(cluster.members[0], "POST", "/v1/identities", {"login": "ann"}, seconds=30)[0] == 503
+
+
+@pytest.mark.long
+def test_the_other_nodes_name_the_read_only_disk_of_a_voter(start, tmp_path):
+    cluster, disk = Cluster(start, tmp_path), start.keep(Volume(tmp_path / "third", "400m"))
+    cluster.found()
+    cluster.join()
+    third = cluster.join(data=disk.directory, under=disk.under)
+    cluster.await_voters(3)
+    # Open files prevent a remount, so the disk turns read-only only for an etcd that starts later.
+    etcd_folder = disk.directory / "cluster" / "etcd"
+    disk.run("mount", "--no-mtab", "--bind", "-o", "ro", etcd_folder, etcd_folder)
+    signal_etcd(third, signal.SIGKILL)
+    await_status(cluster, 0, 's3 runs without quorum, and reports "the disk is read-only', 60)
+    assert "start the node" not in status_of(cluster, 0)
+    await_cluster_status(cluster, 1, NO_MORE + "s1 or s2\n")
+    disk.run("umount", "--no-mtab", etcd_folder)
+    await_cluster_status(cluster, 1, ONE_MORE)
+    eventually(lambda: "read-only" not in status_of(cluster, 0), "the problem ends")
+    assert_kept_vote(*cluster.members)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("port", [3782, 3783, 3784])
+@pytest.mark.parametrize("direction", ["to", "from"])
+def test_a_port_that_is_blocked_in_one_direction_is_named_until_it_opens(start, tmp_path, port, direction):
+    with network(3) as machines:
+        def change_rules(action):
+            for machine in machines[:2]:
+                source, target = (machine, machines[2]) if direction == "to" else (machines[2], machine)
+                rule = f"ip rule {action} to {target.address} ipproto tcp dport {port} blackhole"
+                subprocess.run([*source.under, *rule.split()], check=True)
+        cluster = in_order(Spread(start, tmp_path, machines))
+        change_rules("add")
+        name, machine = ("s3", machines[2]) if direction == "to" else ("s1", machines[0])
+        await_status(cluster, 0, f"cannot reach {name} ({machine.address}) on port {port}", 60)
+        if port == 3783:
+            eventually(lambda: re.search("a port is blocked|no more voters", cluster_status(cluster, 0)), "no failure is safe")
+        change_rules("delete")
+        await_status(cluster, 0, "problems: none", 60)
+        assert_kept_vote(*cluster.members)
+
+
+@pytest.mark.long
+def test_a_restored_machine_that_is_ahead_of_the_others_is_told_how_to_rejoin(start, tmp_path):
+    cluster = in_order(Cluster(start, tmp_path))
+    writer = Writer(cluster, "writer")
+    for number, node in enumerate(cluster.members):
+        for count in range(30):
+            writer.make(f"user{number}x{count}")
+        cluster.await_same()
+        node.halt()
+        signal_etcd(node, signal.SIGSTOP)
+        subprocess.run(["cp", "-a", "--sparse=always", cluster.options[number]["data"], tmp_path / f"copy{number}"], check=True)
+        signal_etcd(node, signal.SIGCONT)
+        node.signal(signal.SIGCONT)
+    for number in range(3):
+        cluster.kill(number)
+        shutil.rmtree(cluster.options[number]["data"])
+        (tmp_path / f"copy{number}").rename(cluster.options[number]["data"])
+    for number in 0, 1:
+        cluster.back(number)
+    writer.make("restored")
+    third = cluster.back(2)
+    for number in 2, 0:
+        await_status(cluster, number, "stop this node, run herald cluster reset, join it again", 90)
+    assert "cannot reach" not in status_of(cluster, 0)
+    third.stop()
+    cluster.members[2] = None
+    assert at_home(cluster, 2, "reset").returncode == DONE
+    cluster.back(2, join_file=cluster.new_token())
+    remove(cluster, "s3")
+    await_cluster_status(cluster, 0, ONE_MORE)
+    await_status(cluster, 0, "problems: none")
+
+
+@pytest.mark.long
+def test_nodes_of_0_5_0_and_new_nodes_show_the_status_and_remove_each_other(start, tmp_path):
+    cluster, old = Cluster(start, tmp_path), earlier(LEVEL_27)
+    cluster.found(program=old)
+    for program in binary(), old, binary(), binary():
+        cluster.join(cluster.new_token(), program=program)
+    cluster.await_voters(3)
+    assert "election: " in cluster_status(cluster, 0) and "redundancy" not in cluster_status(cluster, 0)
+    # The old coordinator removes a new voter and then itself. A new coordinator removes the last old voter.
+    for number in 1, 0, 2:
+        cluster.await_voters(3)
+        await_cluster_status(cluster, 4, ONE_MORE)
+        done = at_home(cluster, 4, "remove", f"s{number + 1}")
+        assert done.returncode == DONE, done
+        assert cluster.members[number].wait_exit() == 0
+        cluster.members[number] = None
+        Writer(cluster, "writer").make(f"after{number}")
+    assert not any(node.count_log("cannot reach s") for node in cluster.living())
