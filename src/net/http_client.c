@@ -191,6 +191,7 @@ static int set_up(CURL *handle, struct client_request *request) {
     int failed = 0;
 #define SET(option, value) (failed |= curl_easy_setopt(handle, CURLOPT_##option, (value)) != CURLE_OK)
     SET(NOSIGNAL, 1L);
+    SET(QUICK_EXIT, 1L); // A request that times out must not wait for the name resolver.
     SET(PROXY, "");
     SET(PROTOCOLS_STR, "http,https");
     SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);

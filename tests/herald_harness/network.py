@@ -61,6 +61,19 @@ class Machine:
         _ip("route", "replace", "blackhole", other.address, under=self.under)
         self.lost.add(other)
 
+    @contextlib.contextmanager
+    def dropping(self, other, *ports):
+        """Silently drops the packets from this machine to these TCP ports of the other one, as a firewall does."""
+        nobody = self.address.rpartition(".")[0] + ".253"
+        _ip("neighbour", "replace", nobody, "lladdr", "02:00:00:00:00:fd", "dev", "eth0", under=self.under)
+        _ip("route", "replace", "default", "via", nobody, "table", "100", under=self.under)
+        rules = [("to", other.address, "ipproto", "tcp", "dport", str(port), "lookup", "100") for port in ports]
+        for rule in rules:
+            _ip("rule", "add", *rule, under=self.under)
+        yield
+        for rule in rules:
+            _ip("rule", "delete", *rule, under=self.under)
+
     def mend(self):
         _ip("link", "set", self.port, "up")
         while self.lost:

@@ -9,7 +9,8 @@
 //
 // A state has no coordinator and no clock. In each state, every online node decides as the coordinator, which covers
 // all election rules, and every offline voter is tried as the one that has exceeded replace_after. The model leaves out
-// `survive`, recovery, and the seconds in which a dead node still counts as online.
+// `survive`, recovery, the seconds in which a dead node still counts as online, and the moment between the removal of
+// a node from etcd and the change of its record.
 //
 // The optional argument is a smaller number of nodes. A failure prints a shortest sequence of events that causes it.
 #include "cluster/members/member_coordinator.h"
@@ -24,7 +25,8 @@
 #define REPLACE_AFTER_MS 300000u
 #define SETTLE_STEPS     20 // more decisions than any cluster needs
 
-enum role { ABSENT, STANDBY, LEARNER, VOTER, LEAVING_VOTER, LEAVING, ROLES };
+// A node is PROMOTED if etcd has given it a vote, and the coordinator has failed to record that.
+enum role { ABSENT, STANDBY, LEARNER, PROMOTED, VOTER, LEAVING_VOTER, LEAVING, ROLES };
 enum health {
     HEALTHY,
     DEAD,
@@ -34,7 +36,8 @@ enum health {
     DIVERGED, // a voter whose etcd data differs
     HEALTHS
 };
-static const char *const role_names[] = {"", "standby", "learner", "voter", "leaving voter", "leaving"};
+static const char *const role_names[] = {"",      "standby",       "learner", "voting learner",
+                                         "voter", "leaving voter", "leaving"};
 static const char *const health_names[] = {"", " (dead)", " (broken)", " (unfit)", " (slow)", " (diverged)"};
 static const unsigned policies[] = {1, 2, 3, 5};
 enum { POLICIES = sizeof policies / sizeof *policies };
@@ -62,11 +65,11 @@ static unsigned long decisions;
 // --- states -----------------------------------------------------------------------------------------------
 
 static bool votes(struct node node) {
-    return node.role == VOTER || node.role == LEAVING_VOTER;
+    return node.role == PROMOTED || node.role == VOTER || node.role == LEAVING_VOTER;
 }
 
 static bool stays(struct node node) {
-    return node.role == STANDBY || node.role == LEARNER || node.role == VOTER;
+    return node.role >= STANDBY && node.role <= VOTER;
 }
 
 static bool is_online(struct node node) {
@@ -94,7 +97,7 @@ static bool is_faulty(struct node node) {
 }
 
 static bool is_changing(struct node node) {
-    return node.role == LEARNER || node.role == LEAVING_VOTER || node.role == LEAVING;
+    return node.role != ABSENT && node.role != STANDBY && node.role != VOTER;
 }
 
 static bool is_diverged(struct node node) {
@@ -194,7 +197,7 @@ static bool online[ROSTER_MEMBERS];
 // Fills the roster with what the nodes have reported. Only the fields that this function sets ever change.
 static void describe(const struct state *state) {
     static const enum roster_role roles[] = {
-        0, ROSTER_STANDBY, ROSTER_LEARNER, ROSTER_VOTER, ROSTER_LEAVING, ROSTER_LEAVING};
+        0, ROSTER_STANDBY, ROSTER_LEARNER, ROSTER_LEARNER, ROSTER_VOTER, ROSTER_LEAVING, ROSTER_LEAVING};
     roster.count = presence.count = 0;
     for (size_t i = 0; i < NODES; i++) {
         struct node node = state->nodes[i];
@@ -267,6 +270,9 @@ static void follow_coordinators(const struct state *state) {
         if (!can_coordinate(i) || !decide_step(state, i, &step)) continue;
         check_decision(state, &step);
         reach(step);
+        size_t at = step.number - 1u;
+        if (step.state.nodes[at].role == VOTER)
+            reach(step_to(with(*state, at, PROMOTED, HEALTHY), "the promotion of s# is interrupted", at));
     }
 }
 
@@ -291,13 +297,16 @@ static void follow_removals(const struct state *state) {
     for (size_t i = 0; i < roster.count; i++) {
         size_t at = roster.members[i].rank - 1;
         struct node node = state->nodes[at];
-        if (!stays(node)) continue;
+        if (node.role != STANDBY && node.role != VOTER) continue; // The removal of a learner is postponed.
         struct step step = step_to(with(*state, at, is_voter(node) ? LEAVING_VOTER : LEAVING, node.health),
                                    "an admin asks to remove s#", at);
-        bool is_safe = count(&step.state, is_working_voter) * 2 > count(&step.state, is_voter);
         bool is_allowed = check_removal(&roster, online, &roster.members[i], NULL) == 0;
-        if (is_allowed && !is_safe) fail("a removal leaves the working voters without a majority", &step, 1);
-        if (is_safe && !is_allowed) fail("a harmless removal is refused", &step, 1);
+        size_t voters = count(&step.state, is_voter);
+        if (is_allowed && (!has_quorum(&step.state) || count(&step.state, is_working_voter) * 2 <= voters))
+            fail("a removal leaves the working voters without a majority", &step, 1);
+        bool is_harmless = !casts_vote(node) || (count(state, is_faulty) == 0 && voters > 0);
+        if (!is_allowed && is_harmless && count(state, is_changing) == 0)
+            fail("a harmless removal is refused", &step, 1);
         if (is_allowed) reach(step);
     }
 }
@@ -338,7 +347,7 @@ static void follow_faults(const struct state *state, size_t at, bool quorum) {
     }
     if (!quorum) return;
     if (health == BROKEN) reach(step_to(with(*state, at, role, UNFIT), "s# reports that its etcd fails", at));
-    if (health == BROKEN && role == VOTER)
+    if (health == BROKEN && (role == VOTER || role == PROMOTED))
         reach(step_to(with(*state, at, STANDBY, BROKEN), "s# gives up its failed etcd", at));
     if (health == DEAD && role == LEAVING_VOTER)
         reach(step_to(with(*state, at, LEAVING, HEALTHY), "s# returns without its etcd", at));

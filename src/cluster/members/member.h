@@ -77,9 +77,8 @@ void member_close(struct member *member); // accepts NULL
 // The cluster state ("roster") as it was last read from etcd, and which nodes are online.
 struct member_view {
     struct roster roster;
-    bool there[ROSTER_MEMBERS]; // whether each node is online, indexed like roster.members
-    // The offline nodes that run without quorum. Their `trouble` in `roster` is their current explanation.
-    bool outside[ROSTER_MEMBERS];
+    bool there[ROSTER_MEMBERS];                   // whether each node is online, indexed like roster.members
+    char outside[ROSTER_MEMBERS][ROSTER_TROUBLE]; // why an offline node runs without quorum, or empty
     uint64_t lag_ms[ROSTER_MEMBERS];
     char self[STORE_MEMBER_SIZE];
     bool reached;   // etcd responds, so there is quorum

@@ -191,10 +191,6 @@ int mark_leaving(struct etcd *etcd, const struct roster *roster, const struct ro
         (void)snprintf(keys[i], sizeof keys[i], "member/%s", roster->members[i].id);
         guards[i] = (struct etcd_guard){keys[i], roster->members[i].record};
     }
-    if (member->role == ROSTER_LEARNER) { // With an etcd member ID, it would count as a voter (roster_votes).
-        if (etcd_member_remove(etcd, member->etcd, err) != 0) return -1;
-        leaving.etcd = 0;
-    }
     leaving.role = ROSTER_LEAVING;
     put_record(&writing, &leaving);
     return commit(etcd, &writing, guards, roster->count, err);

@@ -13,7 +13,7 @@ int change_membership(struct etcd *etcd, const struct roster *roster, const stru
 // and the keys through which this node appends to the log.
 int found_journal(struct etcd *etcd, const char *identity, const struct roster_member *self, struct err *err);
 
-// Marks a node as leaving, which any node may do. The write has no effect if any membership record has changed since
+// Marks a voter or a standby as leaving, which any node may do. The write has no effect if any membership record has changed since
 // `roster` was read, so that two removals cannot each count on the other's node. Read the cluster state again to find out.
 int mark_leaving(struct etcd *etcd, const struct roster *roster, const struct roster_member *member,
                  struct err *err);

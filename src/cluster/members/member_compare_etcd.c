@@ -123,9 +123,7 @@ void member_unseat(struct member *member, const struct roster_member *leader, ui
             presence_is_there(&member->presence, one->id, now_ms))
             next = one;
     }
-    struct etcd *etcd = next && voter_works(leader, presence_is_there(&member->presence, leader->id, now_ms))
-                            ? open_at(member, leader, &err)
-                            : NULL;
+    struct etcd *etcd = next ? open_at(member, leader, &err) : NULL;
     if (etcd && etcd_status(etcd, &state, &err) == 0 && state.leader == leader->etcd)
         (void)etcd_lead(etcd, next->etcd, &err); // on failure, etcd elects a leader later
     etcd_close(etcd);

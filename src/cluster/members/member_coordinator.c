@@ -64,11 +64,12 @@ static bool keeps_majority(const struct roster *roster, const struct presence *p
     size_t voters = 0, working = 0;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *member = &roster->members[i];
+        bool online = presence_is_there(presence, member->id, now_ms);
         if (member == without) continue;
-        voters += roster_votes(member);
-        working += voter_works(member, presence_is_there(presence, member->id, now_ms));
+        voters += roster_votes(member) || (member->role == ROSTER_LEARNER && (!online || member->unfit));
+        working += voter_works(member, online);
     }
-    return !roster_votes(without) || working * 2 > voters;
+    return working * 2 > voters;
 }
 
 int check_removal(const struct roster *roster, const bool *online, const struct roster_member *leaver,
@@ -154,7 +155,9 @@ static struct decision choose_voters(const struct policy *policy, const struct r
     size_t wanted = policy_voters(policy, staff.nodes);
     if (staff.learner) {
         bool works = !staff.learner->unfit && presence_is_there(presence, staff.learner->id, now_ms);
-        return of(works && staff.voters < wanted ? MEMBERSHIP_PROMOTE : MEMBERSHIP_DEMOTE, staff.learner);
+        if (works && staff.voters < wanted) return of(MEMBERSHIP_PROMOTE, staff.learner);
+        bool is_safe = keeps_majority(roster, presence, staff.learner, now_ms);
+        return of(is_safe ? MEMBERSHIP_DEMOTE : MEMBERSHIP_NONE, staff.learner);
     }
     if (staff.odd && staff.voters > 2 && keeps_majority(roster, presence, staff.odd, now_ms))
         return of(MEMBERSHIP_DEMOTE, staff.odd);

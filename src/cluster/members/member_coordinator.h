@@ -27,7 +27,9 @@
 //     that voter is demoted and resyncs from the others, even if it is the coordinator. Two voters must
 //     remain. If no majority agrees, no node discards any data.
 //  9. A voter is removed or demoted only while the other working voters are a majority without it. Until then,
-//     the change waits, and a leaving voter keeps voting.
+//     the change waits, and a leaving voter keeps voting. An interrupted promotion can have given a learner a vote,
+//     so its demotion waits likewise, and it counts as a failed voter while it does not work. A dead node counts as
+//     online for some seconds, so the coordinator asks the other voters before it takes a working voter's vote.
 //
 // tests/sim/voters.c checks rules 4 to 9 in every state that five nodes can reach.
 #pragma once

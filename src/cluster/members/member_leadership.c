@@ -84,16 +84,14 @@ static const struct roster_member *find_leader(const struct member *member, uint
     return NULL;
 }
 
-// etcd drops all writes during a transfer of its leadership, which lasts for an election timeout if the target
-// is down. A starting etcd that loses its first write serves nobody until it retries, six seconds later.
-// A node counts as online for a while after it stops, so this function asks each voter directly.
-static bool voters_are_settled(struct member *member, uint64_t now_ms) {
+bool member_voters_are_settled(struct member *member, const struct roster_member *except, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *one = &roster->members[i];
         uint64_t away_ms = presence_away_ms(&member->presence, one->id, now_ms);
         struct standing standing;
-        if (one->role != ROSTER_VOTER || strcmp(one->id, member->state.id) == 0 || away_ms >= RESTART_MS)
+        if (!roster_votes(one) || one == except || strcmp(one->id, member->state.id) == 0 ||
+            away_ms >= RESTART_MS)
             continue;
         if (away_ms > 0 || !member_ask_standing(member, one->address, &standing) || !standing.reached)
             return false;
@@ -101,6 +99,8 @@ static bool voters_are_settled(struct member *member, uint64_t now_ms) {
     return true;
 }
 
+// etcd drops all writes during a transfer of its leadership, which lasts for an election timeout if the target
+// is down. A starting etcd that loses its first write serves nobody until it retries, six seconds later.
 void member_lead_along(struct member *member, uint64_t now_ms) {
     struct etcd_state state;
     struct err err;
@@ -111,7 +111,7 @@ void member_lead_along(struct member *member, uint64_t now_ms) {
     if (!leader || strcmp(leader->id, member->state.id) == 0) return;
     member->election.led_ms = now_ms;
     if (etcd_status(member->etcd, &state, &err) == 0 && state.leader != 0 && state.leader == state.member &&
-        voters_are_settled(member, now_ms))
+        member_voters_are_settled(member, NULL, now_ms))
         (void)etcd_lead(member->etcd, leader->etcd, &err); // retried later if it fails
 }
 
@@ -186,8 +186,7 @@ static void look_at_program(struct member *member, uint64_t now_ms) {
                                              : version_check_start(check, member->settings.etcd, &err);
     if (rc == 0) return;
     bool fits = rc > 0 && child_check(version, member_etcd_series(member), &err) == 0;
-    // A working program does not refute a failure of the etcd process.
-    if (!fits || member->able.why.code != ERR_SYSTEM) member->able.why = err;
+    member->able.why = err;
     if (!fits && !member->able.fails)
         log_warn(L_MSG("this node stays a standby and cannot become a voter"), L_STR("why", err.text));
     member->able.fails = !fits;
@@ -216,6 +215,7 @@ void member_judge_etcd(struct member *member, uint64_t now_ms) {
     } else if (own->role == ROSTER_STANDBY && now_ms >= member->able.look_ms) {
         look_at_program(member, now_ms);
     }
+    if (own->role == ROSTER_STANDBY && !member->able.fails) member->able.why = (struct err){0};
     // A learner whose etcd keeps exiting abandons its data, and is a standby until the coordinator adds it
     // again. That moment must not restart the count, or the coordinator would choose this node forever.
     if (own->role == ROSTER_VOTER || member->able.fails || now_ms - member->able.learner_ms >= STUMBLE_MS)

@@ -2,6 +2,7 @@
 #include "cluster/members/member_private.h"
 
 #include "net/http_client.h"
+#include "net/thread.h"
 #include "wire/value.h"
 
 #include <stdio.h>
@@ -12,10 +13,14 @@
 #define SHORT_WAIT_MS 3000u  // between two rounds while something fails or changes
 #define LONG_WAIT_MS  15000u // between two rounds otherwise
 #define BLOCKED_MS    10000u // rule 3; a node that waits for a slow disk gets PRESENCE_SLOWED_MS more
+#define CANCEL_MS     100    // A round notices within this time that the server stops.
 #define LIST_MOST     300u   // the length after which the report names no further node
 
-// Each round has its own client, because a firewall may still let an established connection pass.
+// Each round has its own client, because a firewall may still let an established connection pass. The round's thread
+// owns the client and the probes until it sets `has_ended`.
 struct probe_round {
+    pthread_t thread;
+    atomic_bool has_ended, is_cancelled;
     struct http_client *http;
     uint64_t began_ms;
     size_t pending;
@@ -71,22 +76,38 @@ static bool is_repeated(const struct member *member, size_t at) {
     return strcmp(nodes[at].address, member->state.address) == 0;
 }
 
+static void *run_round(void *context) {
+    struct probe_round *round = context;
+    while (round->pending > 0 && !atomic_load(&round->is_cancelled))
+        round->pending -= http_client_wait(round->http, CANCEL_MS, -1) != NULL;
+    atomic_store(&round->has_ended, true);
+    return NULL;
+}
+
+static void free_round(struct probe_round *round, size_t count) {
+    http_client_close(round->http);
+    for (size_t i = 0; i < count; i++)
+        for (unsigned port = 0; port < NODE_PORTS; port++) buf_free(&round->probes[i][port].request.answer);
+    free(round);
+}
+
+// After a failure, the next iteration tries again.
 static void begin_round(struct member *member, uint64_t now_ms) {
     struct port_check *check = &member->ports;
     list_nodes(check, &member->state);
     struct probe_round *round = calloc(1, sizeof *round + check->count * sizeof round->probes[0]);
-    if (round != NULL) round->http = http_client_open(NULL);
-    if (round == NULL || round->http == NULL) {
-        free(round);
-        return;
-    }
+    if (round == NULL) return;
+    round->http = http_client_open(NULL);
     round->began_ms = now_ms;
-    check->round = round;
-    for (size_t i = 0; i < check->count; i++) {
+    for (size_t i = 0; round->http != NULL && i < check->count; i++) {
         unsigned ports = member->state.others[i].votes || check->nodes[i].etcd_runs ? NODE_PORTS : 1;
         for (unsigned port = 0; port < ports && !is_repeated(member, i); port++)
             send_probe(member, round, i, port);
     }
+    if (round->http != NULL && thread_start(&round->thread, "ports", run_round, round) == 0)
+        check->round = round;
+    else
+        free_round(round, check->count);
 }
 
 // --- judging a round --------------------------------------------------------------------------------------
@@ -172,8 +193,7 @@ void member_check_ports(struct member *member, uint64_t now_ms) {
     struct port_check *check = &member->ports;
     const struct member_view *view = &member->view;
     if (check->round != NULL) {
-        while (http_client_wait(check->round->http, 0, -1) != NULL) check->round->pending--;
-        if (check->round->pending > 0) return;
+        if (!atomic_load(&check->round->has_ended)) return;
         judge_round(member);
         member_stop_checking_ports(member);
         check->ended_ms = now_ms;
@@ -195,17 +215,16 @@ void member_check_ports(struct member *member, uint64_t now_ms) {
 const char *member_outside_trouble(const struct member *member, const char *id) {
     for (size_t i = 0; i < member->ports.count; i++) {
         const struct probed_node *node = &member->ports.nodes[i];
-        if (node->trouble[0] != '\0' && strcmp(node->id, id) == 0) return node->trouble;
+        if (strcmp(node->id, id) == 0) return node->trouble;
     }
-    return NULL;
+    return "";
 }
 
 void member_stop_checking_ports(struct member *member) {
     struct probe_round *round = member->ports.round;
     if (round == NULL) return;
-    http_client_close(round->http);
-    for (size_t i = 0; i < member->ports.count; i++)
-        for (unsigned port = 0; port < NODE_PORTS; port++) buf_free(&round->probes[i][port].request.answer);
-    free(round);
+    atomic_store(&round->is_cancelled, true);
+    (void)pthread_join(round->thread, NULL);
+    free_round(round, member->ports.count);
     member->ports.round = NULL;
 }

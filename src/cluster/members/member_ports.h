@@ -1,6 +1,6 @@
 // Checks that this node reaches the ports of the other nodes. etcd works as long as one side of each pair can connect,
-// so a firewall would otherwise show only when a machine fails. The probes of a round run concurrently, and the
-// cluster thread never waits for them.
+// so a firewall would otherwise show only when a machine fails. The probes of a round run concurrently, on a
+// thread of their own, because an iteration of the cluster thread takes seconds while etcd does not respond.
 //
 // Rules:
 //  1. A probe succeeds once it has a TCP connection. The kernel accepts that also for an overloaded process.
@@ -34,8 +34,8 @@ struct port_check { // It starts zeroed.
     bool is_peer_port_blocked; // etcd's peer port of another node is blocked.
 };
 
-// Starts or continues a round of probes, and updates TROUBLE_PORTS. Call these functions on the cluster thread.
+// Starts a round of probes or judges it, and updates TROUBLE_PORTS. Call these functions on the cluster thread.
 void member_check_ports(struct member *member, uint64_t now_ms);
-// Returns the explanation of a node that runs without quorum (rule 4), or NULL.
+// Returns the explanation of a node that runs without quorum (rule 4), or an empty text.
 const char *member_outside_trouble(const struct member *member, const char *id);
 void member_stop_checking_ports(struct member *member);

@@ -33,7 +33,7 @@
 #define HEARD_MOST         512u
 
 struct member_write {               // a queued write to etcd
-    char leaves[STORE_MEMBER_SIZE]; // ID of a node to remove; if set, no other field is used
+    char leaves[STORE_MEMBER_SIZE]; // ID of a node to remove; if set, there is no key or value
     char key[96];
     struct buf value;
     int64_t lease_s;         // 0 for a key that never expires

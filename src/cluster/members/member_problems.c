@@ -15,10 +15,20 @@ static void join(char text[ROSTER_TROUBLE], struct str part) {
     (void)snprintf(text + len, ROSTER_TROUBLE - len, "%s%.*s", len > 0 ? "; " : "", (int)part.len, part.ptr);
 }
 
+// A report about etcd can quote an error with a path, which unauthenticated clients must not see. Returns the part of
+// the report that other nodes and clients may show.
+static struct str shared_part(const struct member *member, enum member_trouble which) {
+    const char *report = member->troubles[which], *end = strchr(report, '/');
+    if (which != TROUBLE_ETCD || end == NULL) return str_of(report);
+    while (end > report && strncmp(end, ": ", 2) != 0) end--;
+    return end > report ? (struct str){report, (size_t)(end - report)}
+                        : STR("this node's etcd is not running");
+}
+
 void member_own_trouble(const struct member *member, char text[]) {
     text[0] = '\0';
-    for (unsigned i = 0; i < TROUBLE_COUNT; i++) {
-        join(text, str_of(member->troubles[i]));
+    for (enum member_trouble i = 0; i < TROUBLE_COUNT; i++) {
+        join(text, shared_part(member, i));
         // Later problems may not fit, and only lost or damaged data is more serious.
         if (i == TROUBLE_DAMAGE) join(text, str_of(fitness_sentence(member->fitness.reported)));
     }
@@ -39,13 +49,12 @@ static void add_report(struct entry *entry, const char *report) {
     join(entry->sentence, str_of(report));
 }
 
-// This report has no remedy, and can quote an error with a path, which unauthenticated clients must not see.
-static void add_etcd_report(struct entry *entry, const char *report) {
-    join(entry->cause, str_of(report));
+// This report has no remedy.
+static void add_etcd_report(struct entry *entry, const struct member *member) {
+    join(entry->cause, str_of(member->troubles[TROUBLE_ETCD]));
     join(entry->remedy,
          STR("look for \"etcd\" in this node's log, and check its disk, ports and etcd version"));
-    join(entry->sentence,
-         strchr(report, '/') == NULL ? str_of(report) : STR("this node's etcd is not running"));
+    join(entry->sentence, shared_part(member, TROUBLE_ETCD));
 }
 
 static void list_entry(enum listed_id id, const struct entry *entry) {
@@ -74,9 +83,13 @@ bool member_trouble(struct member *member, enum member_trouble which, const char
     }
     pthread_mutex_unlock(&member->mutex);
     struct entry entry = {0};
-    for (enum member_trouble i = 0; i < TROUBLE_COUNT; i++)
-        if (listed_as(i) == listed_as(which) && member->troubles[i][0] != '\0')
-            (i == TROUBLE_ETCD ? add_etcd_report : add_report)(&entry, member->troubles[i]);
+    for (enum member_trouble i = 0; i < TROUBLE_COUNT; i++) {
+        if (listed_as(i) != listed_as(which) || member->troubles[i][0] == '\0') continue;
+        if (i == TROUBLE_ETCD)
+            add_etcd_report(&entry, member);
+        else
+            add_report(&entry, member->troubles[i]);
+    }
     list_entry(listed_as(which), &entry);
     return true;
 }
@@ -181,11 +194,11 @@ static void name_silent(const struct member_view *view, char *text, size_t size)
         text[0] = '\0';
 }
 
-const char *member_lost_cause(const struct member *member) {
+struct str member_lost_cause(const struct member *member) {
     static const enum member_trouble causes[] = {TROUBLE_LOST, TROUBLE_PORTS, TROUBLE_ETCD};
     for (size_t i = 0; i < sizeof causes / sizeof *causes; i++)
-        if (member->troubles[causes[i]][0] != '\0') return member->troubles[causes[i]];
-    return "";
+        if (member->troubles[causes[i]][0] != '\0') return shared_part(member, causes[i]);
+    return STR("");
 }
 
 static void tell_outside(struct member_view *view) {
@@ -193,9 +206,9 @@ static void tell_outside(struct member_view *view) {
         view->trouble, sizeof view->trouble,
         "the other nodes have quorum without this node, so it refuses writes: %s",
         view->cause[0] != '\0'
-            ? "solve the problem with its etcd or ports, which herald status shows on its machine"
-            : "if this persists, as after a restore of several machines, stop this node, run herald "
-              "cluster reset, join it again, and remove its old name");
+            ? "solve this node's problem with etcd or a port, which herald status lists"
+            : "if no firewall is the cause, as after a restore of several machines, stop this node, run "
+              "herald cluster reset, join it again, and remove its old name");
 }
 
 void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms) {

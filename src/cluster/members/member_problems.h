@@ -4,6 +4,8 @@
 // them into the node's list of problems (base/problem_list.h).
 #pragma once
 
+#include "base/text.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -54,7 +56,7 @@ const struct roster_member *member_latest_clock(const struct member *member);
 void member_check_lag(struct member *member, struct proposer *proposer, uint64_t now_ms);
 
 // Returns the problem of this node that would explain why it has no quorum, or an empty text.
-const char *member_lost_cause(const struct member *member);
+struct str member_lost_cause(const struct member *member);
 // Fills view.trouble with a description of the lost quorum, based on view.answers. `is_outside` means that other nodes
 // of this generation have quorum. The caller holds the mutex.
 void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms);

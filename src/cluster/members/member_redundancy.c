@@ -21,8 +21,8 @@ void redundancy_of(const struct roster *roster, const bool *online, struct redun
     size_t quorum = voters / 2 + 1, spare = working > quorum ? working - quorum : 0;
     if (quorum > 1) (void)snprintf(copies, sizeof copies, "is on at least %zu nodes", quorum);
     if (spare == 0)
-        (void)snprintf(failures, sizeof failures, "and no more voters can fail: writes stop without %s",
-                       names);
+        (void)snprintf(failures, sizeof failures, "and no more voters can fail%s%s",
+                       working > 0 ? ": writes stop without " : "", names);
     else if (is_blocked)
         (void)snprintf(failures, sizeof failures,
                        "but a port is blocked, so the next failure may stop writes");

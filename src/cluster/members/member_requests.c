@@ -20,14 +20,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#define TOKEN_S        3600u
-#define TOKEN_TELL_S   60u // interval for rewriting a token's remaining lifetime
-#define TOKEN_RETRY_MS 15000u
-#define JOIN_LEASE_S   3600 // how long a machine can ask again for a lost join response
-#define PIECE          (1u << 20)
-#define IMAGE_IDLE_MS  60000u // a snapshot is deleted after this long without a request
-#define IMAGE_GOOD_MS  60000u // a snapshot is reused for new downloads up to this age
-#define RAISE_MS       2000u  // minimum interval between proposals to raise the database revision
+#define TOKEN_S       3600u
+#define TOKEN_TELL_S  60u    // interval for rewriting a token's remaining lifetime
+#define RETRY_MS      15000u // An accepted token or removal must outlast an election.
+#define JOIN_LEASE_S  3600   // how long a machine can ask again for a lost join response
+#define PIECE         (1u << 20)
+#define IMAGE_IDLE_MS 60000u // a snapshot is deleted after this long without a request
+#define IMAGE_GOOD_MS 60000u // a snapshot is reused for new downloads up to this age
+#define RAISE_MS      2000u  // minimum interval between proposals to raise the database revision
 
 // --- writes -----------------------------------------------------------------------------------------------
 
@@ -50,9 +50,8 @@ static int note_join(struct member *member, const struct roster_join *join, stru
 
 // An admin already has the token, so its write must outlast an election. A late retry could revive a used token.
 static int note_token(struct member *member, const struct roster_token *token, struct err *err) {
-    struct member_write write = {.lease_s = TOKEN_S,
-                                 .modified = token->revision,
-                                 .retry_until_ms = clock_monotonic_ms() + TOKEN_RETRY_MS};
+    struct member_write write = {
+        .lease_s = TOKEN_S, .modified = token->revision, .retry_until_ms = clock_monotonic_ms() + RETRY_MS};
     (void)snprintf(write.key, sizeof write.key, "token/%s", token->print);
     return note_write(member, &write, roster_write_token(token, &write.value), err);
 }
@@ -66,15 +65,17 @@ static struct member_write *take_writes(struct member *member) {
     return writes;
 }
 
-// Marks a node as leaving. Sets *done once the roster shows the mark, or if the removal is no longer allowed.
-static int take_out(struct member *member, const char *id, bool *done, struct err *err) {
+// Marks a node as leaving. Sets *done once the roster shows the mark, or if the removal has not been allowed in time.
+static int take_out(struct member *member, const struct member_write *removal, bool *done, struct err *err) {
     const struct member_view *view = &member->view;
-    const struct roster_member *found = roster_find(&view->roster, id);
+    const struct roster_member *found = roster_find(&view->roster, removal->leaves);
     *done = !found || found->role == ROSTER_LEAVING;
-    if (*done) return 0;
-    *done = check_removal(&view->roster, view->there, found, err) != 0;
-    if (!*done) return mark_leaving(member->etcd, &view->roster, found, err);
-    log_warn(L_MSG("the removal of a node was cancelled"), L_STR("why", err->text));
+    // Whether a learner has a vote is not known until the coordinator has promoted or demoted it.
+    if (*done || found->role == ROSTER_LEARNER) return 0;
+    if (check_removal(&view->roster, view->there, found, err) == 0)
+        return mark_leaving(member->etcd, &view->roster, found, err);
+    *done = clock_monotonic_ms() >= removal->retry_until_ms;
+    if (*done) log_warn(L_MSG("the removal of a node was cancelled"), L_STR("why", err->text));
     return 0;
 }
 
@@ -97,7 +98,7 @@ void member_write_noted(struct member *member) {
         struct err err;
         bool done = true;
         next = one->next;
-        int rc = one->leaves[0] ? take_out(member, one->leaves, &done, &err) : write_one(member, one, &err);
+        int rc = one->leaves[0] ? take_out(member, one, &done, &err) : write_one(member, one, &err);
         if (rc != 0) log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
         if (one->leaves[0] ? rc != 0 || !done : rc != 0 && clock_monotonic_ms() < one->retry_until_ms) {
             (void)member_note(member, one, &err); // retry in the next iteration
@@ -212,7 +213,7 @@ int member_make_token(struct member *member, struct buf *text, struct err *err) 
 static int write_place(const struct roster_member *member, bool first, struct buf *out) {
     return buf_append_text(out, first ? "{\"address\":" : ",{\"address\":") |
            value_write_text(out, str_of(member->address)) |
-           buf_printf(out, ",\"votes\":%d}", member->role == ROSTER_VOTER);
+           buf_printf(out, ",\"votes\":%d}", roster_votes(member));
 }
 
 // Adds the self-signed TLS key and certificate that clients see. A cluster bootstrapped without TLS has none.
@@ -478,13 +479,14 @@ static int dismiss(struct member *member, const struct member_view *view, struct
         return 0;
     }
     if (!view->reached) // The removal would otherwise happen when quorum returns.
-        return err_set(
-            err, ERR_BUSY,
-            "no node can be removed without quorum: start the other nodes, or run herald cluster recover");
+        return err_set(err, ERR_BUSY, "no node can be removed without quorum: %s",
+                       view->trouble[0] ? "start the other nodes, or run herald cluster recover"
+                                        : "try again in a few seconds");
     if (check_removal(&view->roster, view->there, leaver, err) != 0) return -1;
     struct member_write *made = calloc(1, sizeof *made);
     if (!made) return err_set(err, ERR_MEMORY, "out of memory");
     memcpy(made->leaves, leaver->id, sizeof made->leaves);
+    made->retry_until_ms = clock_monotonic_ms() + RETRY_MS;
     return member_note(member, made, err);
 }
 

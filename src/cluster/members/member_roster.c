@@ -129,7 +129,9 @@ static bool add_report(struct roster *roster, struct str id, const struct value 
     member->fitness = fitness_parse(value_member_text(value, "fitness"));
     member->wall_ms = read_number(value, "time");
     member->unfit = read_number(value, "unfit") == 1;
-    member->etcd_stopped = read_number(value, "etcd_stopped") == 1;
+    // An older node does not say why it is unfit, so its vote cannot be relied on.
+    member->etcd_stopped =
+        value_member(value, "etcd_stopped") ? read_number(value, "etcd_stopped") == 1 : member->unfit;
     member->peer_port_blocked = read_number(value, "peer_port_blocked") == 1;
     member->knows_leases = read_number(value, "leases") == 1;
     member->level = (unsigned)read_number(value, "level");
@@ -317,7 +319,7 @@ int roster_write_report(const struct roster_member *member, struct buf *out) {
            write_text(out, "http", member->http) | write_text(out, "stream", member->stream) |
            write_text(out, "server", member->server) | write_text(out, "version", member->version) |
            write_text(out, "fitness", fitness_name(member->fitness)) |
-           (member->etcd_stopped ? buf_append_text(out, ",\"etcd_stopped\":1") : 0) |
+           buf_printf(out, ",\"etcd_stopped\":%d", member->etcd_stopped) |
            (member->peer_port_blocked ? buf_append_text(out, ",\"peer_port_blocked\":1") : 0) |
            (member->url[0] ? write_text(out, "url", member->url) : 0) |
            (member->trouble[0] ? write_text(out, "trouble", member->trouble) : 0) | buf_append_text(out, "}");

@@ -38,16 +38,16 @@ static void check_addresses(struct member *member) {
 static const struct roster_member *find_missing_voter(const struct member *member) {
     const struct member_view *view = &member->view;
     const struct roster_member *missing = NULL;
-    size_t voters = 0, candidates = 0;
+    size_t voters = 0, nodes = 0;
     for (size_t i = 0; i < view->roster.count; i++) {
         const struct roster_member *node = &view->roster.members[i];
         voters += node->role == ROSTER_VOTER;
+        nodes += node->role != ROSTER_LEAVING;
         if (node->role == ROSTER_VOTER || node->role == ROSTER_LEAVING || !view->there[i] || !node->ready)
             continue;
-        candidates++;
         if (missing == NULL || node->unfit || node->role == ROSTER_LEARNER) missing = node;
     }
-    return voters < policy_voters(&member->settings.policy, voters + candidates) ? missing : NULL;
+    return voters < policy_voters(&member->settings.policy, nodes) ? missing : NULL;
 }
 
 static const struct roster_member *find_leaving_voter(const struct roster *roster) {
@@ -72,8 +72,8 @@ static void check_voters(struct member *member, uint64_t now_ms) {
             missing->name);
     else if (lasts && leaving != NULL)
         (void)snprintf(text, sizeof text,
-                       "the removal of %s waits, because all writes would stop without its vote: repair or "
-                       "remove the voters that do not work",
+                       "the removal of %s waits, because its vote may be needed: repair or remove the voters "
+                       "that are offline or that this node cannot reach",
                        leaving->name);
     (void)member_trouble(member, TROUBLE_VOTERS, text);
 }

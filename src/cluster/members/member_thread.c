@@ -70,15 +70,13 @@ static void publish(struct member *member, const struct roster *roster, uint64_t
     if (roster) member->view.trouble[0] = '\0';
     if (roster) member->reach.outside_ms = 0;
     member->view.etcd_runs = is_etcd_steady(member, now_ms);
-    (void)str_copy(str_of(member_lost_cause(member)), member->view.cause, sizeof member->view.cause);
+    (void)str_copy(member_lost_cause(member), member->view.cause, sizeof member->view.cause);
     for (size_t i = 0; i < member->view.roster.count; i++) {
         struct roster_member *one = &member->view.roster.members[i];
         if (strcmp(one->id, member->state.id) == 0) member_own_trouble(member, one->trouble);
         member->view.there[i] = roster && presence_is_there(&member->presence, one->id, now_ms);
-        const char *outside =
-            roster && !member->view.there[i] ? member_outside_trouble(member, one->id) : NULL;
-        member->view.outside[i] = outside != NULL;
-        if (outside) (void)str_copy(str_of(outside), one->trouble, sizeof one->trouble);
+        const char *outside = roster && !member->view.there[i] ? member_outside_trouble(member, one->id) : "";
+        (void)str_copy(str_of(outside), member->view.outside[i], sizeof member->view.outside[i]);
         member->view.lag_ms[i] = lag_of(member, one->applied, now_ms);
     }
     pthread_mutex_unlock(&member->mutex);
@@ -237,6 +235,16 @@ static bool keep_lease(struct member *member, struct err *err) {
     return true;
 }
 
+// Returns false if the decision takes the vote of a working voter while another voter may just have died (rule 9).
+static bool prepare_to_drop_vote(struct member *member, const struct decision *decision, uint64_t now_ms) {
+    const struct roster_member *voter = decision->member;
+    bool drops = decision->change == MEMBERSHIP_DEMOTE || decision->change == MEMBERSHIP_DISMISS;
+    if (!drops || !voter_works(voter, presence_is_there(&member->presence, voter->id, now_ms))) return true;
+    if (!member_voters_are_settled(member, voter, now_ms)) return false;
+    member_unseat(member, voter, now_ms);
+    return true;
+}
+
 static void coordinate(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
     struct err err;
@@ -256,8 +264,7 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
         ours && roster->coordinator_lease == member->leads.lease ? member->leads.lease_s : MEMBER_LEASE_S;
     atomic_store(&member->term_ms, now_ms + (uint64_t)lease_s * 1000);
     if ((ours || decision.change == MEMBERSHIP_COORDINATE) && !keep_lease(member, &err)) return;
-    if (decision.change == MEMBERSHIP_DEMOTE || decision.change == MEMBERSHIP_DISMISS)
-        member_unseat(member, decision.member, now_ms);
+    if (!prepare_to_drop_vote(member, &decision, now_ms)) decision.change = MEMBERSHIP_NONE;
     if (change_membership(member->etcd, roster, &decision, member->state.id, member->leads.lease, &err) != 0)
         log_warn(L_MSG("a cluster membership change failed and will be retried"), L_STR("why", err.text));
     member->hurries = decision.change != MEMBERSHIP_NONE;

@@ -190,7 +190,7 @@ static void find_elsewhere(struct member *member, char address[ROSTER_ADDRESS]) 
     address[0] = '\0';
     for (size_t i = 0; i < view->roster.count; i++) {
         const struct roster_member *one = &view->roster.members[i];
-        if (view->answers[i] && one->role == ROSTER_VOTER && strcmp(one->id, member->state.id) != 0)
+        if (view->answers[i] && roster_votes(one) && strcmp(one->id, member->state.id) != 0)
             memcpy(address, one->address, sizeof one->address);
     }
     pthread_mutex_unlock(&member->mutex);

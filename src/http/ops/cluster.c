@@ -57,6 +57,7 @@ static int put_chain(struct buf *out, const struct election *election) {
 
 static int put_member(struct buf *out, const struct member_view *view, size_t i, bool with_election) {
     const struct roster_member *member = &view->roster.members[i];
+    const char *trouble = view->outside[i][0] ? view->outside[i] : member->trouble;
     const char *role = roster_votes(member) ? "voter" : "standby";
     return buf_printf(out, "%s{\"rank\":%u,\"clock\":%" PRIu64 ",\"lag_ms\":%" PRIu64, i > 0 ? "," : "",
                       member->rank, member->clock, view->lag_ms[i]) |
@@ -64,7 +65,7 @@ static int put_member(struct buf *out, const struct member_view *view, size_t i,
            put_text(out, "state", member_state(view, i)) | put_text(out, "address", member->address) |
            put_text(out, "http", member->http) | put_text(out, "stream", member->stream) |
            put_text(out, "version", member->version) | (with_election ? put_candidacy(out, member) : 0) |
-           (member->trouble[0] ? put_text(out, "trouble", member->trouble) : 0) | buf_append_text(out, "}");
+           (trouble[0] ? put_text(out, "trouble", trouble) : 0) | buf_append_text(out, "}");
 }
 
 static int put_redundancy(struct buf *out, const struct member_view *view) {

@@ -471,25 +471,25 @@ static void check_connections(const struct problem_checks *checks) {
 // Without quorum, nothing is known about the other nodes.
 static void check_nodes(struct problem_checks *checks) {
     const struct member_view *view = checks->view;
-    const struct roster_member *outside = NULL;
+    size_t outside = SIZE_MAX;
     char names[LISTED_TEXT_SIZE / 2] = "", cause[LISTED_TEXT_SIZE + ROSTER_TROUBLE] = "";
     unsigned count = 0;
     for (size_t i = 0; view != NULL && view->reached && i < view->roster.count; i++) {
         size_t len = strlen(names);
         if (view->there[i]) continue;
-        if (view->outside[i] && outside == NULL)
-            outside = &view->roster.members[i];
+        if (view->outside[i][0] != '\0' && outside == SIZE_MAX)
+            outside = i;
         else
             (void)snprintf(names + len, sizeof names - len, "%s%s", count++ > 0 ? ", " : "",
                            view->roster.members[i].name);
     }
     if (count > 0)
         (void)snprintf(cause, sizeof cause, "%s %s not responded%s", names, count == 1 ? "has" : "have",
-                       outside != NULL ? "; " : "");
+                       outside != SIZE_MAX ? "; " : "");
     size_t end = strlen(cause);
-    if (outside != NULL)
+    if (outside != SIZE_MAX)
         (void)snprintf(cause + end, sizeof cause - end, "%s runs without quorum, and reports \"%s\"",
-                       outside->name, outside->trouble);
+                       view->roster.members[outside].name, view->outside[outside]);
     bool offline = has_lasted(checks, LISTED_OFFLINE, cause[0] != '\0', CLUSTER_DELAY_MS);
     report(LISTED_OFFLINE, offline && !is_ignored(checks, LISTED_OFFLINE), cause,
            count == 0

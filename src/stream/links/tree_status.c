@@ -76,7 +76,8 @@ void stream_check_parent(struct stream *stream, uint64_t now_ms) {
     problem_list_set(
         LISTED_PARENT, cause,
         "start that server, or look for \"connect failed\" and \"link refused\" in this server's "
-        "log; a second address in the option connect is a fallback parent");
+        "log; the option connect should name a fallback parent too, and each server by its advertised "
+        "address");
 }
 
 // --- federated servers outside the cluster ----------------------------------------------------------------

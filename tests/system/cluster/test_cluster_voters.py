@@ -1,5 +1,6 @@
 """A fault or a removal never costs the cluster its quorum or the second copy of a write, and the status says what is left."""
 
+import contextlib
 import os
 import re
 import shutil
@@ -86,6 +87,21 @@ def test_two_of_three_voters_can_be_removed_at_once(start, tmp_path, names):
 
 
 @pytest.mark.long
+def test_a_removal_that_is_accepted_while_a_dead_voter_counts_as_online_waits_for_that_voter(start, tmp_path):
+    cluster = in_order(Cluster(start, tmp_path), voters=2)
+    headers = {"Authorization": "Bearer " + admin(cluster.members[0])}
+    cluster.kill(1)
+    assert ask(cluster.members[0], "DELETE", "/v1/cluster/members/s3", headers=headers)[0] == 202
+    await_status(cluster, 0, "the removal of s3 waits", 60)
+    await_cluster_status(cluster, 0, NO_MORE + "s1 or s3\n")
+    Writer(cluster, "writer").make("ann")
+    cluster.back(1)
+    assert cluster.members[2].wait_exit() == 0
+    cluster.members[2] = None
+    Writer(cluster, "writer").make("bob")
+
+
+@pytest.mark.long
 def test_the_other_dead_voter_is_demoted_when_one_of_five_is_removed(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     cluster.found(voters=5)
@@ -131,6 +147,7 @@ def test_the_other_nodes_name_the_read_only_disk_of_a_voter(start, tmp_path):
     signal_etcd(third, signal.SIGKILL)
     await_status(cluster, 0, 's3 runs without quorum, and reports "the disk is read-only', 60)
     assert "start the node" not in status_of(cluster, 0)
+    assert str(etcd_folder) in third.log_text() and str(tmp_path) not in cluster_status(cluster, 0)
     await_cluster_status(cluster, 1, NO_MORE + "s1 or s2\n")
     disk.run("umount", "--no-mtab", etcd_folder)
     await_cluster_status(cluster, 1, ONE_MORE)
@@ -143,20 +160,49 @@ def test_the_other_nodes_name_the_read_only_disk_of_a_voter(start, tmp_path):
 @pytest.mark.parametrize("direction", ["to", "from"])
 def test_a_port_that_is_blocked_in_one_direction_is_named_until_it_opens(start, tmp_path, port, direction):
     with network(3) as machines:
-        def change_rules(action):
+        cluster = in_order(Spread(start, tmp_path, machines))
+        with contextlib.ExitStack() as firewall:
             for machine in machines[:2]:
                 source, target = (machine, machines[2]) if direction == "to" else (machines[2], machine)
-                rule = f"ip rule {action} to {target.address} ipproto tcp dport {port} blackhole"
-                subprocess.run([*source.under, *rule.split()], check=True)
-        cluster = in_order(Spread(start, tmp_path, machines))
-        change_rules("add")
-        name, machine = ("s3", machines[2]) if direction == "to" else ("s1", machines[0])
-        await_status(cluster, 0, f"cannot reach {name} ({machine.address}) on port {port}", 60)
-        if port == 3783:
-            eventually(lambda: re.search("a port is blocked|no more voters", cluster_status(cluster, 0)), "no failure is safe")
-        change_rules("delete")
+                firewall.enter_context(source.dropping(target, port))
+            name, machine = ("s3", machines[2]) if direction == "to" else ("s1", machines[0])
+            await_status(cluster, 0, f"cannot reach {name} ({machine.address}) on port {port}", 60)
+            if port == 3783:
+                eventually(lambda: re.search("a port is blocked|no more voters", cluster_status(cluster, 0)), "no failure is safe")
         await_status(cluster, 0, "problems: none", 60)
         assert_kept_vote(*cluster.members)
+
+
+@pytest.mark.long
+def test_a_standby_that_cannot_reach_the_etcd_of_any_voter_names_the_port(start, tmp_path):
+    with network(2) as machines:
+        cluster = Spread(start, tmp_path, machines)
+        cluster.found()
+        standby = cluster.join()
+        cluster.await_ready()
+        with machines[1].dropping(machines[0], 3784):
+            for number in 1, 0:
+                await_status(cluster, number, f"cannot reach s1 ({machines[0].address}) on port 3784", 60)
+        assert standby.count_log("cluster reset") == 0
+
+
+@pytest.mark.long
+def test_no_node_acknowledges_a_write_alone_after_a_firewall_has_cut_off_the_etcd_of_another(start, tmp_path):
+    with network(3) as machines, contextlib.ExitStack() as firewall:
+        cluster = in_order(Spread(start, tmp_path, machines))
+        for machine in machines[:2]:
+            firewall.enter_context(machine.dropping(machines[2], 3783))
+            firewall.enter_context(machines[2].dropping(machine, 3783))
+        cluster.kill(2)
+        shutil.rmtree(cluster.options[2]["data"] / "cluster" / "etcd")
+        third = cluster.back(2)
+        third.wait_log(msg="etcd does not work on this node, so another node should become a voter", seconds=90)
+        await_status(cluster, 0, "on port 3783", 60)
+        await_status(cluster, 0, "too few voters", 60)
+        assert_kept_vote(*cluster.members[:2])
+        for other in machines[1:]:
+            machines[0].lose(other)
+        assert ask(cluster.members[0], "POST", "/v1/identities", {"login": "ann"}, seconds=30)[0] == 503
 
 
 @pytest.mark.long

@@ -172,6 +172,9 @@ static void an_accepted_removal_is_cancelled_if_a_voter_dies_before_it_is_writte
     assert_int_equal(member_dismiss(&member, STR("s3"), &err), 0);
     member.view.there[1] = false;
     member_write_noted(&member);
+    assert_non_null(member.asked.writes);
+    member.asked.writes->retry_until_ms = clock_monotonic_ms();
+    member_write_noted(&member);
     assert_null(member.asked.writes);
 }
 
