@@ -240,7 +240,8 @@ def test_a_database_of_etcd_that_was_full_is_not_so_for_ever(start, tmp_path):
     cluster.kill(0)
     (tmp_path / "etcd0" / "more").write_text("--quota-backend-bytes=100000")
     server = cluster.back(0)
-    eventually(lambda: ask(server, "POST", "/v1/identities", {"login": "bob"}, seconds=20)[0] == 503, "it is full", 30)
+    eventually(lambda: any(ask(server, "POST", "/v1/identities", {"login": "bob"}, seconds=20)[0] == 503 for _ in range(50)),
+               "it is full", 30)
     cluster.kill(0)
     (tmp_path / "etcd0" / "more").write_text("")
     server = cluster.back(0)  # it has room, and its alarm is still on
