@@ -11,7 +11,7 @@ import pytest
 from herald_harness import Http, admin, binary, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.cluster_admin import addresses, at_home, await_status, remove, status_of
-from herald_harness.command import DONE, REFUSED, herald_run, url
+from herald_harness.command import DONE, REFUSED, herald_run
 from herald_harness.earlier import LEVEL_27, earlier
 from herald_harness.faults import Spread
 from herald_harness.network import network
@@ -35,7 +35,8 @@ def in_order(cluster, count=3, **options):
 
 
 def cluster_status(cluster, number):
-    return herald_run(cluster.folder, "cluster", "status", "--server", url(cluster.members[number])).stdout
+    node = cluster.members[number]
+    return herald_run(cluster.folder, "cluster", "status", "--server", f"http://{node.host}:{node.http_port}").stdout
 
 
 def await_cluster_status(cluster, number, text):
