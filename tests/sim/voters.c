@@ -297,7 +297,7 @@ static void follow_removals(const struct state *state) {
     for (size_t i = 0; i < roster.count; i++) {
         size_t at = roster.members[i].rank - 1;
         struct node node = state->nodes[at];
-        if (node.role != STANDBY && node.role != VOTER) continue; // The removal of a learner is postponed.
+        if (!stays(node)) continue;
         struct step step = step_to(with(*state, at, is_voter(node) ? LEAVING_VOTER : LEAVING, node.health),
                                    "an admin asks to remove s#", at);
         bool is_allowed = check_removal(&roster, online, &roster.members[i], NULL) == 0;

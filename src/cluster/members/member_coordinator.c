@@ -75,6 +75,10 @@ static bool keeps_majority(const struct roster *roster, const struct presence *p
 int check_removal(const struct roster *roster, const bool *online, const struct roster_member *leaver,
                   struct err *err) {
     size_t voters = 0, working = 0, down = 0;
+    if (leaver->role == ROSTER_LEARNER) // Whether it has a vote is unknown until it is promoted or demoted.
+        return err_set(err, ERR_BUSY,
+                       "%s is being promoted to a voter: try again in a minute, or stop it first",
+                       leaver->name);
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *member = &roster->members[i];
         if (member == leaver || member->role != ROSTER_VOTER) continue;

@@ -69,7 +69,7 @@ size_t policy_voters(const struct policy *policy,
 // Returns true if the node has a vote and can cast it.
 bool voter_works(const struct roster_member *member, bool online);
 // Checks whether `leaver` may be marked as leaving: the other working voters must be a majority of the voters that
-// stay. `online` is indexed like roster->members. Returns -1 with ERR_INVALID and the remedy otherwise.
+// stay. `online` is indexed like roster->members. Returns -1 with the remedy otherwise: ERR_INVALID, or ERR_BUSY for a learner.
 int check_removal(const struct roster *roster, const bool *online, const struct roster_member *leaver,
                   struct err *err);
 

@@ -84,14 +84,16 @@ static const struct roster_member *find_leader(const struct member *member, uint
     return NULL;
 }
 
-bool member_voters_are_settled(struct member *member, const struct roster_member *except, uint64_t now_ms) {
+// etcd drops all writes during a transfer of its leadership, which lasts for an election timeout if the target
+// is down. A starting etcd that loses its first write serves nobody until it retries, six seconds later.
+// A node counts as online for a while after it stops, so this function asks each voter directly.
+static bool voters_are_settled(struct member *member, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *one = &roster->members[i];
         uint64_t away_ms = presence_away_ms(&member->presence, one->id, now_ms);
         struct standing standing;
-        if (!roster_votes(one) || one == except || strcmp(one->id, member->state.id) == 0 ||
-            away_ms >= RESTART_MS)
+        if (one->role != ROSTER_VOTER || strcmp(one->id, member->state.id) == 0 || away_ms >= RESTART_MS)
             continue;
         if (away_ms > 0 || !member_ask_standing(member, one->address, &standing) || !standing.reached)
             return false;
@@ -99,8 +101,6 @@ bool member_voters_are_settled(struct member *member, const struct roster_member
     return true;
 }
 
-// etcd drops all writes during a transfer of its leadership, which lasts for an election timeout if the target
-// is down. A starting etcd that loses its first write serves nobody until it retries, six seconds later.
 void member_lead_along(struct member *member, uint64_t now_ms) {
     struct etcd_state state;
     struct err err;
@@ -111,7 +111,7 @@ void member_lead_along(struct member *member, uint64_t now_ms) {
     if (!leader || strcmp(leader->id, member->state.id) == 0) return;
     member->election.led_ms = now_ms;
     if (etcd_status(member->etcd, &state, &err) == 0 && state.leader != 0 && state.leader == state.member &&
-        member_voters_are_settled(member, NULL, now_ms))
+        voters_are_settled(member, now_ms))
         (void)etcd_lead(member->etcd, leader->etcd, &err); // retried later if it fails
 }
 

@@ -5,7 +5,6 @@
 
 struct member;
 struct proposer;
-struct roster_member;
 
 struct etcd_ability { // It starts zeroed.
     bool fails;
@@ -18,9 +17,6 @@ struct etcd_ability { // It starts zeroed.
 
 void member_read_election(struct member *member, struct proposer *proposer);
 void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms); // for each report
-// A node counts as online for a while after it stops, so this function asks each other voter, apart from `except`.
-// Returns true if each has quorum or has been offline for longer than a restart takes.
-bool member_voters_are_settled(struct member *member, const struct roster_member *except, uint64_t now_ms);
 void member_lead_along(struct member *member, uint64_t now_ms);
 void member_look_after_coordinator(struct member *member, uint64_t now_ms);
 void member_judge_etcd(struct member *member, uint64_t now_ms);

@@ -152,7 +152,7 @@ struct member {
         int64_t lease, lease_s;
         struct trim trim;
         struct comparison comparison;
-        uint64_t trimmed_ms, greeted_ms;
+        uint64_t trimmed_ms, greeted_ms, polled_ms;
         size_t greets; // which offline node to ask for its status next
     } leads;
     struct comparer *comparer;    // recover_compare.c

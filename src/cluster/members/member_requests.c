@@ -70,8 +70,7 @@ static int take_out(struct member *member, const struct member_write *removal, b
     const struct member_view *view = &member->view;
     const struct roster_member *found = roster_find(&view->roster, removal->leaves);
     *done = !found || found->role == ROSTER_LEAVING;
-    // Whether a learner has a vote is not known until the coordinator has promoted or demoted it.
-    if (*done || found->role == ROSTER_LEARNER) return 0;
+    if (*done) return 0;
     if (check_removal(&view->roster, view->there, found, err) == 0)
         return mark_leaving(member->etcd, &view->roster, found, err);
     *done = clock_monotonic_ms() >= removal->retry_until_ms;

@@ -13,6 +13,7 @@
 #include "cluster/members/member_actions.h"
 #include "cluster/members/member_report.h"
 #include "cluster/members/recover_compare.h"
+#include "cluster/members/recover_decide.h"
 #include "net/thread.h"
 
 #include <inttypes.h>
@@ -235,12 +236,30 @@ static bool keep_lease(struct member *member, struct err *err) {
     return true;
 }
 
-// Returns false if the decision takes the vote of a working voter while another voter may just have died (rule 9).
+// Rule 9 of member_coordinator.h. A dead node counts as online for some seconds, so this function asks each voter.
+static bool majority_responds(struct member *member, const struct roster_member *without, uint64_t now_ms) {
+    const struct roster *roster = &member->view.roster;
+    size_t voters = 0, responding = 0;
+    if (now_ms - member->leads.polled_ms < MEMBER_REPORT_MS) return false;
+    member->leads.polled_ms = now_ms;
+    for (size_t i = 0; i < roster->count; i++) {
+        const struct roster_member *one = &roster->members[i];
+        struct standing standing;
+        if (one == without || !roster_votes(one)) continue;
+        voters++;
+        responding += voter_works(one, member->view.there[i]) &&
+                      (one == own_of(member) ||
+                       (member_ask_standing(member, one->address, &standing) && standing.reached));
+    }
+    return responding * 2 > voters;
+}
+
+// Returns false if the decision takes the vote of a working voter, and must wait for the other voters.
 static bool prepare_to_drop_vote(struct member *member, const struct decision *decision, uint64_t now_ms) {
     const struct roster_member *voter = decision->member;
     bool drops = decision->change == MEMBERSHIP_DEMOTE || decision->change == MEMBERSHIP_DISMISS;
     if (!drops || !voter_works(voter, presence_is_there(&member->presence, voter->id, now_ms))) return true;
-    if (!member_voters_are_settled(member, voter, now_ms)) return false;
+    if (!majority_responds(member, voter, now_ms)) return false;
     member_unseat(member, voter, now_ms);
     return true;
 }
