@@ -9,7 +9,9 @@
 #include <string.h>
 #include <utlist.h>
 
-#define MARKS_MAX 1024u // per record: commands x links x servers; more are taken for repeats
+// A record has two marks for each server's response (received and forwarded), and a few for requests and denials.
+// Further messages count as repeats.
+#define MARKS_MAX (2u * PEERS_MAX + 64)
 #define ROUNDS_MAX                                                                                           \
     8u // per record: how often a denial may end the window early, so that a circle cannot run for ever
 

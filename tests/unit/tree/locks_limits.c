@@ -85,11 +85,11 @@ static void what_was_seen_is_bounded(void **state) {
     }
     request(desk, 2, "c", "s", NULL, 0);
     before = desk->permissions;
-    for (unsigned k = 0; k < 3000; k++) {
+    for (unsigned k = 0; k < 3 * PEERS_MAX; k++) {
         snprintf(server, sizeof server, "c%u", k);
         allowed(desk, 1, "c", "s", server, 0);
     }
-    assert_int_equal(desk->permissions - before, 1024 - 1); // no name needs more
+    assert_int_equal(desk->permissions - before, 2 * PEERS_MAX + 64 - 1); // no name needs more
     end(desk);
 }
 

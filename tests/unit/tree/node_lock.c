@@ -84,6 +84,35 @@ static void a_register_waits_for_all_that_are_known(void **state) {
     end(stage);
 }
 
+static void announce_servers(struct stage *stage, uint32_t link) {
+    char line[200];
+    for (unsigned i = 0; i < PEERS_MAX_PER_LINK; i++) {
+        snprintf(line, sizeof line, ANNOUNCE("%u-%u"), link, i, link, i);
+        say(stage, link, line);
+        forget_acts(stage);
+    }
+}
+
+static void the_responses_of_the_largest_tree_are_all_forwarded(void **state) {
+    (void)state;
+    char line[200];
+    struct stage *stage = begin();
+    herald_child(stage, 1, "1-0");
+    herald_child(stage, 2, "2-0");
+    herald_child(stage, 3, "requester");
+    announce_servers(stage, 1);
+    announce_servers(stage, 2);
+    assert_int_equal(peers_count(&stage->node.peers), PEERS_MAX);
+    say(stage, 3, REQUEST("al"));
+    for (unsigned i = 0; i < PEERS_MAX; i++) {
+        forget_acts(stage);
+        snprintf(line, sizeof line, SIGNED("al", "%u-%u"), 1 + i % 2, i / 2);
+        say(stage, 1 + i % 2, line);
+        if (acts_with(stage, "send 3 ") != 1) fail_msg("response %u was not forwarded", i + 1);
+    }
+    end(stage);
+}
+
 static void alone_nobody_is_waited_for(void **state) {
     (void)state;
     struct stage *stage = begin_with("p"); // a link that still greets is nobody yet
@@ -297,6 +326,7 @@ int main(void) {
         cmocka_unit_test(the_signature_of_another_is_kept),
         cmocka_unit_test(denials_go_to_all_others_and_answers_to_who_asked),
         cmocka_unit_test(a_register_waits_for_all_that_are_known),
+        cmocka_unit_test(the_responses_of_the_largest_tree_are_all_forwarded),
         cmocka_unit_test(alone_nobody_is_waited_for),
         cmocka_unit_test(a_link_that_goes_down_is_not_waited_for),
         cmocka_unit_test(a_server_that_is_forgotten_is_not_waited_for),
