@@ -53,6 +53,16 @@ static inline bool desk_is_private(const struct desk *desk) {
     return desk->settings.forces_private || proposer_is_private(desk->proposer);
 }
 
+// --- desk.c
+// Both return the request to the thread that made it.
+void desk_answer(struct request *request, enum verdict verdict, const char *user, const char *info);
+void desk_busy(struct request *request);
+
+// --- register.c
+void desk_register(struct desk *desk, struct request *request);
+// Responds after the attempt to store the account.
+void desk_register_done(struct desk *desk, struct request *request, enum outcome result);
+
 // --- login_lookup.c
 void desk_resolve(struct desk *desk, struct request *request);
 // Loads the account of request->login. Returns 1 if found, 0 if not, and -1 after it has logged an error.

@@ -261,6 +261,20 @@ def test_a_refused_name_can_be_asked_for_again(start, dial):
     client.expect("REGISTER_SUCCESS")
 
 
+def test_a_refusal_says_that_the_username_is_registered_only_if_the_account_exists(start, dial):
+    """server-protocol.md, Registration locks: two simultaneous registrations can both fail."""
+    server = start()
+    account, _ = server.register()
+    (peer,) = known(dial(server))
+    client, name, secret = asked(server, [peer])
+    peer.deny(name, secret)
+    uncertain = "is taken or is being registered elsewhere; a retry may succeed"
+    client.expect_refusal("REGISTER_FAILED", info=f"{name} {uncertain}")
+    locked, _ = recorded(server, peer)
+    assert server.answer_to("REGISTER", locked, secret)["info"] == f"{locked} {uncertain}"
+    assert server.answer_to("REGISTER", account, secret)["info"] == f"{account} is already registered with the system"
+
+
 def test_many_names_may_be_pending_at_once(start, dial):
     """server-protocol.md, Registration locks: each waits for its own answers."""
     server = start()
