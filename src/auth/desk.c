@@ -2,8 +2,10 @@
 #include "auth/desk_private.h"
 
 #include "auth/audit.h"
+#include "auth/lock_file.h"
 #include "base/log.h"
 #include "base/translatable.h"
+#include "tree/lock_saving.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -88,6 +90,7 @@ static bool desk_may_keep(struct desk *desk, struct request *request) {
 // --- LOGIN -------------------------------------------------------------------------------------------------
 
 static void desk_login_account(struct desk *desk, struct request *request);
+static void desk_login_now(struct desk *desk, struct request *request);
 
 struct catching_up {
     struct proposal proposal; // without a change
@@ -134,10 +137,14 @@ static void desk_verified(struct desk *desk, struct request *request) {
     struct address from = request->from;
     desk->jobs--;
     throttle_login_end(throttle_of(request), address_key(&from), request->login.fold);
-    if (!request->worked) {
+    if (!request->worked || (request->of_lock && desk->stopping)) {
         desk_busy(request); // the pool is closing, or memory is out, or too many wait to be told
     } else if (!request->verified) {
         if (!desk_catch_up(desk, request)) desk_login_failed(desk, request);
+    } else if (request->of_lock) {
+        struct lock *lock = lock_save_find_reloaded(desk, request); // It may have ended meanwhile.
+        if (lock != NULL) locks_confirm(&desk->tree.node->locks, lock, buf_str(&request->secret));
+        desk_login_now(desk, request);
     } else {
         verified_add(desk->verified, &request->account.uuid, request->account.credential_version,
                      buf_str(&request->secret), loop_now(desk->loop));
@@ -200,6 +207,13 @@ static void desk_login_account(struct desk *desk, struct request *request) {
         return;
     }
     desk_look_up_signup(desk, request);
+    const struct lock *lock =
+        found == 0 && !request->of_signup ? lock_save_find_reloaded(desk, request) : NULL;
+    request->of_lock = lock != NULL;
+    if (lock != NULL) {
+        request->credential.key = lock->account.key;
+        memcpy(request->credential.hash, lock->account.hash, sizeof request->credential.hash);
+    }
     desk_verify(desk, request);
 }
 
@@ -212,8 +226,7 @@ static void desk_await(struct lock *lock, struct request *login) {
 
 static void desk_login_now(struct desk *desk, struct request *request) {
     struct lock *lock;
-    // Neither an application nor a private server admits a login that is only reserved.
-    if (request->directory || desk_is_private(desk)) {
+    if (!desk_admits_locks(desk, request)) {
         desk_login_account(desk, request);
         return;
     }
@@ -287,9 +300,8 @@ static void desk_allowance(struct desk *desk, struct request *request) {
 
 // --- settled locks -----------------------------------------------------------------------------------------
 
-static void desk_answer_waiting(struct desk *desk, struct lock *lock, enum outcome result) {
-    struct request *waiting = lock->waiting, *request, *next;
-    lock->waiting = NULL;
+static void desk_answer_waiting(struct desk *desk, struct request *waiting, enum outcome result) {
+    struct request *request, *next;
     DL_FOREACH_SAFE(waiting, request, next) {
         DL_DELETE(waiting, request);
         if (result == OUTCOME_DONE)
@@ -304,12 +316,15 @@ static void desk_answer_waiting(struct desk *desk, struct lock *lock, enum outco
 static void desk_settled(struct desk *desk, struct lock *lock, enum outcome result) {
     struct locks *locks = &desk->tree.node->locks;
     struct request *ours = lock->ours ? lock->request : NULL;
-    desk_answer_waiting(desk, lock, result);
+    struct request *waiting = lock->waiting;
+    lock->waiting = NULL;
     lock->denied |= result == OUTCOME_FORBIDDEN; // This releases the login's reservation.
-    if (result == OUTCOME_FAILED || (result == OUTCOME_FORBIDDEN && lock->ours))
+    // The lock of another server stays until this server knows that the account is stored.
+    if (result == OUTCOME_FAILED || result == (lock->ours ? OUTCOME_FORBIDDEN : OUTCOME_UNKNOWN))
         locks_unsettled(locks, lock, loop_now(desk->loop));
     else
         locks_settled(locks, lock);
+    desk_answer_waiting(desk, waiting, result);
     if (ours != NULL) desk_register_done(desk, ours, result);
 }
 
@@ -391,8 +406,10 @@ static void on_timer(void *context) {
     DL_FOREACH(desk->resting, request) desk_expect(desk, request->due_ms);
 }
 
-void desk_ripe(struct desk *desk, uint64_t now_ms) {
-    if (!desk->stopping) settle_ripe(desk, now_ms);
+void desk_turn(struct desk *desk, uint64_t now_ms) {
+    // A lock must not settle while its password is being hashed, or while a denial of it is being checked.
+    if (!desk->stopping && desk->lock_jobs == 0) settle_ripe(desk, now_ms);
+    lock_save_turn(desk);
 }
 
 // --- life --------------------------------------------------------------------------------------------------
@@ -419,10 +436,12 @@ void desk_reload(struct desk *desk, const struct desk_settings *settings) {
 
 void desk_join(struct desk *desk, const struct desk_tree *tree) {
     desk->tree = *tree;
+    lock_save_start(desk);
 }
 
 void desk_stop(struct desk *desk) {
     desk->stopping = true;
+    desk->stopped_ms = loop_now(desk->loop);
     desk_let_go(desk);
 }
 
@@ -436,7 +455,9 @@ static int start(struct desk *desk, const char *directory, struct err *err) {
     desk->throttle = throttle_open(&(struct throttle_limits){0});
     desk->shared_throttle = throttle_open(&(struct throttle_limits){0});
     desk->verified = verified_open(settings->verified_entries, settings->verified_ms);
-    if (desk->throttle == NULL || desk->shared_throttle == NULL || desk->verified == NULL)
+    desk->lock_file = lock_file_open(directory, desk->loop, desk->mailbox);
+    if (desk->throttle == NULL || desk->shared_throttle == NULL || desk->verified == NULL ||
+        desk->lock_file == NULL)
         return err_set(err, ERR_MEMORY, "out of memory");
     throttle_ignore_addresses(desk->shared_throttle);
     set_limits(desk);
@@ -471,11 +492,13 @@ void desk_end(struct desk *desk) {
     desk->ended = true;
     pool_close(desk->pool); // jobs come back unworked
     desk->pool = NULL;
+    lock_save_end(desk);
 }
 
 void desk_close(struct desk *desk) {
     if (desk == NULL) return;
     pool_close(desk->pool);
+    lock_file_close(desk->lock_file);
     uses_close(desk);
     store_close(desk->store);
     timer_close(desk->timer);

@@ -4,7 +4,7 @@
 //   REGISTER  throttle ──► locks on all servers ──► argon2id on the pool ──► propose ──► answer
 //
 // A name recorded by a lock becomes an account (settling: argon2id, propose) at its first login, or in the
-// background when the window ends, one at a time.
+// background when the window ends, one at a time. Until then, lock_save.c keeps it on the disk.
 #pragma once
 
 #include "auth/request.h"
@@ -64,7 +64,10 @@ struct desk_gauges { // of all kinds of logins; delayed: also who was told to wa
 void desk_gauges(const struct desk *desk, struct desk_gauges *gauges);
 
 // --- for the tree, on the core thread ---------------------------------------------------------------------
-void desk_ripe(struct desk *desk, uint64_t now_ms); // in each turn: a recorded name whose window has ended
+// Saves new locks, and settles those whose window has ended. Call this in each turn, also after desk_stop.
+void desk_turn(struct desk *desk, uint64_t now_ms);
+// Returns whether locks are still being saved. Hashing ends five seconds after desk_stop.
+bool desk_is_saving(const struct desk *desk);
 // As node_ops has them.
 bool desk_is_account(struct desk *desk, const char *fold); // A verified e-mail address counts, too.
 void desk_decided(struct desk *desk, struct lock *lock, enum lock_outcome outcome);

@@ -37,6 +37,9 @@ struct desk {
     size_t renewing;         // hashes of others that are being replaced
     uint64_t slowest_ms;     // that one of them has taken to verify
     bool settling_ripe;      // one of them in the background
+    struct lock_file *lock_file;
+    size_t lock_jobs;    // hashes and checks of lock_save.c on the pool
+    uint64_t stopped_ms; // when `stopping` was set
     bool stopping;
     bool ended;                                      // nothing is proposed any more
     atomic_uint_fast64_t succeeded, failed, delayed; // logins
@@ -51,6 +54,11 @@ static inline struct request *job_request(struct job *job) {
 // A private server creates no account for a registration, even for one that a federated server has accepted.
 static inline bool desk_is_private(const struct desk *desk) {
     return desk->settings.forces_private || proposer_is_private(desk->proposer);
+}
+
+// Neither an application nor a private server admits a login that is only reserved.
+static inline bool desk_admits_locks(const struct desk *desk, const struct request *request) {
+    return !request->directory && !desk_is_private(desk);
 }
 
 // --- desk.c
@@ -87,10 +95,21 @@ void verify_renew(struct desk *desk,
                   const struct request *request); // it was right: replaces a hash of others'
 
 // --- reserve.c
-// Of the account that the lock's name is for.
-void reserve_uuid(const struct lock *lock, int64_t at_ms, struct uuid *uuid);
+// Chooses the UUID of the lock's account, unless the lock already has one.
+void reserve_uuid(struct desk *desk, struct lock *lock);
+// Lets a reloaded lock release the reservation that it had before the restart.
+void reserve_resume(struct desk *desk, struct lock *lock);
+
+// --- lock_save.c
+void lock_save_start(struct desk *desk); // Reloads the saved locks.
+void lock_save_turn(struct desk *desk);  // Starts the next hash and the next write.
+void lock_save_end(struct desk *desk);   // Logs how many locks are not saved.
+// Returns the reloaded lock that the request may log in with, or NULL.
+struct lock *lock_save_find_reloaded(struct desk *desk, const struct request *request);
 
 // --- settle.c
 // Hashes and proposes. `from`: the client it is for; NULL: nobody is there.
 void settle_start(struct desk *desk, struct lock *lock, const struct address *from, bool background);
+// Returns 1 if an account with the lock's UUID exists or may have been deleted, 0 if not, and -1 on a database error.
+int settle_was_created(struct desk *desk, const struct lock_account *account);
 void settle_ripe(struct desk *desk, uint64_t now_ms); // the next name whose window has ended

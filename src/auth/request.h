@@ -65,6 +65,7 @@ struct request {
     struct job job;
     bool looked_up, verified, worked;
     bool of_signup;  // `credential` belongs to a sign-up request.
+    bool of_lock;    // `credential` belongs to a reloaded lock.
     bool barred;     // The account that was looked up may not log in with its password.
     bool certain;    // LOGIN, VERIFY: all that other members had acknowledged before is looked up, too
     uint64_t due_ms; // held back until

@@ -87,6 +87,7 @@ static void on_reserved(struct proposal *proposal, void *context) {
     claim->asking = false;
     if (claim->lock) {
         enum lock_outcome may = judge(desk, claim, proposal);
+        claim->lock->account.uuid = claim->uuid;
         free(asking);
         locks_reserved(&desk->tree.node->locks, claim->lock, may);
         return;
@@ -119,7 +120,8 @@ bool desk_reserve(struct desk *desk, struct lock *lock) {
         return false;
     struct claim *claim = calloc(1, sizeof *claim);
     if (!claim) return false;
-    uuid_timed(&claim->uuid, clock_wall_ms());
+    reserve_uuid(desk, lock);
+    claim->uuid = lock->account.uuid;
     struct asking *asking = asking_for(desk, lock, &claim->uuid);
     if (!asking) {
         free(claim);
@@ -151,10 +153,18 @@ void desk_release(struct desk *desk, struct lock *lock, bool used) {
     free(claim);
 }
 
-void reserve_uuid(const struct lock *lock, int64_t at_ms, struct uuid *uuid) {
-    const struct claim *claim = lock->claim;
-    if (claim)
-        *uuid = claim->uuid;
-    else
-        uuid_timed(uuid, at_ms);
+void reserve_uuid(struct desk *desk, struct lock *lock) {
+    if (!uuid_is_nil(&lock->account.uuid)) return;
+    uuid_timed(&lock->account.uuid, clock_wall_ms());
+    lock->account.revision = proposer_clock(desk->proposer);
+}
+
+void reserve_resume(struct desk *desk, struct lock *lock) {
+    struct reservation reservation;
+    if (store_reserved(desk->store, lock->login.fold, &reservation, NULL) != 1 ||
+        !uuid_equal(&reservation.uuid, &lock->account.uuid))
+        return;
+    struct claim *claim = calloc(1, sizeof *claim);
+    if (claim) *claim = (struct claim){.lock = lock, .uuid = reservation.uuid, .ours = true};
+    lock->claim = claim; // Without a claim, the reservation expires.
 }

@@ -6,6 +6,7 @@
 #include "auth/audit.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "store/journal.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -70,6 +71,40 @@ static void settle_work(struct job *job) {
     settle->hashed = secret_hash(&settle->digest, settle->proposal.change.secret_hash) == 0;
 }
 
+struct search {
+    const struct uuid *uuid;
+    bool found;
+};
+
+static bool search_change(const struct logged *logged, void *context) {
+    struct search *search = context;
+    search->found = uuid_equal(&logged->uuid, search->uuid);
+    return !search->found;
+}
+
+// Even an erased account leaves its UUID in the change log.
+int settle_was_created(struct desk *desk, const struct lock_account *account) {
+    struct search search = {.uuid = &account->uuid};
+    int count =
+        store_history(desk->store, account->revision, STORE_CHANGES_KEPT, search_change, &search, NULL);
+    return count < 0 ? -1 : search.found || count == STORE_CHANGES_KEPT;
+}
+
+// Another node, or this server before its restart, may have created the account. It must not return after its deletion.
+static void settle_propose(struct settle *settle) {
+    struct desk *desk = settle->desk;
+    const struct lock *lock = settle->lock;
+    int created = 0;
+    if (!lock->ours && (lock->claim != NULL || lock->serial == LOCK_RELOADED))
+        created = proposer_is_current(desk->proposer) ? settle_was_created(desk, &lock->account) : -1;
+    if (created == 0) {
+        propose(desk->proposer, &settle->proposal);
+        return;
+    }
+    err_set(&settle->proposal.err, ERR_BUSY, "the database is unreadable, or this node has not caught up");
+    settle_end(settle, created == 1 ? OUTCOME_TAKEN : OUTCOME_FAILED);
+}
+
 static void settle_hashed(struct mail *mail, void *context) {
     (void)context; // the mailbox's
     struct settle *settle = (struct settle *)mail;
@@ -82,7 +117,7 @@ static void settle_hashed(struct mail *mail, void *context) {
         return;
     }
     if (settle->hashed && !settle->desk->stopping) {
-        propose(settle->desk->proposer, &settle->proposal);
+        settle_propose(settle);
         return;
     }
     err_set(&settle->proposal.err, ERR_BUSY,
@@ -106,14 +141,21 @@ void settle_start(struct desk *desk, struct lock *lock, const struct address *fr
     change->creator = CREATOR_SELF;
     change->login = lock->login;
     change->at_ms = clock_wall_ms();
-    reserve_uuid(lock, change->at_ms, &change->uuid);
-    change->secret_key = desk->tree.node->locks.key;
+    reserve_uuid(desk, lock);
+    change->uuid = lock->account.uuid;
+    change->secret_key = lock->account.key;
+    memcpy(change->secret_hash, lock->account.hash, sizeof change->secret_hash);
+    settle->hashed = change->secret_hash[0] != '\0';
     if (from != NULL) address_format_host(from, change->created_from);
     if (from != NULL) address_format_host(from, change->extension.address);
     settle->proposal.done = settle_proposed;
     settle->job = (struct job){.home = desk->mailbox, .work = settle_work, .mail.deliver = settle_hashed};
     desk->settling++;
     desk->settling_ripe |= background;
+    if (settle->hashed) { // The lock was hashed when it was saved.
+        mailbox_post(desk->mailbox, &settle->job.mail);
+        return;
+    }
     bool submitted =
         background ? pool_submit_background(desk->pool, &settle->job) : pool_submit(desk->pool, &settle->job);
     if (submitted) return;

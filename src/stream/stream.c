@@ -158,7 +158,7 @@ static bool stream_is_drained(const struct stream *stream) {
 }
 
 static void stream_drain_turn(struct stream *stream, uint64_t now_ms) {
-    if (!stream->draining || stream->drained == NULL) return;
+    if (!stream->draining || stream->drained == NULL || desk_is_saving(stream->desk)) return;
     if (!stream_is_drained(stream) && now_ms < stream->drain_until_ms) return;
     void (*drained)(void *context) = stream->drained;
     stream->drained = NULL;
@@ -175,7 +175,7 @@ static void stream_arm(struct stream *stream, uint64_t now_ms) {
         when = least(when, node_deadline(&stream->node));
     else if (stream->drained != NULL)
         when = least(when, stream->drain_until_ms);
-    // What is still due after the turn waits for the pool (desk_ripe), whose mail brings a turn, too.
+    // What is still due after the turn waits for the pool (desk_turn), whose mail brings a turn, too.
     if (when == UINT64_MAX)
         timer_stop(stream->timer);
     else
@@ -188,7 +188,6 @@ static void stream_turn(void *context) {
     if (!stream->draining) {
         node_tick(&stream->node, now);
         stream_check_parent(stream, now);
-        desk_ripe(stream->desk, now);
         uint64_t load = stream_load(stream);
         if (load != stream->announced_load) node_load_changed(&stream->node, now);
         stream->announced_load = load;
@@ -196,6 +195,7 @@ static void stream_turn(void *context) {
     stream_tell_hints(stream, now);
     if (user_presence_tick(&stream->hub.presence, now)) hub_wake_readers(&stream->hub, REEL_CORE);
     trunk_turn(stream->trunk);
+    desk_turn(stream->desk, now);
     stream_drain_turn(stream, now);
     stream_arm(stream, now);
 }

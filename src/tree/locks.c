@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/password.h"
+#include "tree/lock_saving.h"
 #include "tree/lock_seen.h"
 
 #include <assert.h>
@@ -24,6 +25,8 @@ void locks_set_times(struct locks *locks, uint64_t register_timeout_ms, uint64_t
 }
 
 // --- how many are recorded for each link -------------------------------------------------------------------
+
+#define NO_LINK 0u // for reloaded locks, which may have come through several links
 
 struct lock_quota {
     uint32_t link;
@@ -53,14 +56,14 @@ static bool quota_more(struct locks *locks, uint32_t link) {
             return false;
         }
     }
-    if (quota->recorded >= LOCKS_MAX_PER_LINK) return false;
+    if (quota->recorded >= LOCKS_MAX_PER_LINK && link != NO_LINK) return false;
     quota->recorded++;
     return true;
 }
 
 // --- one lock ----------------------------------------------------------------------------------------------
 
-static struct lock *lock_find(struct locks *locks, const char *fold) {
+struct lock *locks_find(struct locks *locks, const char *fold) {
     struct lock *lock;
     HASH_FIND_STR(locks->table, fold, lock);
     return lock;
@@ -70,6 +73,8 @@ static struct lock *lock_add(struct locks *locks, const struct login *login, str
     struct lock *lock = calloc(1, sizeof *lock);
     if (lock == NULL) return NULL;
     lock->login = *login;
+    lock->account.key = locks->key;
+    lock->serial = ++locks->serial;
     lock->has_secret = secret.ptr != NULL;
     if (lock->has_secret) password_digest(&locks->key, secret, &lock->digest);
     HASH_ADD_STR(locks->table, login.fold, lock);
@@ -79,10 +84,18 @@ static struct lock *lock_add(struct locks *locks, const struct login *login, str
     return NULL;
 }
 
+static void lock_begin_window(struct locks *locks, struct lock *lock, uint64_t now_ms) {
+    lock->state = LOCK_RECORDED;
+    lock->deadline_ms = now_ms + locks->window_ms;
+    DL_APPEND(locks->recorded, lock);
+    if (locks->unsaved == NULL) locks->unsaved = lock;
+}
+
 // Out of the list that its state puts it in.
 static void lock_unlist(struct locks *locks, struct lock *lock) {
     if (lock->state == LOCK_ASKING) DL_DELETE(locks->asking, lock);
     if (lock->state == LOCK_RECORDED) {
+        if (locks->unsaved == lock) locks->unsaved = lock->next;
         DL_DELETE(locks->recorded, lock);
         quota_less(locks, lock->link);
     }
@@ -98,12 +111,14 @@ static void lock_release(struct locks *locks, struct lock *lock, bool used) {
 }
 
 static void lock_drop(struct locks *locks, struct lock *lock) {
+    if (lock->slot != 0) locks->saver.remove(locks->saver.context, lock);
     lock_release(locks, lock, false);
     lock_unlist(locks, lock);
     HASH_DEL(locks->table, lock);
     buf_wipe(&lock->secret);
     buf_free(&lock->username);
     free(lock->expected);
+    secret_wipe(&lock->account, sizeof lock->account);
     secret_wipe(&lock->digest, sizeof lock->digest);
     free(lock);
 }
@@ -124,7 +139,10 @@ static bool lock_matches(const struct locks *locks, const struct lock *lock, str
 
 void locks_fini(struct locks *locks) {
     struct lock *lock, *next;
-    HASH_ITER(hh, locks->table, lock, next) lock_drop(locks, lock);
+    HASH_ITER(hh, locks->table, lock, next) {
+        lock->slot = 0; // The saved copy stays for the next start.
+        lock_drop(locks, lock);
+    }
     lock_seen_clear(locks);
     secret_wipe(&locks->key, sizeof locks->key);
 }
@@ -186,7 +204,7 @@ static void lock_ask(struct locks *locks, struct lock *lock) {
 enum locks_result locks_register(struct locks *locks, const struct login *login, struct str secret,
                                  void *request, const struct lock_expected *expected, size_t count,
                                  uint64_t now_ms) {
-    if (lock_find(locks, login->fold) != NULL || locks->ops->is_account(locks->context, login->fold))
+    if (locks_find(locks, login->fold) != NULL || locks->ops->is_account(locks->context, login->fold))
         return LOCKS_TAKEN;
     if (HASH_COUNT(locks->table) >= LOCKS_MAX) return LOCKS_FULL;
     struct lock *lock = lock_add(locks, login, secret);
@@ -234,7 +252,7 @@ void locks_link_gone(struct locks *locks, uint32_t link) {
 // Rule 1. NULL: denied.
 static struct lock *lock_record(struct locks *locks, uint32_t link, const struct login *login,
                                 struct str secret, uint64_t now_ms) {
-    if (lock_find(locks, login->fold) != NULL || locks->ops->is_account(locks->context, login->fold))
+    if (locks_find(locks, login->fold) != NULL || locks->ops->is_account(locks->context, login->fold))
         return NULL;
     if (HASH_COUNT(locks->table) >= LOCKS_MAX) return NULL;
     if (!quota_more(locks, link)) return NULL;
@@ -243,10 +261,8 @@ static struct lock *lock_record(struct locks *locks, uint32_t link, const struct
         quota_less(locks, link);
         return NULL;
     }
-    lock->state = LOCK_RECORDED;
     lock->link = link;
-    lock->deadline_ms = now_ms + locks->window_ms;
-    DL_APPEND(locks->recorded, lock);
+    lock_begin_window(locks, lock, now_ms);
     return lock;
 }
 
@@ -399,11 +415,15 @@ void locks_message(struct locks *locks, uint32_t link, const struct message *mes
     }
     struct login login;
     if (login_parse(message->username, &login, NULL) != 0) return;
-    struct lock *lock = lock_find(locks, login.fold);
+    struct lock *lock = locks_find(locks, login.fold);
     if (lock == NULL && denied && locks->ops->is_account(locks->context, login.fold)) {
         log_info(L_MSG("lock denial ignored"), L_STR("login", login.name),
                  L_STR("why", "the account already exists on this server"));
         if (was_hasty(locks, login.fold, message->secret)) locks->ops->excused_denied(locks->context, link);
+    }
+    if (lock != NULL && lock->serial == LOCK_RELOADED && denied && message->secret.ptr != NULL) {
+        locks->saver.check_denial(locks->saver.context, lock, message->secret);
+        return;
     }
     if (lock == NULL || !lock_matches(locks, lock, message->secret)) return;
     if (denied)
@@ -422,7 +442,7 @@ static void lock_undo(struct locks *locks, const struct lock *lock) {
 }
 
 enum lock_login locks_login(struct locks *locks, const char *fold, struct str secret, struct lock **found) {
-    struct lock *lock = lock_find(locks, fold);
+    struct lock *lock = locks_find(locks, fold);
     if (lock == NULL || lock->state == LOCK_ASKING || !lock_matches(locks, lock, secret))
         return LOCK_LOGIN_UNKNOWN;
     *found = lock;
@@ -444,9 +464,7 @@ void locks_unsettled(struct locks *locks, struct lock *lock, uint64_t now_ms) {
         lock_drop(locks, lock);
         return;
     }
-    lock->state = LOCK_RECORDED;
-    lock->deadline_ms = now_ms + locks->window_ms;
-    DL_APPEND(locks->recorded, lock);
+    lock_begin_window(locks, lock, now_ms);
 }
 
 struct lock *locks_ripe(struct locks *locks, uint64_t now_ms) {
@@ -459,6 +477,33 @@ struct lock *locks_ripe(struct locks *locks, uint64_t now_ms) {
         lock_drop(locks, lock); // rule 7
     }
     return NULL;
+}
+
+// --- saving and reloading ----------------------------------------------------------------------------------
+
+struct lock *locks_unsaved(struct locks *locks) {
+    struct lock *lock = locks->unsaved;
+    while (lock != NULL && (!lock->has_secret || lock->account.hash[0] != '\0')) lock = lock->next;
+    locks->unsaved = lock;
+    return lock != NULL && lock->username.len == 0 ? lock : NULL;
+}
+
+struct lock *locks_reload(struct locks *locks, const struct login *login, const struct lock_account *account,
+                          uint64_t now_ms) {
+    struct lock *lock = lock_record(locks, NO_LINK, login, (struct str){0}, now_ms);
+    if (lock == NULL) return NULL;
+    lock->account = *account;
+    lock->serial = LOCK_RELOADED;
+    lock->has_secret = true; // Its digest stays zero, which no password matches.
+    return lock;
+}
+
+void locks_confirm(struct locks *locks, struct lock *lock, struct str secret) {
+    password_digest(&locks->key, secret, &lock->digest);
+}
+
+void locks_cancel(struct locks *locks, struct lock *lock) {
+    if (lock->state == LOCK_RECORDED) lock_drop(locks, lock);
 }
 
 // --- time --------------------------------------------------------------------------------------------------

@@ -28,10 +28,13 @@
 //     can only have come from an excused server. A denial of our SETTLING lock sets `denied`.
 //  9. Where accounts are shared with other servers the name is first reserved among those (ops->reserve): until that is
 //     answered, a REGISTER asks nobody, and no request is passed on or allowed.
+// 10. The owner hashes the password of each RECORDED lock (locks_unsaved) and saves the lock. After a restart, it reloads
+//     the lock for another window. A reloaded lock has no digest, so the owner checks the passwords of its logins and denials.
 #pragma once
 
 #include "base/secret.h"
 #include "base/text.h"
+#include "base/uuid.h"
 #include "tree/peers.h"
 #include "wire/message.h"
 
@@ -62,8 +65,22 @@ struct lock_answer { // LOCK_ALLOWED
     unsigned nth;      // of the unsigned ones that came by it, from 1
 };
 
+// What rule 10 saves besides the login. The owner fills in all fields except `key`.
+struct lock_account {
+    struct uuid uuid;  // nil until it is chosen
+    uint64_t revision; // The account did not exist up to this database revision.
+    struct secret_key key;
+    char hash[SECRET_HASH_SIZE]; // empty until it is computed
+};
+
+#define LOCK_RELOADED 0u // the serial number of every reloaded lock
+
 struct lock {
     struct login login;
+    struct lock_account account;
+    uint64_t serial;  // counts the locks of this process from 1
+    uint32_t slot;    // The owner sets this to any other value than 0 when it saves the lock.
+    unsigned denials; // The owner counts the denials that it has checked.
     enum lock_state state;
     bool ours;                   // from a REGISTER here
     bool denied;                 // A server denied it while it was SETTLING, so the owner must not store it.
@@ -111,8 +128,19 @@ struct locks_ops {
     void (*decided)(void *context, struct lock *lock, enum lock_outcome outcome);
 };
 
+// The callbacks of rule 10, which the owner sets before it saves or reloads a lock.
+struct locks_saver {
+    void (*remove)(void *context, struct lock *lock); // A saved lock ends. locks_fini does not call this.
+    // Calls locks_cancel later if `secret` is the password of the reloaded lock.
+    void (*check_denial)(void *context, struct lock *lock, struct str secret);
+    void *context;
+};
+
 struct locks {
     struct lock *table, *asking, *recorded;
+    struct lock *unsaved; // No earlier lock in `recorded` needs a hash.
+    uint64_t serial;      // of the latest lock
+    struct locks_saver saver;
     struct lock_seen *seen, *seen_oldest;
     size_t marks;                                // of all of `seen`
     struct lock_quota *quotas;                   // RECORDED locks by link

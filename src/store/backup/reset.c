@@ -20,10 +20,10 @@
 #define EPOCH_TEXT_SIZE 24
 
 // The server ID goes, because a cloned machine would otherwise join with the ID of its original. The ring buffer and the
-// list of neighbours belong to that ID, and describe the old database's users.
-static const char *const moved[] = {"cluster",         STORE_FILE, STORE_FILE "-wal",
-                                    STORE_FILE "-shm", "damaged",  RESTORE_MARKER,
-                                    "server.id",       "reel",     "neighbours"};
+// list of neighbours belong to that ID. They and the pending registrations describe the old database's users.
+static const char *const moved[] = {"cluster",    STORE_FILE,     STORE_FILE "-wal", STORE_FILE "-shm",
+                                    "damaged",    RESTORE_MARKER, "server.id",       "reel",
+                                    "neighbours", "registrations"};
 #define MOVED_COUNT (sizeof moved / sizeof *moved)
 
 // --- locks ---------------------------------------------------------------------------------------------------

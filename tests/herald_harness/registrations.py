@@ -1,0 +1,52 @@
+"""Reads the file in which a server saves the registration locks of other servers (src/auth/lock_file.h)."""
+
+import uuid
+from dataclasses import dataclass
+from pathlib import Path
+
+from .clock import eventually
+from .http import Http
+from .names import new_name, new_secret
+from .peer import Peer
+from .server import Server
+
+FILE = "registrations"
+RECORD_SIZE = 512
+
+
+@dataclass
+class Record:
+    uuid: str
+    hash: bytes
+
+
+def saved(directory: Path) -> dict[str, Record]:
+    """Returns the records of a data directory by login."""
+    try:
+        data = (directory / FILE).read_bytes()
+    except FileNotFoundError:
+        return {}
+    records = [data[at:at + RECORD_SIZE] for at in range(0, len(data), RECORD_SIZE)]
+    return {one[216:].rstrip(b"\0").decode(): Record(str(uuid.UUID(bytes=one[32:48])), one[88:216].rstrip(b"\0"))
+            for one in records if any(one)}
+
+
+def await_saved(directory: Path, *logins: str) -> dict[str, Record]:
+    """Waits until the file has exactly these logins."""
+    eventually(lambda: saved(directory).keys() == set(logins), lambda: f"the file has {logins}, not {list(saved(directory))}")
+    return saved(directory)
+
+
+def request_lock(peer: Peer) -> tuple[str, str]:
+    """Registers a new user as a third-party server does. Returns the login and the password."""
+    login, password = new_name(), new_secret()
+    peer.request(login, password)
+    peer.expect("LOCK_ALLOWED", username=login)
+    return login, password
+
+
+def uuid_of(server: Server, login: str) -> str | None:
+    """Returns None if the server has no account with this login."""
+    with Http(server) as http:
+        response = http.get(f"/v1/identities?login={login}")
+    return str(response.json["uuid"]) if response.status == 200 else None

@@ -1,0 +1,78 @@
+"""The nodes of a cluster in a tree save the registration locks of federated servers."""
+
+import pytest
+from herald_harness import Http, admin, eventually
+from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.registrations import await_saved, request_lock, uuid_of
+
+pytestmark = needs_etcd
+
+
+def await_reservations(cluster):
+    """A node reserves logins once it knows the version of every node."""
+    cluster.await_ready()
+    eventually(lambda: all(node["version"] for server in cluster.members for node in cluster.status(server)["members"]),
+               "each node knows each version")
+
+
+def lock_on_all_nodes(cluster, dial):
+    """Returns a federated server that is linked to the first node, and a user whose lock every node has saved."""
+    await_reservations(cluster)
+    first = cluster.members[0]
+    first.wait_log(msg="server discovered", count=len(cluster.members) - 1)
+    peer = dial(first, announce=1000)
+    user = request_lock(peer)
+    assert len({await_saved(node.directory, user[0])[user[0]].uuid for node in cluster.members}) == 1
+    return peer, user
+
+
+def test_a_killed_node_uses_or_releases_the_reservations_of_its_locks(start, tmp_path, dial):
+    cluster = Cluster(start, tmp_path)
+    node = cluster.found(lock_window="1h")
+    await_reservations(cluster)
+    peer = dial(node, announce=1000)
+    allowed, denied = request_lock(peer), request_lock(peer)
+    record = await_saved(node.directory, allowed[0], denied[0])[allowed[0]]
+    cluster.kill(0)
+    node = cluster.back(0)
+    await_reservations(cluster)
+    assert node.lets_in(*allowed) and uuid_of(node, allowed[0]) == record.uuid
+    assert ask(node, "POST", "/v1/identities", {"login": denied[0]})[0] == 409
+    dial(node).deny(*denied)
+    eventually(lambda: ask(node, "POST", "/v1/identities", {"login": denied[0]})[0] == 201, "the login is free")
+
+
+@pytest.mark.long
+def test_a_registration_survives_a_stop_of_the_whole_cluster(start, tmp_path):
+    root = start()
+    cluster = Cluster(start, tmp_path)
+    link = {"connect": root.address, "secret": root.secret}
+    cluster.found(**link)
+    cluster.join(**link)
+    await_reservations(cluster)
+    root.wait_log(msg="server discovered", count=2)
+    user = root.register()
+    for node in reversed(cluster.members):
+        node.stop()
+    nodes = [cluster.back(number, **link) for number in (0, 1)]
+    cluster.await_ready()
+    assert all(node.lets_in(*user) for node in reversed(nodes))
+
+
+@pytest.mark.parametrize("second_node", ["runs", pytest.param("is killed", marks=pytest.mark.long)])
+def test_the_lock_of_another_node_does_not_bring_back_an_erased_account(start, tmp_path, dial, second_node):
+    cluster = Cluster(start, tmp_path)
+    first = cluster.found()
+    cluster.join()
+    _, user = lock_on_all_nodes(cluster, dial)
+    if second_node == "is killed":
+        cluster.kill(1)
+    assert first.lets_in(*user)
+    with Http(first) as http:
+        assert http.request("POST", f"/v1/identities/{uuid_of(first, user[0])}/erasure", token=admin(first)).status == 200
+    second = cluster.members[1] or cluster.back(1)
+    cluster.await_ready()
+    cluster.await_same()
+    assert not second.lets_in(*user)
+    await_saved(second.directory)
+    assert uuid_of(second, user[0]) is None
