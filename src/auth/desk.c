@@ -62,6 +62,7 @@ static void desk_login_ok(struct desk *desk, struct request *request) {
                         loop_now(desk->loop));
     if (!request->recheck) desk_count(&desk->succeeded);
     uses_note_login(desk, request);
+    if (request->kind == REQUEST_LOGIN) desk->tree.follow(desk->tree.context);
     desk_answer(request, VERDICT_OK, request->account.login, "");
 }
 
@@ -318,6 +319,7 @@ static void desk_settled(struct desk *desk, struct lock *lock, enum outcome resu
     struct request *ours = lock->ours ? lock->request : NULL;
     struct request *waiting = lock->waiting;
     lock->waiting = NULL;
+    desk->tree.follow(desk->tree.context);
     lock->denied |= result == OUTCOME_FORBIDDEN; // This releases the login's reservation.
     // The lock of another server stays until this server knows that the account is stored.
     if (result == OUTCOME_FAILED || result == (lock->ours ? OUTCOME_FORBIDDEN : OUTCOME_UNKNOWN))
@@ -360,8 +362,8 @@ bool desk_hash(struct desk *desk, struct job *job) {
     return pool_submit(desk->pool, job);
 }
 
-void desk_alone(struct desk *desk, uint64_t created) {
-    desk->tree.alone(desk->tree.context, created);
+struct store *desk_store(struct desk *desk) {
+    return desk->store;
 }
 
 void desk_gauges(const struct desk *desk, struct desk_gauges *gauges) {

@@ -27,9 +27,9 @@ struct desk_settings {
 // The servers with which names are shared.
 struct desk_tree {
     struct node *node;
-    // An account, by the event clock of its creation, that they were not told of, or not of its login or secret: its clients
-    // are not sent to them. Any thread.
-    void (*alone)(void *context, uint64_t created);
+    // Brings the record of the accounts that they know up to date with the database. The desk calls this before a lock
+    // settles, and before it admits a client that can be redirected.
+    void (*follow)(void *context);
     void *context;
 };
 
@@ -56,7 +56,6 @@ void desk_ask(struct desk *desk, struct request *request, struct mailbox *home,
               void (*answered)(struct request *request), void *asker);
 bool desk_hash(struct desk *desk,
                struct job *job); // false: too many wait (hash_queue); the job stays the caller's
-void desk_alone(struct desk *desk, uint64_t created);
 
 struct desk_gauges { // of all kinds of logins; delayed: also who was told to wait
     uint64_t succeeded, failed, delayed, hash_waiting;
@@ -68,6 +67,7 @@ void desk_gauges(const struct desk *desk, struct desk_gauges *gauges);
 void desk_turn(struct desk *desk, uint64_t now_ms);
 // Returns whether locks are still being saved. Hashing ends five seconds after desk_stop.
 bool desk_is_saving(const struct desk *desk);
+struct store *desk_store(struct desk *desk); // the main thread's reader of the database
 // As node_ops has them.
 bool desk_is_account(struct desk *desk, const char *fold); // A verified e-mail address counts, too.
 void desk_decided(struct desk *desk, struct lock *lock, enum lock_outcome outcome);

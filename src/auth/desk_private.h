@@ -101,6 +101,9 @@ void reserve_uuid(struct desk *desk, struct lock *lock);
 void reserve_resume(struct desk *desk, struct lock *lock);
 
 // --- lock_save.c
+#define LOCK_STOP_MS 5000u // how long a stopping server continues to hash
+// One reloaded lock has this many denials checked, so that a federated server cannot guess its password or occupy the pool.
+#define LOCK_DENIALS_MAX 8u
 void lock_save_start(struct desk *desk); // Reloads the saved locks.
 void lock_save_turn(struct desk *desk);  // Starts the next hash and the next write.
 void lock_save_end(struct desk *desk);   // Logs how many locks are not saved.

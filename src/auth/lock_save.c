@@ -15,10 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOCK_STOP_MS 5000u // how long a stopping server continues to hash
-// One reloaded lock has this many denials checked, so that a federated server cannot guess its password or occupy the pool.
-#define LOCK_DENIALS_MAX 8u
-
 // A hash or a check on the pool. The lock can end meanwhile, so the job finds it again by its login and serial number.
 struct lock_job {
     struct job job; // It is first, so that the job's mail is also this struct.

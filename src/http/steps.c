@@ -503,25 +503,12 @@ static void on_proposed(struct proposal *proposal, void *context) {
     steps_resume(((struct edit *)((char *)proposal - offsetof(struct edit, proposal)))->call);
 }
 
-// Marks an account with new credentials as local to this server. Other federated servers do not learn these
-// credentials, so the account's clients must not be redirected to them.
-static void keep_here(const struct call *call) {
-    const struct change *change = &call->edit->proposal.change;
-    const struct answer *answer = &call->edit->proposal.answer;
-    bool alone =
-        change->kind == CHANGE_CREATE ||
-        (change->kind == CHANGE_MODIFY && (change->sets & (CHANGE_SETS_LOGIN | CHANGE_SETS_SECRET)) != 0);
-    if (alone && answer->outcome == OUTCOME_DONE)
-        desk_alone(call->worker->server->on.desk, answer->account.created);
-}
-
 enum step_result step_propose(struct call *call) {
     struct proposal *proposal = &call->edit->proposal;
     if (proposal->done != NULL && !edit_retries(call->edit)) {
         proposal->done = NULL;
         metrics_time(&call->worker->metrics, METRICS_QUEUE, proposal->waited_us);
         metrics_time(&call->worker->metrics, METRICS_APPLY, proposal->committed_us);
-        keep_here(call);
         return STEP_DONE;
     }
     if (is_stopping(call) || !privacy_permit_write(call) || !sessions_permit_setting(call)) return STEP_OVER;

@@ -11,7 +11,6 @@
 #include "cluster/members/member.h"
 #include "net/sock.h"
 #include "net/tls_tunnel.h"
-#include "stream/links/peer_cache.h"
 #include "stream/links/server_id.h"
 
 #include <stdlib.h>
@@ -49,14 +48,15 @@ static void stream_server_heard(void *context, const struct peer *peer, uint64_t
     struct stream *stream = context;
     struct hub *hub = &stream->hub;
     struct str id = str_of(peer->id);
-    uint64_t clock = proposer_clock(stream->proposer);
+    uint64_t clock = peer_cache_follow(stream);
     pthread_mutex_lock(&hub->balance_lock);
     bool member = cluster_peer_find(&stream->node.cluster, id) != NULL;
     // The nodes of a private cluster have the same accounts, so they still share their clients.
     uint64_t load = member ? peer->load % PRIVATE_LOAD : peer->load;
     // Without room for it, it is not redirected to.
     (void)balance_announced(hub->balance, id, load, str_of(peer->hostname), peer->port, now_ms);
-    const struct acquaintance *known = peer_accounts_here(&hub->acquaint, id, clock);
+    const struct acquaintance *known =
+        peer_accounts_here(&hub->acquaint, id, clock, stream->node.locks.serial);
     balance_acquainted(hub->balance, id,
                        member          ? acquaint_all
                        : known != NULL ? known->ranges
@@ -67,7 +67,7 @@ static void stream_server_heard(void *context, const struct peer *peer, uint64_t
 
 static void stream_server_gone(void *context, const struct peer *peer) {
     struct stream *stream = context;
-    uint64_t clock = proposer_clock(stream->proposer);
+    uint64_t clock = peer_cache_follow(stream);
     pthread_mutex_lock(&stream->hub.balance_lock);
     balance_forget(stream->hub.balance, str_of(peer->id));
     peer_accounts_gone(&stream->hub.acquaint, str_of(peer->id), clock);
@@ -196,15 +196,14 @@ static void stream_turn(void *context) {
     if (user_presence_tick(&stream->hub.presence, now)) hub_wake_readers(&stream->hub, REEL_CORE);
     trunk_turn(stream->trunk);
     desk_turn(stream->desk, now);
+    peer_cache_turn(stream);
     stream_drain_turn(stream, now);
     stream_arm(stream, now);
 }
 
-static void stream_alone(void *context, uint64_t created) {
+static void stream_follow(void *context) {
     struct stream *stream = context;
-    pthread_mutex_lock(&stream->hub.balance_lock);
-    peer_accounts_alone(&stream->hub.acquaint, created);
-    pthread_mutex_unlock(&stream->hub.balance_lock);
+    if (!stream->stopped) (void)peer_cache_follow(stream);
 }
 
 static void stream_nothing(void *context) {
@@ -301,7 +300,7 @@ static int stream_start(struct stream *stream, struct workers *workers, struct e
     stream->hub.server_id = str_of(stream->id);
     (void)str_copy(stream->hub.server_id, stream->hub.roll, sizeof stream->hub.roll);
     balance_go_on(stream->hub.balance, ident.first);
-    peer_cache_take(stream->directory, proposer_clock(stream->proposer), &stream->hub.acquaint);
+    peer_cache_take(stream);
     stream->trunk = trunk_open(stream, err);
     if (stream->trunk == NULL) return -1;
     // Last: from here on strangers come in. What they send waits in mailboxes until the loop runs.
@@ -315,7 +314,7 @@ static int stream_start(struct stream *stream, struct workers *workers, struct e
     if (trunk_remember(stream->trunk, alone ? ident.ended : 0) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     desk_join(stream->desk,
-              &(struct desk_tree){.node = &stream->node, .alone = stream_alone, .context = stream});
+              &(struct desk_tree){.node = &stream->node, .follow = stream_follow, .context = stream});
     loop_on_turn(stream->loop, stream_turn, stream);
     wake_send(stream->wake);
     return 0;
@@ -443,7 +442,7 @@ void stream_drain(struct stream *stream, void (*drained)(void *context), void *c
 void stream_stop(struct stream *stream) {
     if (stream == NULL) return;
     if (stream->node_ready && !stream->stopped) {
-        peer_cache_leave(stream->directory, proposer_clock(stream->proposer), &stream->hub.acquaint);
+        peer_cache_leave(stream);
         server_id_ended(stream->directory, stream_number(stream));
         trunk_note(stream->trunk);
     }

@@ -8,6 +8,7 @@
 #include "stream/clients/door.h"
 #include "stream/clients/shard.h"
 #include "stream/hub.h"
+#include "stream/links/peer_cache.h"
 #include "stream/links/trunk.h"
 #include "stream/say.h"
 #include "stream/stream.h"
@@ -31,6 +32,7 @@ struct stream {
     bool holds_logins; // see stream_hold_logins
     bool linked;       // to another Herald since the start
     struct node node;
+    struct peer_cache peer_cache;
     const char *directory; // of the roll
     bool stopped;          // nothing is proposed any more
     struct trunk *trunk;

@@ -33,6 +33,7 @@ static struct acquaintance *add(struct peer_accounts *acquaint, struct str id) {
     struct acquaintance *one = calloc(1, sizeof *one);
     if (one == NULL) return NULL;
     str_copy(id, one->id, sizeof one->id);
+    one->missed_locks = UINT64_MAX;
     HASH_ADD_KEYPTR(hh, acquaint->table, one->id, id.len, one);
     if (one->hh.tbl != NULL) return one;
     free(one);
@@ -56,20 +57,21 @@ static struct peer_accounts_range *range_from(struct acquaintance *one, uint64_t
     return shortest;
 }
 
-const struct acquaintance *peer_accounts_here(struct peer_accounts *acquaint, struct str id, uint64_t clock) {
+const struct acquaintance *peer_accounts_here(struct peer_accounts *acquaint, struct str id, uint64_t clock,
+                                              uint64_t last_lock) {
     struct acquaintance *one = find(acquaint, id);
-    if (one == NULL) {
-        one = add(acquaint, id);
-        if (one == NULL) return NULL;
-        one->ranges[0].until = acquaint->before;
-    }
+    if (one == NULL) one = add(acquaint, id);
+    if (one == NULL) return NULL;
+    if (one->missed_locks == UINT64_MAX) one->missed_locks = last_lock;
     range_from(one, clock)->until = UINT64_MAX;
     return one;
 }
 
 void peer_accounts_gone(struct peer_accounts *acquaint, struct str id, uint64_t clock) {
     struct acquaintance *one = find(acquaint, id);
-    for (unsigned i = 0; one != NULL && i < PEER_ACCOUNTS_RANGES; i++) {
+    if (one == NULL) return;
+    one->missed_locks = UINT64_MAX;
+    for (unsigned i = 0; i < PEER_ACCOUNTS_RANGES; i++) {
         if (one->ranges[i].until == UINT64_MAX) one->ranges[i].until = clock;
     }
 }
@@ -94,15 +96,24 @@ static void range_leave_out(struct acquaintance *one, struct peer_accounts_range
         range_add(one, range, &later);
 }
 
-void peer_accounts_alone(struct peer_accounts *acquaint, uint64_t created) {
+void peer_accounts_leave_out(struct peer_accounts *acquaint, uint64_t created, uint64_t lock) {
     struct acquaintance *one, *next;
     HASH_ITER(hh, acquaint->table, one, next) {
+        if (lock > one->missed_locks) continue;
         for (unsigned i = 0; i < PEER_ACCOUNTS_RANGES; i++) {
             struct peer_accounts_range *range = &one->ranges[i];
             if (created <= range->after || created > range->until) continue;
             range_leave_out(one, range, created);
             break;
         }
+    }
+}
+
+void peer_accounts_forget(struct peer_accounts *acquaint, uint64_t clock) {
+    struct acquaintance *one, *next;
+    HASH_ITER(hh, acquaint->table, one, next) {
+        memset(one->ranges, 0, sizeof one->ranges);
+        if (one->missed_locks != UINT64_MAX) one->ranges[0] = (struct peer_accounts_range){clock, UINT64_MAX};
     }
 }
 

@@ -1,4 +1,4 @@
-"""Reads the file in which a server saves the registration locks of other servers (src/auth/lock_file.h)."""
+"""Helpers for registrations in a tree: the file of saved locks (src/auth/lock_file.h), and the redirects of new users."""
 
 import uuid
 from dataclasses import dataclass
@@ -43,6 +43,28 @@ def request_lock(peer: Peer) -> tuple[str, str]:
     peer.request(login, password)
     peer.expect("LOCK_ALLOWED", username=login)
     return login, password
+
+
+def redirect_of(server: Server, user: tuple[str, str]) -> int | None:
+    """Logs in, and returns the port that the server redirects the user to. The server's load must justify a redirect."""
+    client = server.client().login(*user)
+    client.send_login(*user)  # A REDIRECT comes before the second response.
+    message = client.expect(("REDIRECT", "LOGIN_SUCCESS"))
+    client.close()
+    return int(message["port"]) if message["command"] == "REDIRECT" else None
+
+
+def join_idle(server: Server, peer: Peer, port: int) -> None:
+    """Announces the peer with no clients, so that it is a target for redirects. Returns once the server knows it."""
+    mark = server.log_length()
+    peer.keep_announcing(load=0, port=port)
+    server.wait_log(peer.id, msg="server discovered", after=mark)
+
+
+def add_clients(server: Server, count: int = 5) -> None:
+    """Raises the server's load. Call this before other servers join, or the clients are redirected."""
+    for _ in range(count):
+        server.anonymous()
 
 
 def uuid_of(server: Server, login: str) -> str | None:

@@ -229,9 +229,6 @@ static void on_written(struct proposal *proposal, void *context) {
     if (outcome == OUTCOME_DONE) {
         audit_change(&proposal->change, &proposal->answer, (struct audit){.via = AUDIT_CONTROL_SOCKET});
         notices_follow_control(control->server, control->store, proposal);
-        // Federated servers do not learn the password, so the account's clients must not be redirected to them.
-        if (proposal->change.kind == CHANGE_CREATE)
-            desk_alone(control->server->on.desk, proposal->answer.account.created);
     }
     if (proposal->change.kind == CHANGE_KEYS_ADD && (outcome == OUTCOME_DONE || outcome == OUTCOME_TAKEN))
         start_write(command);

@@ -195,8 +195,6 @@ void signup_respond_account(struct call *call) {
     struct answer creation = call->edit->proposal.answer;
     creation.kind = CHANGE_CREATE;
     creation.version = creation.account.version;
-    // Federated servers do not learn the password, so the account's clients must not be redirected to them.
-    if (creation.outcome == OUTCOME_DONE) desk_alone(call->worker->server->on.desk, creation.account.created);
     call_write_account(call, &creation);
     signup_add_verification(call);
     call_json(call, 201);

@@ -1,9 +1,9 @@
 """The nodes of a cluster in a tree save the registration locks of federated servers."""
 
 import pytest
-from herald_harness import Http, admin, eventually
+from herald_harness import Http, admin, eventually, new_name, new_secret
 from herald_harness.cluster import Cluster, ask, needs_etcd
-from herald_harness.registrations import await_saved, request_lock, uuid_of
+from herald_harness.registrations import add_clients, await_saved, join_idle, redirect_of, request_lock, uuid_of
 
 pytestmark = needs_etcd
 
@@ -76,3 +76,22 @@ def test_the_lock_of_another_node_does_not_bring_back_an_erased_account(start, t
     assert not second.lets_in(*user)
     await_saved(second.directory)
     assert uuid_of(second, user[0]) is None
+
+
+def test_a_node_knows_which_servers_have_the_accounts_that_another_node_created(start, tmp_path, dial):
+    cluster = Cluster(start, tmp_path)
+    first = cluster.found()
+    second = cluster.join()
+    source, earlier = lock_on_all_nodes(cluster, dial)
+    for node in cluster.members:
+        add_clients(node, 8)
+    newcomer = dial(second)
+    join_idle(second, newcomer, 4001)
+    later, local = (new_name(), new_secret()), (new_name(), new_secret())
+    source.request(*later)
+    newcomer.expect("LOCK_REQUEST", username=later[0])
+    assert first.lets_in(*earlier) and first.lets_in(*later)
+    assert ask(first, "POST", "/v1/identities", {"login": local[0], "password": local[1]})[0] == 201
+    cluster.await_same()
+    assert 4001 not in [redirect_of(second, user) for user in (earlier, local)]
+    eventually(lambda: redirect_of(second, later) == 4001, "the node redirects the user that the newcomer has")

@@ -14,7 +14,7 @@
 // The accounts of clocks 1 to 9 that it knows, as digits.
 static const char *known(struct peer_accounts *acquaint, const char *id, uint64_t clock) {
     static char digits[10];
-    const struct acquaintance *one = peer_accounts_here(acquaint, str_of(id), clock);
+    const struct acquaintance *one = peer_accounts_here(acquaint, str_of(id), clock, 0);
     size_t count = 0;
     assert_non_null(one);
     assert_true(peer_accounts_knows(one->ranges, 0)); // anonymous
@@ -47,11 +47,34 @@ static void being_away_costs_nothing_while_none_is_made(void **state) {
     peer_accounts_fini(&acquaint);
 }
 
-static void those_of_before_may_be_known_to_all(void **state) {
+static void only_servers_that_were_linked_since_the_lock_know_its_account(void **state) {
     (void)state;
-    struct peer_accounts acquaint = {.before = 4};
-    assert_string_equal(known(&acquaint, "soon", 4), "123456789");
-    assert_string_equal(known(&acquaint, "late", 6), "1234789");
+    struct peer_accounts acquaint = {0};
+    static const char *const early[] = {"stays", "returns", "leaves"};
+    for (size_t i = 0; i < 3; i++) assert_non_null(peer_accounts_here(&acquaint, str_of(early[i]), 1, 6));
+    // Lock 7 arrives.
+    peer_accounts_gone(&acquaint, STR("returns"), 1);
+    static const char *const late[] = {"stays", "returns", "joins"};
+    for (size_t i = 0; i < 3; i++) assert_non_null(peer_accounts_here(&acquaint, str_of(late[i]), 1, 7));
+    peer_accounts_gone(&acquaint, STR("leaves"), 2);
+    peer_accounts_leave_out(&acquaint, 2, 7);
+    peer_accounts_leave_out(&acquaint, 3, 8);
+    assert_string_equal(known(&acquaint, "stays", 3), "23456789");
+    assert_string_equal(known(&acquaint, "returns", 3), "3456789");
+    assert_string_equal(known(&acquaint, "joins", 3), "3456789");
+    assert_string_equal(known(&acquaint, "leaves", 3), "456789");
+    peer_accounts_fini(&acquaint);
+}
+
+static void after_forgetting_only_linked_servers_learn_new_accounts(void **state) {
+    (void)state;
+    struct peer_accounts acquaint = {0};
+    known(&acquaint, "linked", 1);
+    known(&acquaint, "gone", 1);
+    peer_accounts_gone(&acquaint, STR("gone"), 3);
+    peer_accounts_forget(&acquaint, 5);
+    assert_string_equal(known(&acquaint, "linked", 7), "6789");
+    assert_string_equal(known(&acquaint, "gone", 7), "89");
     peer_accounts_fini(&acquaint);
 }
 
@@ -64,11 +87,12 @@ static void but_not_those_that_nobody_was_told_of(void **state) {
         const char *rest;
     } steps[] = {{2, "3456789"}, {6, "345789"}, {7, "34589"}, {5, "3489"}, {3, "489"}, {1, "489"}, {4, "89"}};
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
-        peer_accounts_alone(&acquaint, steps[i].alone);
+        peer_accounts_leave_out(&acquaint, steps[i].alone, PEER_ACCOUNTS_NO_LOCK);
         assert_string_equal(known(&acquaint, "w", 7), steps[i].rest);
     }
-    for (uint64_t created = 10; created < 40; created += 2) peer_accounts_alone(&acquaint, created);
-    const struct acquaintance *one = peer_accounts_here(&acquaint, STR("w"), 50);
+    for (uint64_t created = 10; created < 40; created += 2)
+        peer_accounts_leave_out(&acquaint, created, PEER_ACCOUNTS_NO_LOCK);
+    const struct acquaintance *one = peer_accounts_here(&acquaint, STR("w"), 50, 0);
     for (uint64_t created = 10; created < 40; created += 2)
         assert_false(peer_accounts_knows(one->ranges, created));
     assert_true(peer_accounts_knows(one->ranges, 39));
@@ -82,7 +106,7 @@ static void the_shortest_stretch_is_forgotten(void **state) {
     struct acquaintance copy;
     static const uint64_t stretches[][2] = {{10, 30}, {40, 41}, {50, 60}, {70, 80}, {90, 100}};
     for (size_t i = 0; i < sizeof stretches / sizeof *stretches; i++) {
-        const struct acquaintance *one = peer_accounts_here(&acquaint, STR("w"), stretches[i][0]);
+        const struct acquaintance *one = peer_accounts_here(&acquaint, STR("w"), stretches[i][0], 0);
         assert_true(peer_accounts_knows(one->ranges, stretches[i][0] + 1));
         peer_accounts_gone(&acquaint, STR("w"), stretches[i][1]);
         copy = *one;
@@ -133,10 +157,10 @@ static void so_many_are_remembered(void **state) {
     char id[80];
     for (unsigned i = 0; i < PEER_ACCOUNTS_MAX; i++) {
         snprintf(id, sizeof id, "%u", i);
-        assert_non_null(peer_accounts_here(&acquaint, str_of(id), 1));
+        assert_non_null(peer_accounts_here(&acquaint, str_of(id), 1, 0));
     }
-    assert_null(peer_accounts_here(&acquaint, STR("one more"), 1));
-    assert_non_null(peer_accounts_here(&acquaint, STR("7"), 1));
+    assert_null(peer_accounts_here(&acquaint, STR("one more"), 1, 0));
+    assert_non_null(peer_accounts_here(&acquaint, STR("7"), 1, 0));
     peer_accounts_fini(&acquaint);
 }
 
@@ -145,7 +169,7 @@ static void without_memory_it_knows_nobody(void **state) {
     for (long n = 1;; n++) {
         struct peer_accounts acquaint = {0};
         fault_after(n);
-        const struct acquaintance *one = peer_accounts_here(&acquaint, STR("w"), 1);
+        const struct acquaintance *one = peer_accounts_here(&acquaint, STR("w"), 1, 0);
         bool failed = fault_off();
         assert_int_equal(one == NULL, failed);
         peer_accounts_fini(&acquaint);
@@ -157,7 +181,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(those_made_while_it_is_here),
         cmocka_unit_test(being_away_costs_nothing_while_none_is_made),
-        cmocka_unit_test(those_of_before_may_be_known_to_all),
+        cmocka_unit_test(only_servers_that_were_linked_since_the_lock_know_its_account),
+        cmocka_unit_test(after_forgetting_only_linked_servers_learn_new_accounts),
         cmocka_unit_test(but_not_those_that_nobody_was_told_of),
         cmocka_unit_test(the_shortest_stretch_is_forgotten),
         cmocka_unit_test(it_is_the_same_after_a_restart),
