@@ -1,5 +1,5 @@
 // Activities over several servers: who hears what, and in which order. world_server.c checks each as it is heard.
-#include "world.h"
+#include "world_private.h"
 
 static void promise_all_heard(struct world *world) {
     for (unsigned i = 0; i < world->count; i++) {

@@ -7,7 +7,7 @@ sim_shared = static_library('sim_shared', 'cluster/history.c', 'cluster/history_
 # Servers in virtual time, story by story.
 sims = {}
 world = static_library('sim_world', 'world.c', 'world_plant.c', 'world_server.c', 'world_story.c', dependencies: [stream])
-foreach name : ['tree', 'register', 'activity', 'announce', 'clients', 'hostile']
+foreach name : ['tree', 'register', 'redirect', 'activity', 'announce', 'clients', 'hostile']
   sims += {name: executable('sim_' + name, name + '.c', link_whole: world, link_with: sim_shared, dependencies: [stream])}
   test('sim ' + name, sims[name], suite: name == 'hostile' ? 'long' : 'sim', timeout: 300)
 endforeach
@@ -88,6 +88,7 @@ stream_faults = {
   'begins_behind_the_last_thing_heard': 'clients',
   'begins_too_late': 'activity',
   'does_not_wait_for_neighbours': 'clients',
+  'drops_a_reloaded_lock': 'redirect: late joiners',
   'forgets_that_it_was_killed': 'clients: what is gone',
   'forgets_their_list_too_early': 'activity: in vain',
   'hears_again_what_came_elsewhere': 'clients',
@@ -96,6 +97,8 @@ stream_faults = {
   'lets_answers_come_first': 'clients',
   'lets_clients_in_at_once': 'activity',
   'passes_over_a_jump': 'activity: a jump',
+  'redirects_to_a_late_joiner': 'redirect: late joiners',
+  'redirects_to_a_returned_server': 'redirect: late joiners',
   'refuses_its_own_earlier_runs': 'activity',
   'says_again_from_the_tail': 'activity: who begins far back',
   'says_again_origin_by_origin': 'activity: nothing is lost',

@@ -1,5 +1,5 @@
 // Time, links, and the lives of servers. See world.h; what a server's owner does for it is in world_server.c.
-#include "world.h"
+#include "world_private.h"
 
 #include <assert.h>
 #include <inttypes.h>

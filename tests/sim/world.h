@@ -13,6 +13,7 @@
 #include "base/dice.h"
 #include "stream/clients/subscriber.h"
 #include "tree/node.h"
+#include "tree/peer_accounts.h"
 #include "wire/message.h"
 
 #include <stdbool.h>
@@ -42,6 +43,7 @@ enum world_kind {
 struct world_account {
     char fold[64];
     struct secret_digest digest;
+    uint64_t created; // its database revision
     UT_hash_handle hh;
 };
 
@@ -57,7 +59,8 @@ struct server {
     uint64_t tick_ms, started_ms;
     uint64_t load;
     struct world_account *accounts;
-    unsigned heard[WORLD_MAX]; // activities, by who published them
+    struct peer_accounts acquaint; // The database revision is the number of accounts.
+    unsigned heard[WORLD_MAX];     // activities, by who published them
     struct reel *reel;
     reel_pos places[WORLD_ACTIVITIES]; // in it; 0: not heard
     struct known known;                // with its losses
@@ -183,18 +186,3 @@ unsigned world_register(struct world *world, unsigned server, const char *name, 
 // 0: not known; otherwise whether it is so with this secret (1) or another (-1).
 int world_account(struct world *world, unsigned server, const char *name, const char *secret);
 void world_load(struct world *world, unsigned server, uint64_t load);
-
-// --- between world.c and world_server.c ----------------------------------------------------------------
-extern const struct node_ops world_ops;
-void world_transmit(struct world *world, uint32_t link, struct str line); // link: the sender's name for it
-void world_hold(struct world *world, uint32_t link, bool held);
-void world_close(struct world *world, uint32_t link); // after what was sent before
-void world_plan_dial(struct server *server, const char *host);
-void world_plan_settle(struct server *server, struct lock *lock);
-void world_settle(struct server *server, struct lock *lock);
-void world_server_fini(struct server *server);
-void world_fini(struct world *world);
-void world_turn(struct server *server);  // after anything was done with it: plans its next tick
-void world_flush(struct server *server); // what is new in its reel goes out on its links
-void world_open_reel(struct server *server);
-void world_link_gone(struct server *server, uint32_t link);

@@ -1,5 +1,5 @@
 // What a server's owner does: the reel in small, accounts, registrations. See world.h.
-#include "world.h"
+#include "world_private.h"
 
 #include "base/secret.h"
 #include "wire/activity.h"
@@ -291,11 +291,15 @@ void world_load(struct world *world, unsigned index, uint64_t load) {
 }
 
 static void on_heard(void *context, const struct peer *peer, uint64_t now_ms) {
-    (void)context, (void)peer, (void)now_ms;
+    struct server *server = context;
+    (void)now_ms;
+    (void)peer_accounts_here(&server->acquaint, str_of(peer->id), HASH_COUNT(server->accounts),
+                             server->node.locks.serial);
 }
 
 static void on_gone(void *context, const struct peer *peer) {
-    (void)context, (void)peer;
+    struct server *server = context;
+    peer_accounts_gone(&server->acquaint, str_of(peer->id), HASH_COUNT(server->accounts));
 }
 
 static void on_hinted(void *context, struct str id, uint32_t count, bool us, uint64_t now_ms) {
@@ -345,7 +349,12 @@ void world_settle(struct server *server, struct lock *lock) {
         bool whole = str_copy(str_of(lock->login.fold), account->fold, sizeof account->fold);
         assert(whole);
         account->digest = lock->digest;
+        // The simulated hash of a saved lock is its digest in hexadecimal.
+        if (lock->slot != 0)
+            (void)hex_read(str_of(lock->account.hash), &account->digest, sizeof account->digest);
         HASH_ADD_STR(server->accounts, fold, account);
+        account->created = HASH_COUNT(server->accounts);
+        peer_accounts_leave_out(&server->acquaint, account->created, lock->serial);
         locks_settled(&server->node.locks, lock);
     } else {
         locks_unsettled(&server->node.locks, lock, world->now_ms);
@@ -389,6 +398,7 @@ void world_server_fini(struct server *server) {
     }
     if (server->kind != WORLD_RAW) node_fini(&server->node);
     while (server->ways != NULL) world_link_gone(server, server->ways->way.link);
+    peer_accounts_fini(&server->acquaint);
     listeners_close(&server->listeners);
     known_close(&server->known);
     reel_close(server->reel);

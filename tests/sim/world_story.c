@@ -1,5 +1,5 @@
 // Telling stories, seed by seed. See world.h.
-#include "world.h"
+#include "world_private.h"
 
 #include "base/log.h"
 #include "cluster/story.h"
