@@ -31,9 +31,10 @@ def saved(directory: Path) -> dict[str, Record]:
             for one in records if any(one)}
 
 
-def await_saved(directory: Path, *logins: str) -> dict[str, Record]:
+def await_saved(directory: Path, *logins: str, seconds: float | None = None) -> dict[str, Record]:
     """Waits until the file has exactly these logins."""
-    eventually(lambda: saved(directory).keys() == set(logins), lambda: f"the file has {logins}, not {list(saved(directory))}")
+    eventually(lambda: saved(directory).keys() == set(logins),
+               lambda: f"these logins are missing or left over: {list(saved(directory).keys() ^ set(logins))[:10]}", seconds)
     return saved(directory)
 
 

@@ -3,7 +3,8 @@
 import pytest
 from herald_harness import Http, admin, eventually, new_name, new_secret
 from herald_harness.cluster import Cluster, ask, needs_etcd
-from herald_harness.registrations import add_clients, await_saved, join_idle, redirect_of, request_lock, uuid_of
+from herald_harness.freezer import halt
+from herald_harness.registrations import add_clients, await_saved, join_idle, redirect_of, request_lock, saved, uuid_of
 
 pytestmark = needs_etcd
 
@@ -57,6 +58,25 @@ def test_a_registration_survives_a_stop_of_the_whole_cluster(start, tmp_path):
     nodes = [cluster.back(number, **link) for number in (0, 1)]
     cluster.await_ready()
     assert all(node.lets_in(*user) for node in reversed(nodes))
+
+
+@pytest.mark.long
+def test_a_node_without_quorum_keeps_the_lock_of_a_user_who_tries_to_log_in(start, tmp_path, dial):
+    cluster = Cluster(start, tmp_path)
+    first = cluster.found()
+    second = cluster.join()
+    _, user = lock_on_all_nodes(cluster, dial)
+    first.halt()
+    etcd, = first.children()
+    halt(etcd)
+    mark = second.log_length()
+    client = second.client()
+    client.send_login(*user)
+    second.anonymous()
+    second.stop()
+    second.wait_log("account (may not have been|not) stored", after=mark)
+    assert list(saved(second.directory)) == [user[0]]
+    cluster.kill(0)
 
 
 @pytest.mark.parametrize("second_node", ["runs", pytest.param("is killed", marks=pytest.mark.long)])

@@ -43,7 +43,7 @@ def stop_or_kill(server, ending, login):
 # --- restarts -----------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("ending", ["stop", "kill"])
+@pytest.mark.parametrize("ending", ["stop", pytest.param("kill", marks=pytest.mark.long)])
 def test_a_user_of_another_herald_server_logs_in_after_a_restart(start, ending):
     root = start()
     child = start(parent=root, real_hashing=True)
@@ -58,7 +58,7 @@ def test_a_user_of_another_herald_server_logs_in_after_a_restart(start, ending):
     assert start.restart(child).lets_in(login, password)
 
 
-@pytest.mark.parametrize("ending", ["stop", "kill"])
+@pytest.mark.parametrize("ending", [pytest.param("stop", marks=pytest.mark.long), "kill"])
 def test_a_user_of_a_third_party_server_logs_in_after_two_restarts(start, dial, ending):
     server = start(confine="yes")
     login, password = request_lock(dial(server))
@@ -76,18 +76,21 @@ def test_a_user_of_a_third_party_server_logs_in_after_two_restarts(start, dial, 
 
 def test_a_stop_during_a_flood_hashes_for_five_seconds_and_logs_how_many_locks_it_lost(start, dial):
     server = start(drain_timeout=0)
+    user = server.register()
     peer = dial(server)
     for number in range(3000):  # Their hashes would take a minute.
         peer.request(f"flood-{number}", "password")
     for _ in range(3000):
         peer.expect("LOCK_ALLOWED")
+    assert server.lets_in(*user)  # The sign-in does not wait for them.
     with Http(server) as http:
         metrics = http.get("/metrics", token=admin(server)).body.decode()
     assert re.search(r"(?m)^herald_hash_waiting [01]$", metrics)
     began = time.monotonic()
     server.stop()
     assert time.monotonic() - began >= 4.9
-    assert 0 < lost_count(server) == 3000 - len(saved(server.directory))
+    records = len(saved(server.directory))
+    assert 0 < lost_count(server) == 3000 - records and (server.directory / FILE).stat().st_size == records * RECORD_SIZE
 
 
 def test_the_file_is_private_and_has_only_slow_hashes(start, dial):
@@ -101,6 +104,30 @@ def test_the_file_is_private_and_has_only_slow_hashes(start, dial):
     assert not server.on_disk(password)
     server.stop()
     assert not server.count_log(msg=LOST)
+
+
+@pytest.mark.long
+def test_a_burst_of_500_registrations_on_three_servers_succeeds_and_survives_restarts(start):
+    root = start(lock_window="1h")
+    servers = [root, start(parent=root, lock_window="1h"), start(parent=root, lock_window="1h")]
+    for server in servers:
+        server.wait_log(msg="server discovered", count=2)
+    users = [(new_name(), new_secret()) for _ in range(500)]
+    clients = [servers[number % 3].client() for number in range(len(users))]
+    for client, user in zip(clients, users):
+        client.send_register(*user)
+    for client in clients:
+        client.expect("REGISTER_SUCCESS")
+        client.close()
+    for number, server in enumerate(servers):
+        await_saved(server.directory, *(login for at, (login, _) in enumerate(users) if at % 3 != number), seconds=120)
+    for server in servers:
+        server.kill()
+    for server in servers:
+        restarted = start.restart(server, lock_window="1s")
+        await_saved(restarted.directory, seconds=120)
+        assert all(uuid_of(restarted, login) for login, _ in users)
+        assert all(restarted.lets_in(*user) for user in users[::25])
 
 
 # --- reloaded locks -----------------------------------------------------------------------------------------------
@@ -273,6 +300,7 @@ def test_on_a_full_disk_denials_remove_records_and_new_locks_are_saved_later(sta
     assert server.count_log(msg="cannot save pending registrations") == 1
 
 
+@pytest.mark.long
 def test_a_lock_stays_saved_while_its_account_cannot_be_stored(start, dial, tmp_path):
     disk = start.keep(Volume(tmp_path / "disk", "8m"))
     options = {"data": disk.directory / "data", "under": disk.under}

@@ -2,7 +2,7 @@
 tree_helpers = static_library('tree_helpers', 'locks_desk.c', 'stage.c', include_directories: '..', dependencies: [tree, cmocka])
 desk = tree_helpers.extract_objects('locks_desk.c')
 stage = tree_helpers.extract_objects('stage.c')
-foreach name, helper : {'acquaint': [], 'balance': [], 'locks': desk, 'locks_limits': desk, 'node': stage,
+foreach name, helper : {'acquaint': [], 'balance': [], 'lock_saving': desk, 'locks': desk, 'locks_limits': desk, 'node': stage,
     'node_announce': stage, 'node_circle': stage, 'node_hangs': stage, 'node_kin': stage, 'node_kind': stage,
     'node_lock': stage, 'node_message': stage, 'node_resume': stage, 'peers': [], 'tree': []}
   test('tree ' + name,
