@@ -21,8 +21,8 @@
 
 // The server ID goes, because a cloned machine would otherwise join with the ID of its original. The ring buffer and the
 // list of neighbours belong to that ID. They and the pending registrations describe the old database's users.
-static const char *const moved[] = {"cluster",    STORE_FILE,     STORE_FILE "-wal", STORE_FILE "-shm",
-                                    "damaged",    RESTORE_MARKER, "server.id",       "reel",
+static const char *const moved[] = {"cluster",    STORE_FILE,     (STORE_FILE "-wal"), (STORE_FILE "-shm"),
+                                    "damaged",    RESTORE_MARKER, "server.id",         "reel",
                                     "neighbours", "registrations"};
 #define MOVED_COUNT (sizeof moved / sizeof *moved)
 

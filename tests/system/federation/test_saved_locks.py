@@ -156,8 +156,9 @@ def test_a_reloaded_lock_keeps_its_username_taken(start, dial):
 def test_guesses_at_a_reloaded_lock_are_throttled(start, dial):
     server, (login, password) = killed_with_locks(start, dial)
     server = start.restart(server, login_failures=1, login_delay="1m", login_delay_max="1m")
+    guesses = new_secret(), new_secret(), password
     with Http(server) as http:
-        statuses = [http.get("/v1/messages?to=general", user=(login, guess)).status for guess in (new_secret(), new_secret(), password)]
+        statuses = [http.get("/v1/messages?to=general", user=(login, guess)).status for guess in guesses]
     assert statuses[0] == 401 and statuses[-1] == 429
 
 
