@@ -274,6 +274,7 @@ static void take_step(struct site *site, unsigned cut_percent) {
 
 static void tell(struct world *world, unsigned cut_percent) {
     struct site site = {.world = world};
+    world->heals = true; // No link falls back to the third-party protocol, which has no goodbyes.
     world_grow(world, (unsigned)world_roll(world, 2, 6), 0);
     for (; site.count < world->count; site.count++) attach(&site, &site.machines[site.count], site.count);
     for (unsigned i = 0; i < 80; i++) {
