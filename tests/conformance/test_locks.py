@@ -1,6 +1,7 @@
 """server-protocol.md, Registration locks: every sentence of it, played with hand-made servers."""
 
 import re
+import signal
 import time
 
 import pytest
@@ -713,6 +714,19 @@ def test_a_flood_of_locks_is_answered_before_it_is_hashed(start, dial):
         peer.expect("LOCK_ALLOWED", username=name, secret=secret)
     assert server.cpu() - before < 5  # a thousand hashes take more than 15 s
     server.kill()  # A stop would hash for five seconds.
+
+
+def test_a_flood_of_locks_on_one_link_takes_turns_with_other_work(start, dial):
+    """limits.md, Federation: each of two links gets the other's first request before its own last response."""
+    server = start()
+    peers = known(dial(server), dial(server))
+    server.halt()
+    for peer in peers:
+        peer.send(*({"command": "LOCK_REQUEST", "username": f"{peer.id}-{number}"} for number in range(500)))
+    server.signal(signal.SIGCONT)
+    for peer in peers:
+        commands = [peer.expect(LOCKS)["command"] for _ in range(1000)]
+        assert commands.index("LOCK_REQUEST") < 500
 
 
 def test_a_name_is_free_again_when_its_asker_timed_out(start, dial):

@@ -21,6 +21,8 @@
 
 #define DIAL_TIMEOUT_MS 5000u
 #define TRUNK_INPUT     (256 * 1024)
+// One read can hold thousands of lock requests. The rest wait for the next turn, so that sign-ins are served in between.
+#define TURN_LOCKS_MAX 128u
 static_assert(NODE_OURS == REEL_LOCAL,
               "the ring buffer must number the messages that the node publishes as its own");
 
@@ -298,7 +300,14 @@ static bool message_is_of_rooms(const struct message *message) {
            (message->command == COMMAND_HERALD && message->rooms.ptr != NULL);
 }
 
-// False: the reel is busy and the line was kept.
+// Returns false if the message must be repeated in the next turn.
+static bool cable_message(struct cable *cable, const struct message *message, uint64_t now_ms) {
+    if (message_is_of_rooms(message)) return cable_rooms(cable, message, now_ms);
+    if (message->command == COMMAND_LOCK_REQUEST && ++cable->turn_locks > TURN_LOCKS_MAX) return false;
+    return node_message(&cable->trunk->stream->node, cable->id, message, now_ms) != NODE_AGAIN;
+}
+
+// Returns false if the line was kept for the next turn.
 static bool cable_line(struct cable *cable, struct str line) {
     struct trunk *trunk = cable->trunk;
     struct stream *stream = trunk->stream;
@@ -308,9 +317,7 @@ static bool cable_line(struct cable *cable, struct str line) {
     bool taken = true;
     if (message_parse(trunk->parser, line, &message, &err) != 0) {
         node_invalid(&stream->node, cable->id, err.text, now);
-    } else if (message_is_of_rooms(&message)
-                   ? !cable_rooms(cable, &message, now)
-                   : node_message(&stream->node, cable->id, &message, now) == NODE_AGAIN) {
+    } else if (!cable_message(cable, &message, now)) {
         taken = false;
         if (line.ptr != cable->stalled.data && buf_append_str(&cable->stalled, line) != 0)
             cable->choked = true;
@@ -343,6 +350,7 @@ static void cable_take(struct cable *cable, struct str input) {
 }
 
 static void cable_retry(struct cable *cable) {
+    cable->turn_locks = 0;
     if (cable->stalled.len == 0 || cable->finishing) return;
     if (!cable_line(cable, buf_str(&cable->stalled))) return;
     buf_wipe(&cable->stalled);

@@ -27,6 +27,7 @@ struct cable {
     struct buf rest;         // of a frame that was cut in two by a full socket
     struct buf lane;         // lines of this link alone, between frames
     struct buf stalled;      // a line that the reel had no room for
+    unsigned turn_locks;     // lock requests since the last turn
     uint64_t deadline_ms;    // finishing
     size_t thrown;           // likewise: bytes (net/sock.h)
     UT_hash_handle hh;       // by id
