@@ -72,9 +72,9 @@ def test_a_node_without_quorum_keeps_the_lock_of_a_user_who_tries_to_log_in(star
     mark = second.log_length()
     client = second.client()
     client.send_login(*user)
-    second.anonymous()
-    second.stop()
+    client.expect("LOGIN_FAILED", seconds=60)
     second.wait_log("account (may not have been|not) stored", after=mark)
+    second.stop()
     assert list(saved(second.directory)) == [user[0]]
     cluster.kill(0)
 
@@ -104,7 +104,7 @@ def test_a_node_knows_which_servers_have_the_accounts_that_another_node_created(
     second = cluster.join()
     source, earlier = lock_on_all_nodes(cluster, dial)
     for node in cluster.members:
-        add_clients(node, 8)
+        add_clients(node, 12)
     newcomer = dial(second)
     join_idle(second, newcomer, 4001)
     later, local = (new_name(), new_secret()), (new_name(), new_secret())
@@ -113,5 +113,5 @@ def test_a_node_knows_which_servers_have_the_accounts_that_another_node_created(
     assert first.lets_in(*earlier) and first.lets_in(*later)
     assert ask(first, "POST", "/v1/identities", {"login": local[0], "password": local[1]})[0] == 201
     cluster.await_same()
-    assert 4001 not in [redirect_of(second, user) for user in (earlier, local)]
     eventually(lambda: redirect_of(second, later) == 4001, "the node redirects the user that the newcomer has")
+    assert 4001 not in [redirect_of(second, user) for user in (earlier, local)]
