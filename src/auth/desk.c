@@ -1,4 +1,4 @@
-// The desk: logins and registrations. See desk.h for the two paths; settle.c makes accounts.
+// The desk decides logins; see desk.h. register.c decides registrations, and settle.c creates their accounts.
 #include "auth/desk_private.h"
 
 #include "auth/audit.h"
@@ -321,8 +321,10 @@ static void desk_settled(struct desk *desk, struct lock *lock, enum outcome resu
     lock->waiting = NULL;
     desk->tree.follow(desk->tree.context);
     lock->denied |= result == OUTCOME_FORBIDDEN; // This releases the login's reservation.
-    // The lock of another server stays until this server knows that the account is stored.
-    if (result == OUTCOME_FAILED || result == (lock->ours ? OUTCOME_FORBIDDEN : OUTCOME_UNKNOWN))
+    // The other servers must learn that our registration has failed. Their locks stay until the account is surely stored.
+    bool is_refused = lock->ours && result == OUTCOME_FORBIDDEN,
+         is_unsure = !lock->ours && result == OUTCOME_UNKNOWN;
+    if (result == OUTCOME_FAILED || is_refused || is_unsure)
         locks_unsettled(locks, lock, loop_now(desk->loop));
     else
         locks_settled(locks, lock);

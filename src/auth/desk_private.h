@@ -1,4 +1,4 @@
-// Shared by desk.c (deciding), verify.c (secrets) and settle.c (making accounts).
+// The state that the files of the authenticator share. The sections below name those files.
 #pragma once
 
 #include "auth/desk.h"
@@ -114,5 +114,6 @@ struct lock *lock_save_find_reloaded(struct desk *desk, const struct request *re
 // Hashes and proposes. `from`: the client it is for; NULL: nobody is there.
 void settle_start(struct desk *desk, struct lock *lock, const struct address *from, bool background);
 // Returns 1 if an account with the lock's UUID exists or may have been deleted, 0 if not, and -1 on a database error.
-int settle_was_created(struct desk *desk, const struct lock_account *account);
+// Unless `fold` is NULL, any later account that has or may have had this login counts too.
+int settle_was_created(struct desk *desk, const struct lock_account *account, const char *fold);
 void settle_ripe(struct desk *desk, uint64_t now_ms); // the next name whose window has ended

@@ -120,10 +120,10 @@ void lock_save_end(struct desk *desk) {
 
 // --- reloading ---------------------------------------------------------------------------------------------
 
-// If the database cannot be read, the lock stays, and settle.c repeats the check.
+// A lock is also dropped if the database cannot be read, so that no deleted account returns.
 static struct lock *reload(void *context, const struct login *login, const struct lock_account *account) {
     struct desk *desk = context;
-    if (settle_was_created(desk, account) == 1) return NULL;
+    if (settle_was_created(desk, account, NULL) != 0) return NULL;
     struct lock *lock = locks_reload(locks_of(desk), login, account, loop_now(desk->loop));
     if (lock != NULL) reserve_resume(desk, lock);
     return lock;

@@ -23,7 +23,8 @@ static void desk_register_refused(struct desk *desk, struct request *request) {
         desk_register_taken(request);
         return;
     }
-    snprintf(info, sizeof info, "%.100s is taken or is being registered elsewhere; a retry may succeed",
+    snprintf(info, sizeof info,
+             "%.100s is taken or is being registered elsewhere; it may be free if you try again",
              request->login.name);
     desk_answer(request, VERDICT_TAKEN, "", info);
 }

@@ -19,7 +19,10 @@ struct settle {
     bool hashed, background;
     bool doubted; // the other members did not say what became of it; it was proposed again
     struct proposal proposal;
+    struct proposal barrier; // It is empty, so it ends once this node has every acknowledged change.
 };
+
+static void settle_propose(struct settle *settle);
 
 static void settle_end(struct settle *settle, enum outcome result) {
     struct desk *desk = settle->desk;
@@ -58,7 +61,7 @@ static void settle_proposed(struct proposal *proposal, void *context) {
     enum outcome result = proposal->answer.outcome;
     if (result == OUTCOME_UNKNOWN && !settle->desk->stopping) {
         settle->doubted = true;
-        propose(settle->desk->proposer, proposal);
+        settle_propose(settle);
         return;
     }
     if (settle->doubted && result == OUTCOME_TAKEN && settle_is_stored(settle)) result = OUTCOME_DONE;
@@ -73,36 +76,52 @@ static void settle_work(struct job *job) {
 
 struct search {
     const struct uuid *uuid;
+    const char *fold;
     bool found;
 };
 
 static bool search_change(const struct logged *logged, void *context) {
     struct search *search = context;
+    struct login login;
     search->found = uuid_equal(&logged->uuid, search->uuid);
+    if (search->fold != NULL && logged->kind == CHANGE_CREATE) // An erased account has lost its login.
+        search->found |=
+            login_parse(logged->login, &login, NULL) != 0 || strcmp(login.fold, search->fold) == 0;
     return !search->found;
 }
 
 // Even an erased account leaves its UUID in the change log.
-int settle_was_created(struct desk *desk, const struct lock_account *account) {
-    struct search search = {.uuid = &account->uuid};
+int settle_was_created(struct desk *desk, const struct lock_account *account, const char *fold) {
+    struct search search = {.uuid = &account->uuid, .fold = fold};
     int count =
         store_history(desk->store, account->revision, STORE_CHANGES_KEPT, search_change, &search, NULL);
     return count < 0 ? -1 : search.found || count == STORE_CHANGES_KEPT;
 }
 
-// Another node, or this server before its restart, may have created the account. It must not return after its deletion.
-static void settle_propose(struct settle *settle) {
-    struct desk *desk = settle->desk;
+// Another node may have created the account, which must not return after its deletion. Without a reservation, that node
+// has chosen its own UUID.
+static void settle_caught_up(struct proposal *barrier, void *context) {
+    (void)context;
+    struct settle *settle = (struct settle *)((char *)barrier - offsetof(struct settle, barrier));
     const struct lock *lock = settle->lock;
-    int created = 0;
-    if (!lock->ours && (lock->claim != NULL || lock->serial == LOCK_RELOADED))
-        created = proposer_is_current(desk->proposer) ? settle_was_created(desk, &lock->account) : -1;
+    int created = -1;
+    if (barrier->answer.outcome == OUTCOME_DONE && !settle->desk->stopping)
+        created = settle_was_created(settle->desk, &lock->account, lock->claim ? NULL : lock->login.fold);
     if (created == 0) {
-        propose(desk->proposer, &settle->proposal);
+        propose(settle->desk->proposer, &settle->proposal);
         return;
     }
-    err_set(&settle->proposal.err, ERR_BUSY, "the database is unreadable, or this node has not caught up");
-    settle_end(settle, created == 1 ? OUTCOME_TAKEN : OUTCOME_FAILED);
+    err_set(&settle->proposal.err, ERR_BUSY, "this node has no quorum, or cannot read its database");
+    settle_end(settle, created < 0                ? OUTCOME_FAILED
+                       : settle_is_stored(settle) ? OUTCOME_DONE
+                                                  : OUTCOME_TAKEN);
+}
+
+static void settle_propose(struct settle *settle) {
+    struct desk *desk = settle->desk;
+    bool is_shared = !settle->lock->ours && proposer_revision(desk->proposer, NULL) != 0;
+    settle->barrier = (struct proposal){.home = desk->mailbox, .done = settle_caught_up};
+    propose(desk->proposer, is_shared ? &settle->barrier : &settle->proposal);
 }
 
 static void settle_hashed(struct mail *mail, void *context) {

@@ -109,8 +109,8 @@ static void reload(struct daemon *daemon) {
 //   http_server_drain ──► what was asked over HTTP is answered; idle connections and followers end ──────────┐
 //   stream_drain ──► nobody new is let in ──► shards: each client is finished ──► links: goodbye ──► drained ──► loop_stop
 //
-// Links go last, for what the clients said still goes out on them. After drain_timeout nobody is waited for. What was
-// acknowledged is on the disk already: a second signal ends the process at once.
+// Links go last, for what the clients said still goes out on them. After drain_timeout, the stop waits only for
+// unsaved registration locks (auth/lock_save.c). A second signal ends the process at once, and loses only those.
 
 static void drained(void *context) {
     struct daemon *daemon = context;

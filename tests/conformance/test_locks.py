@@ -270,7 +270,7 @@ def test_a_refusal_says_that_the_username_is_registered_only_if_the_account_exis
     (peer,) = known(dial(server))
     client, name, secret = asked(server, [peer])
     peer.deny(name, secret)
-    uncertain = "is taken or is being registered elsewhere; a retry may succeed"
+    uncertain = "is taken or is being registered elsewhere; it may be free if you try again"
     client.expect_refusal("REGISTER_FAILED", info=f"{name} {uncertain}")
     locked, _ = recorded(server, peer)
     assert server.answer_to("REGISTER", locked, secret)["info"] == f"{locked} {uncertain}"

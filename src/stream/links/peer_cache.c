@@ -3,6 +3,7 @@
 
 #include "base/atomic_file.h"
 #include "base/log.h"
+#include "store/journal.h"
 #include "stream/stream_private.h"
 #include "tree/lock_saving.h"
 
@@ -50,16 +51,21 @@ static bool note_change(const struct logged *change, void *context) {
 
 uint64_t peer_cache_follow(struct stream *stream) {
     struct peer_cache *cache = &stream->peer_cache;
-    uint64_t clock = proposer_clock(stream->proposer);
-    if (stream->hub.acquaint.table != NULL &&
-        store_changes(desk_store(stream->desk), cache->revision, UINT_MAX, note_change, stream, NULL) !=
-            STORE_CHANGES_GONE)
+    struct store *store = desk_store(stream->desk);
+    struct store_meta meta;
+    if (cache->revision == proposer_clock(stream->proposer) || store_meta(store, &meta, NULL) != 0)
         return cache->revision;
-    // Either no server is on record, or the missing changes may concern any account.
+    // The history continues across a recovery or a restore, which only skips revisions.
+    if (stream->hub.acquaint.table != NULL && cache->revision <= meta.clock) {
+        int count = store_history(store, cache->revision, STORE_CHANGES_KEPT, note_change, stream, NULL);
+        if (count == 0) cache->revision = meta.clock;
+        if (count < STORE_CHANGES_KEPT) return cache->revision;
+    }
+    // Either no server is on record, or changes are missing, which may concern any account.
     pthread_mutex_lock(&stream->hub.balance_lock);
-    peer_accounts_forget(&stream->hub.acquaint, clock);
+    peer_accounts_forget(&stream->hub.acquaint, meta.clock);
     pthread_mutex_unlock(&stream->hub.balance_lock);
-    return cache->revision = clock;
+    return cache->revision = meta.clock;
 }
 
 // --- the file ----------------------------------------------------------------------------------------------
@@ -93,7 +99,7 @@ static void on_written(struct mail *mail, void *context) {
 
 void peer_cache_turn(struct stream *stream) {
     struct peer_cache *cache = &stream->peer_cache;
-    if (cache->revision != proposer_clock(stream->proposer)) (void)peer_cache_follow(stream);
+    (void)peer_cache_follow(stream);
     if (!cache->is_changed || cache->is_writing) return;
     if (cache->writer == NULL) cache->writer = pool_open("neighbours", 1, 1, NULL);
     if (cache->writer == NULL) return;

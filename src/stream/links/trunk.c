@@ -330,7 +330,7 @@ static void cable_take(struct cable *cable, struct str input) {
     struct trunk *trunk = cable->trunk;
     struct str line;
     while (!cable->finishing && !cable->choked) {
-        if (cable->stalled.len > 0) { // the reel is busy: not read until it is not
+        if (cable->stalled.len > 0) { // The link is not read until that line has been handled.
             if (framer_keep(&cable->framer, &input) != 0) cable->choked = true;
             sock_want(cable->sock, sock_wanted(cable->sock) & ~SOCK_WANT_READ);
             return;

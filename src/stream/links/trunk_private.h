@@ -26,7 +26,7 @@ struct cable {
     struct link_output live; // its position in the live ring buffer, if has_rooms
     struct buf rest;         // of a frame that was cut in two by a full socket
     struct buf lane;         // lines of this link alone, between frames
-    struct buf stalled;      // a line that the reel had no room for
+    struct buf stalled;      // a line that waits for space in the ring buffer, or for the next turn
     unsigned turn_locks;     // lock requests since the last turn
     uint64_t deadline_ms;    // finishing
     size_t thrown;           // likewise: bytes (net/sock.h)

@@ -1,10 +1,13 @@
 """The nodes of a cluster in a tree save the registration locks of federated servers."""
 
+import signal
+
 import pytest
 from herald_harness import Http, admin, eventually, new_name, new_secret
 from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.cluster_admin import await_status
 from herald_harness.freezer import halt
-from herald_harness.registrations import add_clients, await_saved, join_idle, redirect_of, request_lock, saved, uuid_of
+from herald_harness.registrations import FILE, add_clients, await_saved, join_idle, redirect_of, request_lock, saved, uuid_of
 
 pytestmark = needs_etcd
 
@@ -25,6 +28,11 @@ def lock_on_all_nodes(cluster, dial):
     user = request_lock(peer)
     assert len({await_saved(node.directory, user[0])[user[0]].uuid for node in cluster.members}) == 1
     return peer, user
+
+
+def erase(node, login):
+    with Http(node) as http:
+        assert http.request("POST", f"/v1/identities/{uuid_of(node, login)}/erasure", token=admin(node)).status == 200
 
 
 def test_a_killed_node_uses_or_releases_the_reservations_of_its_locks(start, tmp_path, dial):
@@ -88,14 +96,49 @@ def test_the_lock_of_another_node_does_not_bring_back_an_erased_account(start, t
     if second_node == "is killed":
         cluster.kill(1)
     assert first.lets_in(*user)
-    with Http(first) as http:
-        assert http.request("POST", f"/v1/identities/{uuid_of(first, user[0])}/erasure", token=admin(first)).status == 200
+    erase(first, user[0])
     second = cluster.members[1] or cluster.back(1)
     cluster.await_ready()
     cluster.await_same()
     assert not second.lets_in(*user)
     await_saved(second.directory)
     assert uuid_of(second, user[0]) is None
+
+
+@pytest.mark.long
+def test_a_paused_node_catches_up_before_it_creates_the_account_of_a_lock(start, tmp_path, dial):
+    cluster = Cluster(start, tmp_path)
+    first = cluster.found()
+    second = cluster.join(lock_window="3s")
+    _, user = lock_on_all_nodes(cluster, dial)
+    second.halt()
+    assert first.lets_in(*user)
+    erase(first, user[0])
+    await_status(cluster, 0, "s2 has not responded")  # The window of its lock has ended by now.
+    second.signal(signal.SIGCONT)
+    await_saved(second.directory)
+    cluster.await_same()
+    assert uuid_of(first, user[0]) is None
+
+
+@pytest.mark.long
+def test_a_lock_with_a_uuid_of_its_own_does_not_bring_back_an_erased_account(start, tmp_path, dial):
+    """A lock has no shared UUID if its login could not be reserved. This one was saved before the cluster existed."""
+    server = start(data=tmp_path / "data")
+    user = request_lock(dial(server))
+    await_saved(server.directory, user[0])
+    server.kill()
+    record = (server.directory / FILE).rename(tmp_path / "record")
+    cluster = Cluster(start, tmp_path)
+    node = cluster.found(server.directory)
+    assert ask(node, "POST", "/v1/identities", {"login": user[0]})[0] == 201
+    erase(node, user[0])
+    cluster.kill(0)
+    record.rename(server.directory / FILE)
+    node = cluster.back(0)
+    node.wait_log(msg="pending registrations reloaded")
+    cluster.await_ready()
+    assert not node.lets_in(*user) and uuid_of(node, user[0]) is None
 
 
 def test_a_node_knows_which_servers_have_the_accounts_that_another_node_created(start, tmp_path, dial):

@@ -2,6 +2,7 @@
 
 import pytest
 from herald_harness import Http, admin, eventually, new_name, new_secret
+from herald_harness.command import herald_run
 from herald_harness.registrations import add_clients, await_saved, join_idle, redirect_of, request_lock, uuid_of
 
 PORT = 4001  # The scripted servers announce this port. No client follows the redirect.
@@ -103,3 +104,17 @@ def test_the_saved_record_counts_only_if_it_fits_the_database(start, dial, heade
     server = busy(start.restart(server))
     join(server, dial, peer)
     assert redirect_of(server, user) == (PORT if is_trusted else None)
+
+
+def test_users_are_still_redirected_after_the_database_has_begun_a_new_epoch(start, dial, tmp_path):
+    server, peer, user = linked_with_user(start, dial)
+    backup = tmp_path / "backup"
+    assert herald_run(tmp_path, "backup", backup, "--data", server.directory).returncode == 0
+    server.stop()
+    for file in server.directory.glob("state.db*"):
+        file.unlink()
+    done = herald_run(tmp_path, "restore", backup, "--data", server.directory)
+    assert done.returncode == 0, done
+    server = busy(start.restart(server))
+    join(server, dial, peer)
+    assert redirect_of(server, user) == PORT
