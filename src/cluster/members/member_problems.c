@@ -195,7 +195,7 @@ static void name_silent(const struct member_view *view, char *text, size_t size)
 }
 
 struct str member_lost_cause(const struct member *member) {
-    static const enum member_trouble causes[] = {TROUBLE_LOST, TROUBLE_PORTS, TROUBLE_ETCD};
+    static const enum member_trouble causes[] = {TROUBLE_LOST, TROUBLE_PORTS, TROUBLE_ETCD, TROUBLE_DISK};
     for (size_t i = 0; i < sizeof causes / sizeof *causes; i++)
         if (member->troubles[causes[i]][0] != '\0') return shared_part(member, causes[i]);
     return STR("");
@@ -206,7 +206,7 @@ static void tell_outside(struct member_view *view) {
         view->trouble, sizeof view->trouble,
         "the other nodes have quorum without this node, so it refuses writes: %s",
         view->cause[0] != '\0'
-            ? "solve this node's problem with etcd or a port, which herald status lists"
+            ? "solve this node's problem with etcd, a port or its disk, which herald status lists"
             : "if no firewall is the cause, as after a restore of several machines, stop this node, run "
               "herald cluster reset, join it again, and remove its old name");
 }

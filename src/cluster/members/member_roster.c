@@ -314,13 +314,13 @@ int roster_write_report(const struct roster_member *member, struct buf *out) {
                       member->applied, member->synced, member->holds, member->epoch, member->clock,
                       member->ready, member->unfit, member->level, member->number, member->roll.schema,
                       member->roll.moment) |
+           buf_printf(out, ",\"etcd_stopped\":%d,\"peer_port_blocked\":%d", member->etcd_stopped,
+                      member->peer_port_blocked) |
            buf_printf(out, ",\"leases\":1,\"time\":%" PRIu64, member->wall_ms) | write_problems(member, out) |
            write_space(&member->space, out) | write_text(out, "digest", member->roll.digest) |
            write_text(out, "http", member->http) | write_text(out, "stream", member->stream) |
            write_text(out, "server", member->server) | write_text(out, "version", member->version) |
            write_text(out, "fitness", fitness_name(member->fitness)) |
-           buf_printf(out, ",\"etcd_stopped\":%d", member->etcd_stopped) |
-           (member->peer_port_blocked ? buf_append_text(out, ",\"peer_port_blocked\":1") : 0) |
            (member->url[0] ? write_text(out, "url", member->url) : 0) |
            (member->trouble[0] ? write_text(out, "trouble", member->trouble) : 0) | buf_append_text(out, "}");
 }

@@ -1,8 +1,10 @@
 """A user is redirected only to a server that has the account."""
 
+import shutil
+
 import pytest
 from herald_harness import Http, admin, eventually, new_name, new_secret
-from herald_harness.command import herald_run
+from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.registrations import add_clients, await_saved, join_idle, redirect_of, request_lock, uuid_of
 
 PORT = 4001  # The scripted servers announce this port. No client follows the redirect.
@@ -106,15 +108,15 @@ def test_the_saved_record_counts_only_if_it_fits_the_database(start, dial, heade
     assert redirect_of(server, user) == (PORT if is_trusted else None)
 
 
+@needs_etcd
+@pytest.mark.long
 def test_users_are_still_redirected_after_the_database_has_begun_a_new_epoch(start, dial, tmp_path):
-    server, peer, user = linked_with_user(start, dial)
-    backup = tmp_path / "backup"
-    assert herald_run(tmp_path, "backup", backup, "--data", server.directory).returncode == 0
-    server.stop()
-    for file in server.directory.glob("state.db*"):
-        file.unlink()
-    done = herald_run(tmp_path, "restore", backup, "--data", server.directory)
-    assert done.returncode == 0, done
-    server = busy(start.restart(server))
+    node = busy(Cluster(start, tmp_path).found())
+    peer = join(node, dial)
+    user = request_lock(peer)
+    assert redirect_of(node, user) == PORT
+    node.stop()
+    shutil.rmtree(node.directory / "cluster")
+    server = busy(start(data=node.directory))
     join(server, dial, peer)
     assert redirect_of(server, user) == PORT
