@@ -8270,7 +8270,7 @@ components:
         chain: {type: array, items: {type: string}, description: The chain. Only with `election=true`.}
         redundancy:
           type: object
-          description: What the next failure would do. Only with `redundancy=true` and quorum.
+          description: Only with `redundancy=true`, once this node has had quorum for three seconds.
           required: [copies, tolerated_failures, summary]
           properties:
             copies:

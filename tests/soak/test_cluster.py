@@ -56,5 +56,5 @@ def test_power_losses_on_a_busy_machine_raise_no_alarm_about_ports(start, tmp_pa
             machines[number].mend()
             nodes.append(cluster.back(number))
             cluster.await_ready()
-        assert [node.log_text() for node in nodes if node.count_log("this node cannot reach")] == []
+        assert [node.log_text() for node in nodes if node.count_log("cannot reach .* on port")] == []
     row("power losses on a busy machine", f"{losses} losses among three nodes", "no report of a blocked port")

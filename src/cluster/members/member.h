@@ -81,10 +81,11 @@ struct member_view {
     char outside[ROSTER_MEMBERS][ROSTER_TROUBLE]; // why an offline node runs without quorum, or empty
     uint64_t lag_ms[ROSTER_MEMBERS];
     char self[STORE_MEMBER_SIZE];
-    bool reached;   // etcd responds, so there is quorum
-    bool moves;     // the database still follows the log of another generation
-    bool has_lost;  // An automatic recovery has left out nodes that have not returned.
-    bool etcd_runs; // This node's own etcd has been running for a few seconds.
+    bool reached;        // etcd responds, so there is quorum
+    bool moves;          // the database still follows the log of another generation
+    bool has_lost;       // An automatic recovery has left out nodes that have not returned.
+    bool knows_presence; // This node has had quorum for long enough to have noticed a dead node.
+    bool etcd_runs;      // This node's own etcd has been running for a few seconds.
     // Without quorum: the nodes that still answer on their cluster port, including this one.
     bool answers[ROSTER_MEMBERS];
     // A problem of the whole cluster, or empty. The problems of single nodes are in `roster`.

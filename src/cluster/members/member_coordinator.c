@@ -97,7 +97,7 @@ int check_removal(const struct roster *roster, const bool *online, const struct 
     const char *name = roster->members[down].name;
     return err_set(err, ERR_INVALID,
                    "%s %s, so the remaining voters would have no quorum, and all writes would stop: first "
-                   "repair or remove %s",
+                   "repair %s, or add its replacement and then remove it",
                    name, online[down] ? "has no working etcd" : "is offline", name);
 }
 

@@ -10,7 +10,6 @@
 #define SLOW_MS       100u // a disk is slow if a write takes this long
 #define SLOW_LEAST_MS 60000u
 #define SLOW_MOST_MS  3600000u
-#define RESTART_MS    10000u // a voter that has been silent for less time than this may be restarting
 
 // --- the coordinator and the etcd leader -------------------------------------------------------------------
 
@@ -93,7 +92,8 @@ static bool voters_are_settled(struct member *member, uint64_t now_ms) {
         const struct roster_member *one = &roster->members[i];
         uint64_t away_ms = presence_away_ms(&member->presence, one->id, now_ms);
         struct standing standing;
-        if (one->role != ROSTER_VOTER || strcmp(one->id, member->state.id) == 0 || away_ms >= RESTART_MS)
+        if (one->role != ROSTER_VOTER || strcmp(one->id, member->state.id) == 0 ||
+            away_ms >= MEMBER_RESTART_MS)
             continue;
         if (away_ms > 0 || !member_ask_standing(member, one->address, &standing) || !standing.reached)
             return false;

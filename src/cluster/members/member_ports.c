@@ -180,9 +180,11 @@ static void judge_round(struct member *member) {
     }
     if (list.len > 0)
         (void)snprintf(text, sizeof text,
-                       "this node cannot reach %.*s, so the cluster may not survive a failure: allow the "
-                       "cluster port and the next two TCP ports between all nodes, in both directions",
-                       (int)list.len, list.data);
+                       "%s cannot reach %.*s, so %s: allow the cluster port and the next two TCP ports "
+                       "between all nodes, in both directions",
+                       member->state.name[0] ? member->state.name : "this node", (int)list.len, list.data,
+                       check->is_peer_port_blocked ? "the cluster may not survive a failure"
+                                                   : "messages, files or standby nodes can be cut off");
     if (rc == 0) (void)member_trouble(member, TROUBLE_PORTS, text);
     buf_free(&list);
 }

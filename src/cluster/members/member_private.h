@@ -28,8 +28,9 @@
 #define MEMBER_TURN_MS     200u // interval between reads of the cluster state from etcd
 #define MEMBER_HURRY_MS    50u  // the same interval during a membership change
 #define MEMBER_REPORT_MS   1000u
-#define MEMBER_LEASE_S     2  // how long the keys of a dead node's leases stay in etcd
-#define MEMBER_SLOW_WRITES 3u // number of slow writes in a row that mark the disk as slow
+#define MEMBER_RESTART_MS  10000u // A voter that has been silent for less time than this may be restarting.
+#define MEMBER_LEASE_S     2      // how long the keys of a dead node's leases stay in etcd
+#define MEMBER_SLOW_WRITES 3u     // number of slow writes in a row that mark the disk as slow
 #define HEARD_MOST         512u
 
 struct member_write {               // a queued write to etcd

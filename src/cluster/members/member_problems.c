@@ -201,22 +201,22 @@ struct str member_lost_cause(const struct member *member) {
     return STR("");
 }
 
-static void tell_outside(struct member_view *view) {
-    (void)snprintf(
-        view->trouble, sizeof view->trouble,
-        "the other nodes have quorum without this node, so it refuses writes: %s",
-        view->cause[0] != '\0'
-            ? "solve this node's problem with etcd, a port or its disk, which herald status lists"
-            : "if no firewall is the cause, as after a restore of several machines, stop this node, run "
-              "herald cluster reset, join it again, and remove its old name");
+static const char *remedy_outside(const struct member_view *view, uint64_t outside_ms) {
+    if (view->cause[0] != '\0')
+        return "solve this node's problem with etcd, a port or its disk, which herald status lists";
+    if (outside_ms < REJOIN_MS) return "if this persists, herald status gives the cause within a minute";
+    return "if no firewall is the cause, as after a restore of several machines, stop this node, run "
+           "herald cluster reset, join it again, and remove its old name";
 }
 
 void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms) {
     struct member_view *view = &member->view;
     uint64_t *outside_ms = &member->reach.outside_ms;
     if (!is_outside || *outside_ms == 0) *outside_ms = is_outside ? now_ms : 0;
-    if (is_outside && (view->cause[0] != '\0' || now_ms - *outside_ms >= REJOIN_MS)) {
-        tell_outside(view);
+    if (is_outside) {
+        (void)snprintf(view->trouble, sizeof view->trouble,
+                       "the other nodes have quorum without this node, so it refuses writes: %s",
+                       remedy_outside(view, now_ms - *outside_ms));
         return;
     }
     char names[ROSTER_TROUBLE / 4];

@@ -78,10 +78,14 @@ static void check_voters(struct member *member, uint64_t now_ms) {
     (void)member_trouble(member, TROUBLE_VOTERS, text);
 }
 
-// A standby needs no etcd as long as the cluster has enough voters.
-static void check_etcd(struct member *member) {
+// A standby needs no etcd as long as the cluster has enough voters, and none of them needs a replacement.
+static void check_etcd(struct member *member, uint64_t now_ms) {
+    const struct roster *roster = &member->view.roster;
     bool is_needed =
         member->child != NULL || member->stands == ETCD_OUSTED || find_missing_voter(member) != NULL;
+    for (size_t i = 0; member->view.reached && i < roster->count; i++)
+        is_needed |= roster_votes(&roster->members[i]) &&
+                     presence_away_ms(&member->presence, roster->members[i].id, now_ms) >= MEMBER_RESTART_MS;
     (void)member_trouble(member, TROUBLE_ETCD, is_needed ? member->able.why.text : "");
 }
 
@@ -155,7 +159,7 @@ static void check_versions(struct member *member, uint64_t now_ms) {
 void member_check_setup(struct member *member, uint64_t now_ms) {
     check_addresses(member);
     check_voters(member, now_ms);
-    check_etcd(member);
+    check_etcd(member, now_ms);
     check_urls(member);
     check_mail(member, now_ms);
     check_versions(member, now_ms);

@@ -70,6 +70,8 @@ static void publish(struct member *member, const struct roster *roster, uint64_t
     if (roster) member->view.looked = false;
     if (roster) member->view.trouble[0] = '\0';
     if (roster) member->reach.outside_ms = 0;
+    member->view.knows_presence =
+        roster && presence_ms(&member->presence, member->state.id, now_ms) > PRESENCE_AWAY_MS;
     member->view.etcd_runs = is_etcd_steady(member, now_ms);
     (void)str_copy(member_lost_cause(member), member->view.cause, sizeof member->view.cause);
     for (size_t i = 0; i < member->view.roster.count; i++) {
@@ -166,8 +168,9 @@ static bool give_up_etcd(struct member *member) {
     const struct roster_member *own = own_of(member);
     if (!member_lose_etcd(member)) return false;
     member->former = own ? own->etcd : 0;
-    log_warn(
-        L_MSG("abandoning this node's etcd data; it will be resynced once the other voters have quorum"));
+    if (!own || own->role != ROSTER_LEAVING)
+        log_warn(
+            L_MSG("abandoning this node's etcd data; it will be resynced once the other voters have quorum"));
     move_etcd(member);
     return true;
 }

@@ -88,7 +88,7 @@ static int put_cluster(struct buf *out, const struct member_view *view, struct p
     for (size_t i = 0; i < view->roster.count; i++) rc |= put_member(out, view, i, with_election);
     rc |= buf_append_text(out, "]");
     if (with_election && view->election.kind == ELECTION_CHAIN) rc |= put_chain(out, &view->election);
-    if (with_redundancy && view->reached) rc |= put_redundancy(out, view);
+    if (with_redundancy && view->knows_presence) rc |= put_redundancy(out, view);
     if (view->trouble[0]) rc |= put_text(out, "trouble", view->trouble);
     return rc | buf_append_text(out, "}");
 }
@@ -201,7 +201,7 @@ static const char *const schemas[] = {
     "        chain: {type: array, items: {type: string}, description: The chain. Only with `election=true`.}",
     "        redundancy:",
     "          type: object",
-    "          description: What the next failure would do. Only with `redundancy=true` and quorum.",
+    "          description: Only with `redundancy=true`, once this node has had quorum for three seconds.",
     "          required: [copies, tolerated_failures, summary]",
     "          properties:",
     "            copies:",

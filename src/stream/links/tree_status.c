@@ -73,11 +73,9 @@ void stream_check_parent(struct stream *stream, uint64_t now_ms) {
                    "%s does not accept a link, so the two parts of the tree exchange no messages, and can "
                    "register the same username",
                    address);
-    problem_list_set(
-        LISTED_PARENT, cause,
-        "start that server, or look for \"connect failed\" and \"link refused\" in this server's "
-        "log; the option connect should name a fallback parent too, and each server by its advertised "
-        "address");
+    problem_list_set(LISTED_PARENT, cause,
+                     "start that server, or add a fallback parent to the option connect; if that server "
+                     "runs, look for \"connect failed\" and \"link refused\" in this server's log");
 }
 
 // --- federated servers outside the cluster ----------------------------------------------------------------

@@ -116,4 +116,4 @@ def test_a_blocked_etcd_port_between_followers_is_reported_until_it_opens(start,
         await_status(cluster, 0, f"cannot reach s3 ({cluster.options[2]['cluster']}) on port 3783", 90)
         change_rule("delete")
         await_status(cluster, 0, "problems: none")
-        assert [node.count_log("this node cannot reach") > 0 for node in nodes] == [False, True, False]
+        assert [node.count_log("s[0-9] cannot reach") > 0 for node in nodes] == [False, True, False]

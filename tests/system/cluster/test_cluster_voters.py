@@ -64,10 +64,20 @@ def test_a_removal_is_refused_while_the_remaining_voters_would_have_no_quorum(st
     await_cluster_status(cluster, 0, NO_MORE + "s1 or s3\n")
     for name in "s1", "s3":
         done = at_home(cluster, 0, "remove", name)
-        assert done.returncode == REFUSED and "s2 is offline" in done.stderr and "repair or remove s2" in done.stderr, done
+        assert done.returncode == REFUSED and "s2 is offline" in done.stderr and "first repair s2" in done.stderr, done
     Writer(cluster, "writer").make("ann")
     assert at_home(cluster, 0, "remove", "s2").returncode == DONE
     await_cluster_status(cluster, 0, "redundancy: An acknowledged write may be on only 1 node, and no more voters can fail")
+
+
+@pytest.mark.long
+def test_a_node_that_has_just_joined_does_not_count_on_a_dead_voter(start, tmp_path):
+    cluster = in_order(Cluster(start, tmp_path))
+    cluster.kill(1)
+    await_cluster_status(cluster, 0, NO_MORE)
+    node = cluster.join(cluster.new_token())
+    figures = eventually(lambda: ask(node, "GET", "/v1/cluster?redundancy=true")[1].get("redundancy"), "the node has the figures")
+    assert figures["tolerated_failures"] == 0
 
 
 @pytest.mark.long
@@ -125,8 +135,8 @@ def test_a_replacement_without_etcd_is_named_and_takes_no_other_vote(start, tmp_
         token = cluster.new_token()
         options = cluster.options_at(machines[3]) | {"data": tmp_path / "fourth", "etcd": tmp_path / "absent"}
         start(**options, join_file=token)
-        remove(cluster, "s3")
         await_status(cluster, 0, "etcd is not installed: install the package etcd-server", 60)
+        remove(cluster, "s3")
         await_status(cluster, 0, "too few voters, because s4 does not become one", 60)
         await_cluster_status(cluster, 0, NO_MORE + "s1 or s2\n")
         assert_kept_vote(*cluster.living())

@@ -29,6 +29,7 @@ def command(cluster, *words):
 
 def test_the_only_voter_is_named_and_cannot_be_removed(start, tmp_path):
     cluster = pair(start, tmp_path)
+    eventually(lambda: "may be on only 1 node" in command(cluster, "status").stdout, "the status says what one voter means")
     done = command(cluster, "status")
     assert ONE_VOTER in done.stderr and "voters = 2" in done.stderr, done
     first_words = [line.split()[0] for line in done.stdout.splitlines()]

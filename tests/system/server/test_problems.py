@@ -17,7 +17,7 @@ from herald_harness.disk import SlowDisk
 from herald_harness.earlier import LEVEL_6, earlier
 from herald_harness.files import Files, path_on_disk
 from herald_harness.mail_server import SENDER, MailServer
-from herald_harness.places import Tmpfs, WallClock
+from herald_harness.places import Tmpfs, Volume, WallClock
 from herald_harness.room_requests import request
 from herald_harness.rooms import School
 from herald_harness.server import ROOT
@@ -478,6 +478,15 @@ def test_the_checks_run_without_http(start):
         database.execute("UPDATE meta SET at_ms = at_ms + 3600000")
     server.wait_log("problem=clock ")
     await_problems(server, "clock")
+
+
+def test_an_idle_server_notices_a_disk_that_refuses_writes_but_reports_a_writable_mount(start, tmp_path):
+    disk = start.keep(Volume(tmp_path / "disk", "20m"))
+    server = start(data=disk.directory, under=disk.under)
+    disk.run("mount", "--no-mtab", "--bind", "-o", "ro", *[disk.directory / "server.id"] * 2)
+    server.wait_log('problem=writes why="the disk is read-only"')
+    disk.run("umount", "--no-mtab", disk.directory / "server.id")
+    server.wait_log("problem=writes", msg="problem resolved")
 
 
 def test_a_federated_server_lists_its_missing_parent_unless_that_is_in_its_own_tree(start):
