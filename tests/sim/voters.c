@@ -40,7 +40,7 @@ static const char *const role_names[] = {"",      "standby",       "learner", "v
                                          "voter", "leaving voter", "leaving"};
 static const char *const health_names[] = {"", " (dead)", " (broken)", " (unfit)", " (slow)", " (diverged)"};
 static const unsigned policies[] = {1, 2, 3, 5};
-enum { POLICIES = sizeof policies / sizeof *policies };
+#define POLICIES (sizeof policies / sizeof *policies)
 
 struct state {
     struct node {
@@ -366,9 +366,9 @@ static void explore(const struct state *state) {
     if (!quorum) return;
     follow_decisions(state);
     follow_removals(state);
-    for (uint8_t policy = 0; policy < POLICIES; policy++) {
+    for (size_t policy = 0; policy < POLICIES; policy++) {
         struct state next = *state;
-        next.policy = policy;
+        next.policy = (uint8_t)policy;
         reach(step_to(next, "an admin sets voters = #", policies[policy] - 1));
     }
     struct step path[SETTLE_STEPS] = {0};
@@ -382,9 +382,9 @@ int main(int argc, char **argv) {
     seen = calloc(bits / 8 + 1, 1);
     settles = calloc(bits / 8 + 1, 1);
     if (seen == NULL || settles == NULL || node_limit < 1 || node_limit > NODES) abort();
-    for (uint8_t policy = 0; policy < POLICIES; policy++) {
+    for (size_t policy = 0; policy < POLICIES; policy++) {
         current = step_count;
-        reach(step_to((struct state){{{VOTER, HEALTHY}}, policy}, "a cluster starts with voters = #",
+        reach(step_to((struct state){{{VOTER, HEALTHY}}, (uint8_t)policy}, "a cluster starts with voters = #",
                       policies[policy] - 1));
     }
     for (current = 0; current < step_count; current++) {

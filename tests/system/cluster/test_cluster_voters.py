@@ -179,7 +179,8 @@ def test_a_port_that_is_blocked_in_one_direction_is_named_until_it_opens(start, 
             name, machine = ("s3", machines[2]) if direction == "to" else ("s1", machines[0])
             await_status(cluster, 0, f"cannot reach {name} ({machine.address}) on port {port}", 60)
             if port == 3783:
-                eventually(lambda: re.search("a port is blocked|no more voters", cluster_status(cluster, 0)), "no failure is safe")
+                eventually(lambda: re.search("a port is blocked|no more voters", cluster_status(cluster, 0)),
+                           "the status promises no further failure")
         await_status(cluster, 0, "problems: none", 60)
         assert_kept_vote(*cluster.members)
 
