@@ -136,6 +136,7 @@ def test_the_picture_of_a_failover(start, tmp_path):
     with Driver() as driver:
         window = signed_in(driver, node)
         window.press("Servers")
+        window.press("Dismiss")
         window.reads("child of s3")
         start(parent=node)
         window.reads("has joined")
