@@ -109,12 +109,15 @@ def test_the_lock_of_another_node_does_not_bring_back_an_erased_account(start, t
 def test_a_paused_node_catches_up_before_it_creates_the_account_of_a_lock(start, tmp_path, dial):
     cluster = Cluster(start, tmp_path)
     first = cluster.found()
-    second = cluster.join(lock_window="3s")
+    second = cluster.join(lock_window="10s")
     _, user = lock_on_all_nodes(cluster, dial)
     second.halt()
+    assert user[0] in saved(second.directory)
+    for number in range(300):  # The node applies these first, which takes longer than it needs to notice the time.
+        assert ask(first, "POST", "/v1/identities", {"login": f"filler{number}"})[0] == 201
     assert first.lets_in(*user)
     erase(first, user[0])
-    await_status(cluster, 0, "s2 has not responded")  # The window of its lock has ended by now.
+    await_status(cluster, 0, "s2 has not responded", 60)  # The window of its lock has ended by now.
     second.signal(signal.SIGCONT)
     await_saved(second.directory)
     cluster.await_same()
