@@ -182,7 +182,7 @@ def test_a_registration_that_loses_its_right_during_the_hash_creates_no_account(
         peer.request("bob", password)
         peer.expect("LOCK_ALLOWED")
         federated.send_login("bob", password)
-        await_metric(server, "hash_waiting", 2)
+        await_metric(server, "hash_waiting", 3)  # The two accounts, and the saved copy of the lock, each need a hash.
         if obstacle == "private":
             config.write_text("private = yes\n")  # The database enforces only the setting, and not this option.
             server.signal(signal.SIGHUP)
