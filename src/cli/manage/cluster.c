@@ -4,7 +4,7 @@
 //   s1  coordinator  voter    clock 314            http://192.0.2.1:3781
 //   s2  follower     voter    clock 312, 40 ms     http://192.0.2.2:3781
 //   s3  away         voter    clock 290, 61 s      http://192.0.2.3:3781
-//   redundancy: An acknowledged write is on at least 2 nodes, and no more voters can fail: writes stop without s1 or s2
+//   redundancy: An acknowledged write is on at least 2 nodes, and no further failure is safe: writes stop without s1 or s2
 //   election: The coordinator keeps its role, and the lowest rank succeeds it
 //       s1 has rank 1; s2 has rank 2; s3 is offline
 #include "cli/manage/cluster.h"

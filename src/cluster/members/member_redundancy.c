@@ -21,14 +21,14 @@ void redundancy_of(const struct roster *roster, const bool *online, struct redun
     size_t quorum = voters / 2 + 1, spare = working > quorum ? working - quorum : 0;
     if (quorum > 1) (void)snprintf(copies, sizeof copies, "is on at least %zu nodes", quorum);
     if (spare == 0)
-        (void)snprintf(failures, sizeof failures, "and no more voters can fail%s%s",
+        (void)snprintf(failures, sizeof failures, "and no further failure is safe%s%s",
                        working > 0 ? ": writes stop without " : "", names);
     else if (is_blocked)
         (void)snprintf(failures, sizeof failures,
                        "but a port is blocked, so the next failure may stop writes");
     else
         (void)snprintf(failures, sizeof failures, "and %zu more %s can fail without stopping writes", spare,
-                       spare == 1 ? "voter" : "voters");
+                       spare == 1 ? "node" : "nodes");
     *redundancy = (struct redundancy){.copies = quorum, .tolerated_failures = is_blocked ? 0 : spare};
     (void)snprintf(redundancy->summary, sizeof redundancy->summary, "An acknowledged write %s, %s", copies,
                    failures);

@@ -20,8 +20,8 @@ from herald_harness.places import Volume
 pytestmark = needs_etcd
 
 TWO_COPIES = "redundancy: An acknowledged write is on at least 2 nodes, "
-ONE_MORE = TWO_COPIES + "and 1 more voter can fail without stopping writes\n"
-NO_MORE = TWO_COPIES + "and no more voters can fail: writes stop without "
+ONE_MORE = TWO_COPIES + "and 1 more node can fail without stopping writes\n"
+NO_MORE = TWO_COPIES + "and no further failure is safe: writes stop without "
 
 
 def in_order(cluster, count=3, **options):
@@ -67,7 +67,7 @@ def test_a_removal_is_refused_while_the_remaining_voters_would_have_no_quorum(st
         assert done.returncode == REFUSED and "s2 is offline" in done.stderr and "first repair s2" in done.stderr, done
     Writer(cluster, "writer").make("ann")
     assert at_home(cluster, 0, "remove", "s2").returncode == DONE
-    await_cluster_status(cluster, 0, "redundancy: An acknowledged write may be on only 1 node, and no more voters can fail")
+    await_cluster_status(cluster, 0, "redundancy: An acknowledged write may be on only 1 node, and no further failure is safe")
 
 
 @pytest.mark.long
@@ -121,7 +121,7 @@ def test_the_other_dead_voter_is_demoted_when_one_of_five_is_removed(start, tmp_
     cluster.await_voters(5)
     for number in 1, 2:
         cluster.kill(number)
-    await_cluster_status(cluster, 0, "on at least 3 nodes, and no more voters can fail")
+    await_cluster_status(cluster, 0, "on at least 3 nodes, and no further failure is safe")
     remove(cluster, "s2")
     await_cluster_status(cluster, 0, ONE_MORE)
     assert_kept_vote(*cluster.living())
@@ -179,7 +179,7 @@ def test_a_port_that_is_blocked_in_one_direction_is_named_until_it_opens(start, 
             name, machine = ("s3", machines[2]) if direction == "to" else ("s1", machines[0])
             await_status(cluster, 0, f"cannot reach {name} ({machine.address}) on port {port}", 60)
             if port == 3783:
-                eventually(lambda: re.search("a port is blocked|no more voters", cluster_status(cluster, 0)),
+                eventually(lambda: re.search("a port is blocked|no further failure", cluster_status(cluster, 0)),
                            "the status promises no further failure")
         await_status(cluster, 0, "problems: none", 60)
         assert_kept_vote(*cluster.members)

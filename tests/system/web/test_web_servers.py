@@ -290,10 +290,10 @@ def test_the_link_of_the_demonstration_shows_a_failover_a_lost_federated_server_
 def test_the_page_says_how_many_nodes_hold_a_write_and_how_many_can_fail(start, tmp_path, open_page):
     cluster = Cluster.of_three(start, tmp_path)
     window = open_page(cluster.members[0])
-    window.reads("An acknowledged write is on at least 2 nodes, and 1 more voter can fail without stopping writes.")
+    window.reads("An acknowledged write is on at least 2 nodes, and 1 more node can fail without stopping writes.")
     cluster.kill(cluster.number_of("s3"))
     window.reads("s3 is offline. The cluster still works. An acknowledged write is on at least 2 nodes, "
-                 "and no more voters can fail: writes stop without s1 or s2.")
+                 "and no further failure is safe: writes stop without s1 or s2.")
 
 
 @needs_etcd

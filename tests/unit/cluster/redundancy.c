@@ -36,23 +36,23 @@ static void expect(const char *nodes, size_t copies, size_t tolerated_failures, 
 
 static void a_majority_of_the_voters_holds_each_write(void **state) {
     (void)state;
-    expect(
-        "vss", 1, 0,
-        "An acknowledged write may be on only 1 node, and no more voters can fail: writes stop without s1");
+    expect("vss", 1, 0,
+           "An acknowledged write may be on only 1 node, and no further failure is safe: writes stop without "
+           "s1");
     expect("vvn", 2, 0, NULL);
     expect("vvvs", 2, 1,
-           "An acknowledged write is on at least 2 nodes, and 1 more voter can fail without stopping writes");
+           "An acknowledged write is on at least 2 nodes, and 1 more node can fail without stopping writes");
     expect("vvvv", 3, 1, NULL);
-    expect(
-        "vvvvv", 3, 2,
-        "An acknowledged write is on at least 3 nodes, and 2 more voters can fail without stopping writes");
+    expect("vvvvv", 3, 2,
+           "An acknowledged write is on at least 3 nodes, and 2 more nodes can fail without stopping writes");
 }
 
 static void only_working_voters_count_towards_the_next_failure(void **state) {
     (void)state;
-    expect("vdvs", 2, 0,
-           "An acknowledged write is on at least 2 nodes, and no more voters can fail: writes stop without "
-           "s1 or s3");
+    expect(
+        "vdvs", 2, 0,
+        "An acknowledged write is on at least 2 nodes, and no further failure is safe: writes stop without "
+        "s1 or s3");
     expect("vev", 2, 0, NULL);
     expect("vvvvd", 3, 1, NULL);
     expect("vdd", 2, 0, NULL); // The etcd of a node that counts as offline still keeps the quorum.
