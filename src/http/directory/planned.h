@@ -1,4 +1,4 @@
-// The accounts and groups as they will be after the writes that `herald apply` has planned (http/apply/site_plan.h).
+// The accounts and groups as they will be after the writes that `herald apply` has planned (http/site_file/site_plan.h).
 //
 // A lookup prefers a planned object to the one in the database, and returns 1, 0 or -1 like those of the store. With a
 // NULL `planned`, it reads only the database.

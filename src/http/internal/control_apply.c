@@ -1,7 +1,7 @@
 // The control socket's commands for `herald apply`. They share one connection, which owns the plan.
 //
 //   {"command":"apply_begin","allow_self_registered":false}   catches up with the cluster, and starts an empty plan
-//   {"command":"apply_plan","kind":...}                       adds an entry (http/apply/site_plan.h)
+//   {"command":"apply_plan","kind":...}                       adds an entry (http/site_file/site_plan.h)
 //   {"command":"apply_step"}                                  writes the next step
 //
 // A failed step ends the plan. After the code "busy" or "conflict", the client can start again with a new plan.
@@ -11,10 +11,10 @@
 #include "auth/desk.h"
 #include "base/clock.h"
 #include "cluster/log/order_batch.h"
-#include "http/apply/site_plan.h"
 #include "http/mail/notices.h"
 #include "http/oauth/key_maker.h"
 #include "http/server_private.h"
+#include "http/site_file/site_plan.h"
 
 #include <assert.h>
 #include <stddef.h>

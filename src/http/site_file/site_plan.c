@@ -1,7 +1,7 @@
 // The life of a plan, and what all kinds of entry share. See site_plan.h and site_entry.h.
 #define HASH_NONFATAL_OOM 1
 
-#include "http/apply/site_entry.h"
+#include "http/site_file/site_entry.h"
 
 #include "base/expiry_date.h"
 #include "cluster/log/order_batch.h"

@@ -3,7 +3,7 @@
 //   read the file ──► connect ──► plan every entry ──► write and print each step ──► "changed N"
 //                        ▲                                     │
 //                        └── no server or quorum yet, or another client has changed a planned object
-#include "cli/apply/site_report.h"
+#include "cli/site_file/site_report.h"
 
 #include "base/clock.h"
 #include "cli/manage/control.h"

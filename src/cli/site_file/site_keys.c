@@ -1,5 +1,5 @@
 // The keys of each section of a site file, and the JSON fields that they become. See site_file.h.
-#include "cli/apply/site_file.h"
+#include "cli/site_file/site_file.h"
 
 #include "base/boolean.h"
 #include "base/nearest.h"

@@ -1,6 +1,6 @@
 // Plans the webhooks of a site file. Only a URL can change in place, so any other difference replaces the webhook. A
 // paused webhook stays paused, because a restored copy of a server must not start sending. See site_entry.h.
-#include "http/apply/site_entry.h"
+#include "http/site_file/site_entry.h"
 
 #include "base/base64.h"
 #include "base/clock.h"

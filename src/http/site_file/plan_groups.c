@@ -1,5 +1,5 @@
 // Plans the groups of a site file, with their options and members. See site_entry.h.
-#include "http/apply/site_entry.h"
+#include "http/site_file/site_entry.h"
 
 #include "base/clock.h"
 #include "http/json_entries.h"

@@ -1,5 +1,5 @@
 // Reads the sections and entries of a site file. See site_file.h.
-#include "cli/apply/site_file.h"
+#include "cli/site_file/site_file.h"
 
 #include "lists/decode.h"
 #include "wire/change.h"

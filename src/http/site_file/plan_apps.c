@@ -1,6 +1,6 @@
 // Plans the applications of a site file. Each body is read like that of a new application, so an omitted field has its
 // default, and names and URLs are compared in their stored form. See site_entry.h.
-#include "http/apply/site_entry.h"
+#include "http/site_file/site_entry.h"
 
 #include "http/apps/app_fields.h"
 #include "wire/host_commands.h"

@@ -1,5 +1,5 @@
 // Describes the steps and refusals of `herald apply`. See site_report.h.
-#include "cli/apply/site_report.h"
+#include "cli/site_file/site_report.h"
 
 #include "render/plain.h"
 

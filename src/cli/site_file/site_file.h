@@ -6,7 +6,7 @@
 //       admin: yes
 //
 // This side checks the keys and the form of the values, and reads the secrets. The server checks everything else
-// (http/apply/site_plan.h). A message never quotes an unknown key or a path, because a missing quote or a wrong key can
+// (http/site_file/site_plan.h). A message never quotes an unknown key or a path, because a missing quote or a wrong key can
 // put a secret there.
 #pragma once
 

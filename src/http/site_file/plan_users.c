@@ -1,5 +1,5 @@
 // Plans the users of a site file. Only the listed fields of an account count. See site_entry.h.
-#include "http/apply/site_entry.h"
+#include "http/site_file/site_entry.h"
 
 #include "auth/policy.h"
 #include "base/expiry_date.h"

@@ -3,8 +3,8 @@
 // Unless stated otherwise, a function that returns a bool returns false after it has filled the entry's refusal.
 #pragma once
 
-#include "http/apply/site_plan.h"
 #include "http/directory/planned.h"
+#include "http/site_file/site_plan.h"
 
 struct site_plan {
     const struct http_server *server;

@@ -1,5 +1,5 @@
 // Reads the secrets that a site file has or names. See site_file.h.
-#include "cli/apply/site_file.h"
+#include "cli/site_file/site_file.h"
 
 #include "base/scan.h"
 #include "base/secret_file.h"

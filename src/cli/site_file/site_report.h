@@ -1,7 +1,7 @@
 // Puts the server's responses to `herald apply` into the terms of the site file.
 #pragma once
 
-#include "cli/apply/site_file.h"
+#include "cli/site_file/site_file.h"
 
 // Appends one line for a step of the plan, with its newline. Returns nonzero if out of memory.
 //

@@ -1,5 +1,5 @@
 // Plans the settings of a site file. See site_entry.h.
-#include "http/apply/site_entry.h"
+#include "http/site_file/site_entry.h"
 
 #include "base/nearest.h"
 #include "http/directory/setting_value.h"

@@ -1,5 +1,5 @@
 // Reads the mappings, lists and texts of a site file. See site_file.h.
-#include "cli/apply/site_file.h"
+#include "cli/site_file/site_file.h"
 
 #include "wire/app_claims.h"
 

@@ -1,6 +1,6 @@
 // Plans the admin tokens of a site file, which knows them by their labels. A token cannot change in place, so any
 // difference replaces it. See site_entry.h.
-#include "http/apply/site_entry.h"
+#include "http/site_file/site_entry.h"
 
 #include "base/expiry_date.h"
 #include "wire/token_scopes.h"
