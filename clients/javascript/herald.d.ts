@@ -35,6 +35,7 @@ export class Herald {
      * Signs the user of a web page in on Herald's own login page, and returns a client that has `me` and renews its access token.
      * Call it whenever the page loads. It first redirects to Herald without settling, and resolves when the page has loaded again,
      * with its query and fragment restored. Tokens stay in memory. Further calls on the same page have the same result.
+     * Leaving the page revokes its tokens, so a page that returns from the browser's back/forward cache is reloaded.
      * @param {string | URL} address The server's configured `address`.
      * @param {AuthorizeOptions} options The application needs `--public`, `--stream`, and the page's URL as a redirect URI.
      * @returns {Promise<Herald>}

@@ -680,8 +680,6 @@ const RELOAD = "Reload the page to sign in again.";
 /** @typedef {{client: string, timeout?: number}} AuthorizeOptions `client` is the application's name in Herald. */
 /** @typedef {{application: string, state: string, verifier: string, page: string, attempts: number}} PendingSignIn */
 
-/** @type {{application: string, result: Promise<Herald>} | undefined} A second sign-in would leave the page and lose the first. */
-let pageSignIn;
 /** @type {WeakMap<Herald, () => void>} Revokes the grant of a client that authorize() has returned. */
 const revokers = new WeakMap();
 
@@ -698,6 +696,7 @@ class CodeFlow {
   #grant = {};
   /** @type {Refused | undefined} Why the grant has ended. */
   #ended;
+  #abandoned = false; // The sign-in has failed, or the page has signed out.
   #issuer;
   #client;
   #timeout;
@@ -720,6 +719,20 @@ class CodeFlow {
 
   /** @returns {Promise<Herald>} */
   async run() {
+    // The browser may keep the page in its back/forward cache, and later discards it without an event. So every pagehide ends
+    // the grant, and a page that returns from the cache needs a new sign-in.
+    addEventListener("pagehide", () => this.#revoke());
+    addEventListener("pageshow", ({ persisted }) => persisted && !this.#abandoned && location.reload());
+    try {
+      return await this.#signIn();
+    } catch (why) {
+      this.#abandon();
+      throw why;
+    }
+  }
+
+  /** @returns {Promise<Herald>} */
+  async #signIn() {
     const pending = this.#takePending();
     const response = new URLSearchParams(location.search);
     if (pending?.state === response.get("state")) return this.#finish(pending, response);
@@ -776,16 +789,33 @@ class CodeFlow {
     }
     if (error) throw new Refused(403, { code: error, detail: `The sign-in failed: ${error_description ?? error}.` }, 0);
     this.#grant = { grant_type: "authorization_code", code, redirect_uri: this.#redirectUri, code_verifier: verifier };
-    revokers.set(this.#herald, () => this.#revoke());
-    addEventListener("pagehide", ({ persisted }) => persisted || this.#revoke());
+    revokers.set(this.#herald, () => this.#abandon());
     await this.#herald.identify();
     return this.#herald;
   }
 
+  #abandon() {
+    this.#abandoned = true;
+    this.#revoke();
+  }
+
   // Each page load creates a grant, and their number is limited. Abandoned grants would displace those of the user's open pages.
   #revoke() {
-    const token = this.#grant.refresh_token;
-    if (token) navigator.sendBeacon(`${this.#issuer}/oauth/revoke`, new URLSearchParams({ token, client_id: this.#client }));
+    const { code, refresh_token: token } = this.#grant;
+    if (token) this.#beacon("revoke", { token }); // A token that a refresh in progress has replaced still ends its grant.
+    if (!code || this.#ended) return;
+    // The exchange has no response, so only the code identifies the grant. Herald ends the grant of a code that is used twice.
+    // The exchange itself may never arrive, so it does not count as a use.
+    this.#beacon("token", this.#grant);
+    this.#beacon("token", this.#grant);
+  }
+
+  /**
+   * Sends a request that outlives the page.
+   * @param {string} endpoint @param {Record<string, string>} parameters
+   */
+  #beacon(endpoint, parameters) {
+    navigator.sendBeacon(`${this.#issuer}/oauth/${endpoint}`, new URLSearchParams({ ...parameters, client_id: this.#client }));
   }
 
   /** @returns {Promise<string>} */
@@ -2024,13 +2054,18 @@ export class Herald {
    * Signs the user of a web page in on Herald's own login page, and returns a client that has `me` and renews its access token.
    * Call it whenever the page loads. It first redirects to Herald without settling, and resolves when the page has loaded again,
    * with its query and fragment restored. Tokens stay in memory. Further calls on the same page have the same result.
+   * Leaving the page revokes its tokens, so a page that returns from the browser's back/forward cache is reloaded.
    * @param {string | URL} address The server's configured `address`.
    * @param {AuthorizeOptions} options The application needs `--public`, `--stream`, and the page's URL as a redirect URI.
    * @returns {Promise<Herald>}
    */
   static async authorize(address, options) {
     const flow = new CodeFlow(address, options);
-    pageSignIn ??= { application: flow.application, result: flow.run() };
+    // A second sign-in would leave the page and lose the first, so all copies of this module on a page share one sign-in.
+    const page = /** @type {Record<symbol, {application: string, result: Promise<Herald>}>} */ (
+      /** @type {unknown} */ (globalThis)
+    );
+    const pageSignIn = (page[Symbol.for(SIGN_IN_KEY)] ??= { application: flow.application, result: flow.run() });
     if (pageSignIn.application === flow.application) return pageSignIn.result;
     throw new SetupError(`A page can sign in to only one application, and this page uses ${pageSignIn.application}.`);
   }
