@@ -73,6 +73,11 @@ uint32_t glyph_capital(uint32_t character) {
     return (uint32_t)utf8proc_totitle((utf8proc_int32_t)character);
 }
 
+bool glyph_is_punctuation(uint32_t character) {
+    utf8proc_category_t category = utf8proc_category((utf8proc_int32_t)character);
+    return category >= UTF8PROC_CATEGORY_PC && category <= UTF8PROC_CATEGORY_PO;
+}
+
 bool glyph_is_reordered(uint32_t character) {
     return combining_class((utf8proc_int32_t)character) != 0;
 }

@@ -28,6 +28,7 @@ unsigned glyph_encode(uint32_t character,
                       char bytes[GLYPH_MAX_BYTES]); // of a character of Unicode; its bytes
 // Returns the form that a character has at the start of a sentence.
 uint32_t glyph_capital(uint32_t character);
+bool glyph_is_punctuation(uint32_t character);
 
 // --- text in one normal form, so that what looks the same is the same --------------------------------------
 
