@@ -106,12 +106,25 @@ struct converter {
     int status; // nonzero if out of memory
 };
 
+// YAML 1.1 has these booleans, in three capitalizations. Many applications would take the text "no" as true.
+static bool is_boolean_word(struct str text) {
+    static const char *const words[] = {"y", "n", "yes", "no", "on", "off", "true", "false"};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (str_equal_caseless(text, str_of(words[i]))) return true;
+    return false;
+}
+
 static void convert_text(struct converter *converter, const struct tree_node *node) {
     struct str text = yaml_tree_text(&converter->file->tree, node);
     struct err err;
     const struct value *value = node->plain ? value_read(converter->parser, text, &err) : NULL;
     if (value != NULL)
         converter->status |= value_write(converter->parser, value, converter->out);
+    else if (node->plain && is_boolean_word(text))
+        site_mistake(
+            converter->file, node->line, converter->object, "claims",
+            "the value %s is ambiguous; write true or false for a boolean, or put quotes around a text",
+            text.ptr);
     else if (site_read_text(converter->file, converter->object, "claims", node) != NULL)
         converter->status |= value_write_text(converter->out, text);
 }

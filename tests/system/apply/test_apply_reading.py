@@ -18,6 +18,8 @@ READER_MISTAKES = {
     "users:\n  ida:\n    emial: a@example.org": "user ida: unknown key; did you mean email?",
     "apps:\n  a:\n    redirect_uris: []": "did you mean redirect?",
     "user: {}": "unknown section",
+    **{f"apps:\n  a:\n    claims: [{{name: is_admin, value: {value}}}]": "write true or false for a boolean, or put quotes"
+       for value in ("no", "False", "[ON]", "{a: y}")},
     "users:\n  ida:\n    name: A\n    name: B": "duplicate key, which is also on line 4",
     "users:\n  ida:\n  ida:": "duplicate key, which is also on line 3",
     "users:\n  ida:\n  IDA:": "duplicate key, because names ignore case",
@@ -163,7 +165,7 @@ def test_secret_files_may_come_from_windows_and_must_be_private(site, tmp_path):
 
 
 def test_an_unquoted_claim_keeps_its_json_type(site):
-    value = """[true, "true", 5, '5', 007, 1.5, null, no, {'"': x}]"""
+    value = """[true, "true", 5, '5', 007, 1.5, null, "no", {'"': x}]"""
     site.converge(f"apps:\n  a: {{{APP}, claims: [{{name: 1, value: {value}}}]}}")
     assert json.loads(site.by_hand("app", "claim", "list", "a", "--json")) == {
         "name": "1", "value": [True, "true", 5, "5", "007", 1.5, None, "no", {'"': "x"}]}
