@@ -432,7 +432,10 @@ static enum exits modify(struct api *api, struct buf *body) {
         value_is_true(value_member(api_value(api, &ask), "disabled")))
         say("the account stays disabled; enable it with herald user enable LOGIN");
     if (outcome == EXIT_DONE && renews) password_report_say(api, &removed);
-    if (outcome == EXIT_DONE && disables) leaver_facts_say(api, &facts, LEAVER_ALWAYS);
+    if (outcome == EXIT_DONE && disables) {
+        leaver_facts_say(api, &facts, LEAVER_ALWAYS);
+        leaver_say_lists();
+    }
     buf_free(&removed);
     buf_free(&facts);
     ask_fini(&ask);
@@ -498,6 +501,7 @@ enum exits account_delete(struct args *args) {
         outcome = change(&api, "DELETE", &body, &facts, NULL, &ask);
         if (outcome == EXIT_DONE) outcome = output_done(args, "deleted", args->words[0]);
         if (outcome == EXIT_DONE) leaver_facts_say(&api, &facts, LEAVER_IF_ACCESS_REMAINS);
+        if (outcome == EXIT_DONE && facts.len > 0) leaver_say_lists(); // Only an admin gets the facts.
         buf_free(&facts);
         ask_fini(&ask);
     }

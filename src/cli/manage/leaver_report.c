@@ -136,3 +136,8 @@ void leaver_facts_say(struct api *api, const struct buf *facts, enum leaver_when
     if (report.remains || when == LEAVER_ALWAYS) leaver_report_print(&report, STDERR_FILENO);
     leaver_report_fini(&report);
 }
+
+void leaver_say_lists(void) {
+    say("if a site file or a list for imports has this user, change it too, or its next run can restore "
+        "access");
+}

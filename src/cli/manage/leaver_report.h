@@ -22,6 +22,9 @@ enum leaver_when { LEAVER_ALWAYS, LEAVER_IF_ACCESS_REMAINS };
 // Prints the report about one user to standard error. Only LEAVER_ALWAYS replaces missing facts with general advice.
 void leaver_facts_say(struct api *api, const struct buf *facts, enum leaver_when when);
 
+// The server does not know whether a list or a site file has the user, so every admin gets this reminder.
+void leaver_say_lists(void);
+
 // Adds the result of leaver_facts_items.
 void leaver_report_add(struct leaver_report *report, const struct value *items);
 void leaver_report_print(const struct leaver_report *report, int fd);

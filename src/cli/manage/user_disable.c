@@ -86,12 +86,14 @@ static enum exits change_users(struct api *api, bool disables) {
     const struct args *args = api->args;
     struct run run = {.api = api, .disables = disables, .result = disables ? "disabled" : "enabled"};
     struct buf failed = {0};
+    bool changed = false;
     enum exits worst = lookup_require_admin(api, disables ? "herald user disable" : "herald user enable");
     if (worst != EXIT_DONE) return worst;
     for (size_t i = 0; i < args->word_count; i++) {
         char uuid[UUID_TEXT_SIZE] = "";
         enum exits outcome =
             run.stopped || api->interrupted ? EXIT_REFUSED : change_user(&run, args->words[i], uuid);
+        changed |= outcome == EXIT_DONE;
         if (outcome == EXIT_DONE)
             outcome = print_user(&run, args->words[i], uuid);
         else if (output_shell_word(&failed, args->words[i]) != 0)
@@ -99,6 +101,7 @@ static enum exits change_users(struct api *api, bool disables) {
         if (outcome > worst) worst = outcome;
     }
     leaver_report_print(&run.report, args->json ? STDERR_FILENO : STDOUT_FILENO);
+    if (disables && changed) leaver_say_lists();
     if (failed.len > 0)
         say("%s %s:%.*s", worst == EXIT_UNKNOWN ? "possibly not" : "not", run.result, (int)failed.len,
             failed.data);

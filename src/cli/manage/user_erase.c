@@ -102,6 +102,8 @@ static void show_remains(const struct api *api, const struct value *erased, bool
             FIELD(erased, "uuid"));
     say("the user's data can remain in backups, a cluster's saved databases, logs, other users' messages and "
         "quotations, room names and topics, applications, federated servers and webhook receivers");
+    say("remove the user from your lists of users and site files, or their next run can create the account "
+        "again");
     say("if the user had a Unix account, its name, ID and home stay reserved, and Linux hosts keep the "
         "user's files");
     if (!str_equal_text(value_member_text(erased, "public_messages_left"), "0"))

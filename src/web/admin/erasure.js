@@ -77,7 +77,7 @@ function showRemains({ uuid, public_messages_left: left }, details, conversation
     make(
       "p",
       {},
-      "The user's data can remain in backups, a cluster's saved databases, logs, other users' messages and quotations, room names and topics, applications, Linux hosts, federated servers and webhook receivers.",
+      "The user's data can remain in backups, a cluster's saved databases, logs, other users' messages and quotations, room names and topics, applications, Linux hosts, federated servers and webhook receivers. Remove the user from your lists of users and site files, or their next run can create the account again.",
     ),
     left > 0 &&
       make(
