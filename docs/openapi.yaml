@@ -3230,7 +3230,7 @@ paths:
       tags: [applications]
       summary: Release a reserved login
       description: >-
-        While any application exists, the login of a renamed or deleted user stays reserved for that user. This request makes it available to others.
+        While any application exists, the login of a renamed or deleted user stays reserved for that user. This request makes it available to others. It also lets an import reuse a deleted account's UUID, which may be given instead of the login.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: login

@@ -103,9 +103,10 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "account. The old account is disabled and renamed, and the new owner gets a new account. Without "
         "this option the line is refused. A new name with only another address, a new group or a later "
         "expiry date is refused even with this option, until you change the name or disable the account.",
-    [CLI_OPTION_allow_self_registered] = "This accepts lines that give a self-registered account access to "
-                                         "an application, or make it a moderator. Without it, `apply` "
-                                         "refuses every entry that names such an account.",
+    [CLI_OPTION_allow_self_registered] =
+        "This accepts lines that give a self-registered account access to "
+        "an application, or make it a moderator. `apply` needs it in each run "
+        "that gives such an account any more access.",
     [CLI_OPTION_disable_missing] =
         "No user is deleted. Admins, bots and applications' accounts are not disabled. If a line is "
         "unreadable, or is refused and matches no account, no user is disabled.",

@@ -1,5 +1,6 @@
 cli_lib = static_library('herald-cli',
   files(
+    'advice.c',
     'args.c',
     'args_identity.c',
     'args_servers.c',

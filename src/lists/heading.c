@@ -10,6 +10,8 @@
 
 #define TRIES_MOST 20u // maximum number of lines searched for the header
 
+#define RENAME_COLUMN "if that column has another name, use --columns login=NAME"
+
 struct guess {
     char separator;
     unsigned known;
@@ -108,6 +110,11 @@ static int begin(struct list *reader, struct str text, char separator, struct er
                : 0;
 }
 
+bool list_heading_may_be_data(const struct list *reader) {
+    return reader->format == LIST_CSV && !reader->headed && reader->names.len > 0 &&
+           !reader->columns.ambiguous && columns_known(&reader->columns) == 0;
+}
+
 static void remember_fault(struct list *reader, struct str text, const struct err *why) {
     static const char rule[] =
         "the first line must be a header with a login column, such as login,name,password";
@@ -119,9 +126,10 @@ static void remember_fault(struct list *reader, struct str text, const struct er
                 "%s; the file is not UTF-8; for a Windows file, try --encoding windows-1252", rule);
     else if (columns_chosen(reader->chosen))
         reader->headless = *why;
+    else if (reader->hides_data && list_heading_may_be_data(reader))
+        err_set(&reader->headless, ERR_INVALID, "%s; " RENAME_COLUMN, rule);
     else
-        err_set(&reader->headless, ERR_INVALID,
-                "%s; if that column has another name, use --columns login=NAME; found: %.*s", rule, (int)len,
+        err_set(&reader->headless, ERR_INVALID, "%s; " RENAME_COLUMN "; found: %.*s", rule, (int)len,
                 text.ptr);
 }
 

@@ -45,6 +45,11 @@ void line_columns(const struct list_record *record, struct parser *parser, char 
 // Builds the login for the previous owner's account. A long login is shortened. Returns -1 if it is invalid.
 int line_former_login(const struct list_record *record, unsigned number, struct login *former);
 
+// `herald import` creates each account with an Idempotency-Key of this prefix and 64 hexadecimal digits, also in
+// earlier releases.
+#define LINE_KEY_PREFIX "import-"
+#define LINE_KEY_DIGITS 64
+
 // The file name with which `herald import` previews a single line, also in earlier releases.
 #define LINE_PREVIEW_FILE "line.jsonl"
 

@@ -27,18 +27,16 @@ bool line_forecast_is_freed(const struct line_forecast *forecast, struct str add
     return find(&forecast->freed, address) > 0;
 }
 
-int line_forecast_add(struct line_forecast *forecast, const struct list_record *record, uint64_t line,
+int line_forecast_add(struct line_forecast *forecast, const struct line_user *user, uint64_t line,
                       const struct line_account *account, const struct line_plan *plan, struct err *err) {
-    struct uuid uuid;
     int64_t before = 0;
-    if (line_plan_creates(plan) && find(&forecast->claimed, buf_str(&record->login)) &&
-        !line_is_moved(record))
+    if (line_plan_creates(plan) && find(&forecast->claimed, user->login) && !user->moved)
         return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of an earlier line");
-    if (line_plan_creates(plan) && line_uuid(record, &uuid))
-        before =
-            seen_put(&forecast->claimed, (struct str){(const char *)uuid.bytes, sizeof uuid.bytes}, line);
+    if (line_plan_creates(plan) && !uuid_is_nil(&user->uuid))
+        before = seen_put(&forecast->claimed,
+                          (struct str){(const char *)user->uuid.bytes, sizeof user->uuid.bytes}, line);
     if (before > 0) return err_set(err, ERR_EXISTS, "line %lld has the same uuid", (long long)before);
-    if (before < 0 || (plan->verifies && put(&forecast->claimed, buf_str(&record->email), line)) ||
+    if (before < 0 || (plan->verifies && put(&forecast->claimed, user->email, line)) ||
         (plan->frees_address && account->verified && put(&forecast->freed, account->email, line)))
         return err_set(err, ERR_MEMORY, "out of memory");
     return 0;

@@ -1,5 +1,5 @@
-// Remembers what the earlier lines of a dry run or preview would have done with UUIDs and verified addresses. Such a run
-// writes nothing, so the database cannot detect the conflicts between its lines.
+// Remembers what the earlier lines of a dry run, a preview or a site file would have done with UUIDs and verified
+// addresses. Nothing is written yet, so the database cannot detect the conflicts between its lines.
 #pragma once
 
 #include "lists/line_plan.h"
@@ -16,5 +16,5 @@ bool line_forecast_is_freed(const struct line_forecast *forecast, struct str add
 
 // Adds an accepted line. `account` is the argument of line_plan. Returns -1 and sets `err` if the login or the UUID of a
 // new account conflicts with an earlier line, or if out of memory.
-int line_forecast_add(struct line_forecast *forecast, const struct list_record *record, uint64_t line,
+int line_forecast_add(struct line_forecast *forecast, const struct line_user *user, uint64_t line,
                       const struct line_account *account, const struct line_plan *plan, struct err *err);

@@ -1,9 +1,17 @@
-// The last check of every plan of an import. A table names what each effect on an account needs, and an effect that the
-// table lacks is refused. A new column therefore cannot give access or hand an account over unnoticed.
+// Judges everything that a list does to one account. The import command, the import route and site files all pass their
+// finished plans through it. A table names what each effect on an account needs, and an effect that the table lacks is
+// refused. A new column or key therefore cannot give access or hand an account over unnoticed.
+//
+// The checks that need the database follow on the server, in http/directory/import_guard.h.
 #pragma once
 
 #include "lists/line_plan.h"
 
-// Returns `plan`, or the refusal of the whole line. The other arguments are those of line_plan.
-struct line_plan line_gate(const struct line_plan *plan, const struct list_record *record,
+// Returns `plan`, or the refusal of the whole line. `account` is NULL if the login is free.
+struct line_plan line_gate(const struct line_plan *plan, const struct line_user *user,
                            const struct line_account *account, const struct line_options *options);
+
+// These return true for a name or an address that is not empty, and is more than another spelling of the account's.
+bool line_is_other_name(struct str name, const struct line_account *account);
+bool line_is_other_address(struct str address, const struct line_account *account);
+bool line_is_same_address(struct str one, struct str other); // Returns false if either is invalid.

@@ -1,9 +1,8 @@
 // The rules of an import. See line_plan.h.
 #include "lists/line_plan.h"
 
-#include "base/glyph.h"
-#include "base/scan.h"
 #include "lists/line_gate.h"
+#include "lists/same_name.h"
 #include "wire/change.h"
 
 #include <string.h>
@@ -12,43 +11,22 @@ static struct line_plan refuse(enum line_refusal refusal, const char *why) {
     return (struct line_plan){.action = LINE_REFUSE, .refusal = refusal, .why = why};
 }
 
-static bool is_address(struct str text, struct str address) {
-    struct email one, other;
-    return email_parse(text, &one, NULL) == 0 && email_parse(address, &other, NULL) == 0 &&
-           strcmp(one.fold, other.fold) == 0;
-}
-
-// Writes a name without its case and whitespace. Case folding alone keeps the Turkish forms of I apart.
-static int write_letters(struct str name, struct buf *out) {
-    const uint32_t dot_above = 0x307;
-    struct buf compatible = {0}, folded = {0};
-    int status = normal_write(name, NORMAL_COMPATIBLE, &compatible) ||
-                 normal_write(buf_str(&compatible), NORMAL_FOLDED, &folded);
-    for (struct str rest = buf_str(&folded); rest.len > 0 && status == 0;) {
-        struct glyph glyph = glyph_next(rest);
-        char bytes[GLYPH_MAX_BYTES];
-        if (glyph.kind != GLYPH_SPACE && glyph.character != dot_above)
-            status = buf_append(out, bytes, glyph_encode(glyph_capital(glyph.character), bytes));
-        rest = str_skip(rest, glyph.len);
-    }
-    buf_free(&compatible);
-    buf_free(&folded);
-    return status;
-}
-
-// Another case, spacing or Unicode form of a name must not suggest another person.
-static bool is_name(struct str text, struct str name) {
-    if (str_equal(text, name)) return true;
-    struct buf one = {0}, other = {0};
-    bool same = text.len > 0 && name.len > 0 && write_letters(text, &one) == 0 &&
-                write_letters(name, &other) == 0 && str_equal(buf_str(&one), buf_str(&other));
-    buf_free(&one);
-    buf_free(&other);
-    return same;
+struct line_user line_user_of(const struct list_record *record) {
+    struct line_user user = {.login = buf_str(&record->login),
+                             .name = buf_str(&record->name),
+                             .email = buf_str(&record->email),
+                             .moved = line_is_moved(record),
+                             .bot = line_is_bot(record),
+                             .exported = record->exported,
+                             .disabled = record->disabled,
+                             .expired = record->expired,
+                             .declared_verified = record->declared_verified};
+    if (!line_uuid(record, &user.uuid)) user.uuid = (struct uuid){0};
+    return user;
 }
 
 static bool renames(const struct list_record *record, const struct line_account *account) {
-    return record->name.len > 0 && !is_name(buf_str(&record->name), account->name);
+    return line_is_other_name(buf_str(&record->name), account);
 }
 
 static bool has_left(const struct line_account *account) {
@@ -80,7 +58,7 @@ static bool disables(const struct list_record *record) {
 }
 
 static bool has_other_address(const struct list_record *record, const struct line_account *account) {
-    return record->email.len > 0 && !is_address(buf_str(&record->email), account->email);
+    return line_is_other_address(buf_str(&record->email), account);
 }
 
 static bool has_other_uuid(const struct list_record *record, const struct line_account *account) {
@@ -151,8 +129,8 @@ static struct line_plan plan_new(const struct list_record *record, const struct 
     plan.unverified = record->email.len > 0 && !plan.verifies;
     if (previous == NULL) return plan;
     compare(record, previous, options, &plan);
-    plan.frees_address = is_address(buf_str(&record->email), previous->email) ||
-                         is_address(buf_str(&record->login), previous->email);
+    plan.frees_address = line_is_same_address(buf_str(&record->email), previous->email) ||
+                         line_is_same_address(buf_str(&record->login), previous->email);
     return plan;
 }
 
@@ -185,7 +163,7 @@ static struct line_plan complete(const struct list_record *record, const struct 
 static struct line_plan plan_without_update(const struct list_record *record,
                                             const struct line_account *account,
                                             const struct line_options *options) {
-    if (!record->named || is_name(buf_str(&record->name), account->name))
+    if (!record->named || same_name(buf_str(&record->name), account->name))
         return complete(record, account, (struct line_plan){0});
     // The callers suggest an update after LINE_OTHER_NAME, which would not help here.
     if (account->admin && (options->importer != IMPORTER_ADMIN || is_other_person(record, account, options)))
@@ -204,12 +182,12 @@ static struct line_plan plan_update(const struct list_record *record, const stru
         // The gate refuses the export of another account, for which the usual remedies would not work.
         if (record->exported ? has_other_uuid(record, account) : options->reassign && !account->admin)
             return plan_new(record, account, address_taken, options);
-        return refuse(LINE_OTHER_OWNER, "the account seems to belong to another person");
+        return refuse(LINE_OTHER_OWNER, account->bot ? "for a bot" : "with more access");
     }
     if (account->admin && record->expires_ms != 0) return refuse(LINE_FORBIDDEN, LINE_ADMIN_EXPIRY);
 
-    struct line_plan plan = {.stays_verified =
-                                 account->verified && is_address(buf_str(&record->email), account->email)};
+    struct line_plan plan = {.stays_verified = account->verified &&
+                                               line_is_same_address(buf_str(&record->email), account->email)};
     compare(record, account, options, &plan);
     // Applications link accounts by verified address. If the name changes and the password stays, the address could
     // belong to somebody other than the person who knows that password.
@@ -244,11 +222,12 @@ struct line_plan line_plan(const struct list_record *record, const struct line_a
     struct line_plan plan = account == NULL   ? plan_new(record, NULL, address_taken, options)
                             : options->update ? plan_update(record, account, address_taken, options)
                                               : plan_without_update(record, account, options);
+    const struct line_user user = line_user_of(record);
     // A refusal would leave a leaver enabled. With the old name, the next import still notices another person.
     if (account != NULL && !account->admin && (plan.renames || plan.changes_address) && disables(record) &&
-        line_gate(&plan, record, account, options).refusal == LINE_UNCLEAR_OWNER)
+        line_gate(&plan, &user, account, options).refusal == LINE_UNCLEAR_OWNER)
         plan = plan_only_disabling(record, account, &plan);
-    return line_gate(&plan, record, account, options);
+    return line_gate(&plan, &user, account, options);
 }
 
 bool line_plan_creates(const struct line_plan *plan) {

@@ -19,6 +19,16 @@ struct line_options {
     bool name_checked;    // The line lacks its full name, which `herald import` has already compared.
 };
 
+// What a line, or an entry of a site file, says about its user. The texts are borrowed, and only the login is never empty.
+struct line_user {
+    struct str login, name, email;
+    struct str name_parts; // A site file gives `name` only as this list of user attributes.
+    struct uuid uuid;      // nil if the line has none
+    bool moved, bot;       // See line_is_moved and line_is_bot.
+    bool exported, disabled, expired, declared_verified; // See struct list_record.
+};
+struct line_user line_user_of(const struct list_record *record);
+
 // The existing account with the line's login.
 struct line_account {
     struct uuid uuid;
@@ -54,7 +64,7 @@ struct line_plan {
     enum line_action action;
     enum line_refusal refusal;
     // Static text for the admin. The caller adds the remedy of LINE_OTHER_NAME, and the cause of LINE_ADDRESS_TAKEN.
-    // line_remedy.h adds the remedies of LINE_OTHER_OWNER and LINE_UNCLEAR_OWNER.
+    // line_remedy.h completes the text of LINE_OTHER_OWNER, LINE_UNCLEAR_OWNER and LINE_OLD_EXPORT.
     const char *why;
 
     unsigned sets; // the CHANGE_SETS_ flags of the account's fields that get the line's values
@@ -64,7 +74,8 @@ struct line_plan {
     bool stays_verified; // The account has already verified that address, perhaps in another letter case.
     bool frees_address;  // The account gives up a verified address, or an address that its successor needs.
     bool enables, joins; // The existing account is enabled; it gets a new group.
-    bool renames, changes_address; // Its full name or its address changes by more than case or spacing.
+    bool promotes;       // It becomes an admin, which only a site file can cause.
+    bool renames, changes_address; // Its full name or its address changes by more than the spelling.
 
     // The admin may not expect these results, so the caller reports them.
     bool unverified;      // The account has the line's address afterwards, but unverified.

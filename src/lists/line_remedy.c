@@ -3,86 +3,117 @@
 
 #include "base/shell_word.h"
 
-// Appends a command about the line's login. `options` is empty or begins with a space.
-static int add_command(struct buf *out, const char *command, const struct list_record *record,
-                       struct str options) {
-    struct str login = buf_str(&record->login);
-    if (buf_printf(out, " herald %s", command)) return -1;
-    if (login.ptr[0] != '-') return shell_word_append(out, login) || buf_append_str(out, options);
-    return buf_append_str(out, options) || buf_append_text(out, " --") || shell_word_append(out, login);
-}
-
-static int add_same_person(struct buf *out, const struct list_record *record,
-                           const struct line_account *account) {
-    struct str name = buf_str(&record->name), address = buf_str(&record->email);
-    bool sets_name = name.len > 0 && !str_equal(name, account->name);
-    bool sets_address =
-        (!sets_name || account->bot) && address.len > 0 && !str_equal(address, account->email);
-    struct buf options = {0};
-    int status =
-        (sets_name && (buf_append_text(&options, " --name") || shell_word_append(&options, name))) ||
-        (sets_address && (buf_append_text(&options, " --email") || shell_word_append(&options, address))) ||
-        buf_printf(out, "; for the same %s, change the %s first with", account->bot ? "bot" : "person",
-                   sets_name ? "full name" : "address") ||
-        add_command(out, "user modify", record, buf_str(&options));
-    buf_free(&options);
-    return status;
-}
-
-static int add_other_person(struct buf *out, const struct line_plan *plan, const struct list_record *record,
-                            const struct line_account *account, bool in_web_ui) {
-    if (buf_append_text(out, "; for another person, ")) return -1;
-    if (account->admin)
-        return buf_append_text(out,
-                               "use another login, because an import never gives an admin's account away");
-    if (plan->refusal == LINE_OTHER_OWNER)
-        return buf_printf(out, "use another login, or %s to disable the account and create a new one",
-                          in_web_ui ? "select \"Reassign accounts\" (--reassign)" : "add --reassign");
-    // No option makes such a line reassign the login.
-    if (record->disabled || account->bot) return buf_append_text(out, "use another login");
-    if (!account->disabled &&
-        (buf_append_text(out, "disable the account first with") ||
-         add_command(out, "user disable", record, STR("")) || buf_append_text(out, "; then ")))
-        return -1;
-    if (record->name.len == 0 && buf_append_text(out, "add the full name, and ")) return -1;
-    if (in_web_ui)
-        return buf_append_text(out, "import only this line with \"Reassign accounts\" and "
-                                    "\"Enable disabled users\" (--reassign --enable-listed)");
-    return buf_printf(out,
-                      "import only this line, without --disable-missing and with "
-                      "%s--reassign --enable-listed --passwords FILE",
-                      record->verified ? "--email-verified yes " : "");
-}
+#define SAME_PERSON "for the same person, run the command below and try again"
+#define DOUBT       "the change could mean another person; " SAME_PERSON "; for another person, "
+#define OTHER_OWNER                                                                                          \
+    "the account seems to belong to another person; " SAME_PERSON                                            \
+    "; for another person, use another login, or "
+#define REASSIGNS " to disable the account and create a new one"
 
 static const char *finish(struct buf *out, int status) {
     return status || buf_append(out, "", 1) ? "out of memory" : out->data;
 }
 
-const char *line_remedy_owner(const struct line_plan *plan, const struct list_record *record,
-                              const struct line_account *account, bool in_web_ui, struct buf *out) {
+static int begin(struct buf *out, const char *advice, struct str login) {
     buf_truncate(out, 0);
-    // With an old export, the command would restore an old name, or give it to the login's next owner.
-    if (record->exported)
-        return finish(out, buf_printf(out,
-                                      "%s; this export may be out of date, so export the users again "
-                                      "unless you have edited this line",
-                                      plan->why) ||
-                               add_same_person(out, record, account));
-    return finish(out, buf_append_text(out, plan->why) || add_same_person(out, record, account) ||
-                           add_other_person(out, plan, record, account, in_web_ui));
+    return buf_printf(out, "%s\n%.*s", advice, (int)login.len, login.ptr);
 }
 
-const char *line_remedy_reserved(const struct list_record *record, const char *holder, struct buf *out) {
-    buf_truncate(out, 0);
-    int status =
-        holder ? buf_printf(out,
-                            "this login is reserved for the user who is now %s; for that user, correct "
-                            "the login in the file; for another person, ",
-                            holder)
-               : buf_append_text(out, "this login is reserved for a deleted user; remove the line, or ");
-    return finish(
-        out,
-        status ||
-            buf_append_text(out, "check that no application still has an account with this login, and run") ||
-            add_command(out, "app release", record, STR("")));
+// `options` is empty or begins with a space.
+static int add_command(struct buf *out, const char *command, struct str login, struct str options) {
+    if (buf_printf(out, ": herald %s", command)) return -1;
+    if (login.ptr[0] != '-') return shell_word_append(out, login) || buf_append_str(out, options);
+    return buf_append_str(out, options) || buf_append_text(out, " --") || shell_word_append(out, login);
+}
+
+// --- a login that may belong to another person -------------------------------------------------------------
+
+static const char *advice_on_owner(const struct line_plan *plan, const struct line_user *user,
+                                   const struct line_account *account, enum line_reader reader) {
+    // With an old export, the command would restore an old name, or give it to the login's next owner.
+    if (user->exported)
+        return "the change could mean another person, and the export may be out of date; export the users "
+               "again, unless you have edited the line; " SAME_PERSON;
+    if (reader == READER_SITE_FILE)
+        return DOUBT "use another login, or free this one with herald user modify LOGIN --login NEW and "
+                     "then herald app release LOGIN";
+    if (account->admin)
+        return DOUBT "use another login, because an import never gives an admin's account away";
+    if (plan->refusal == LINE_OTHER_OWNER && reader == READER_WEB_UI)
+        return OTHER_OWNER "select \"Reassign accounts\" (--reassign)" REASSIGNS;
+    if (plan->refusal == LINE_OTHER_OWNER) return OTHER_OWNER "add --reassign" REASSIGNS;
+    // No option makes such a line reassign the login.
+    if (account->bot || user->disabled) return DOUBT "use another login";
+    if (reader == READER_WEB_UI)
+        return DOUBT "disable the account, and import only that line, with a full name, \"Reassign "
+                     "accounts\" and \"Enable disabled users\" (--reassign --enable-listed)";
+    return DOUBT "run herald user disable LOGIN; then import only that line, with a full name, without "
+                 "--disable-missing and with --reassign --enable-listed";
+}
+
+static int add_option(struct buf *options, const char *name, struct str value) {
+    return buf_printf(options, " --%s", name) || shell_word_append(options, value);
+}
+
+static int add_name_options(struct buf *options, const struct line_user *user) {
+    struct str first = user_list_get(user->name_parts, USER_first_name),
+               last = user_list_get(user->name_parts, USER_last_name);
+    if (user->name_parts.len == 0) return add_option(options, "name", user->name);
+    return add_option(options, "first-name", first.len > 0 ? first : STR("")) ||
+           add_option(options, "last-name", last.len > 0 ? last : STR(""));
+}
+
+// The command makes the change by hand that the list may not make. The gate then sees no difference.
+static int add_same_person(struct buf *out, const struct line_plan *plan, const struct line_user *user,
+                           const struct line_account *account) {
+    bool sets_name = user->name.len > 0 && !str_equal(user->name, account->name);
+    bool sets_address =
+        (!sets_name || account->bot) && user->email.len > 0 && !str_equal(user->email, account->email);
+    struct str from = sets_name ? account->name : account->email, to = sets_name ? user->name : user->email;
+    struct buf options = {0};
+    int status = (sets_name && add_name_options(&options, user)) ||
+                 (sets_address && add_option(&options, "email", user->email)) ||
+                 buf_printf(out, ", \"%.*s\" to \"%.*s\" %s", (int)from.len, from.len > 0 ? from.ptr : "",
+                            (int)to.len, to.len > 0 ? to.ptr : "", plan->why) ||
+                 add_command(out, "user modify", user->login, buf_str(&options));
+    buf_free(&options);
+    return status;
+}
+
+const char *line_remedy(const struct line_plan *plan, const struct line_user *user,
+                        const struct line_account *account, enum line_reader reader, struct buf *out) {
+    if (plan->refusal == LINE_OLD_EXPORT) return finish(out, begin(out, plan->why, user->login));
+    if (plan->refusal != LINE_OTHER_OWNER && plan->refusal != LINE_UNCLEAR_OWNER) return NULL;
+    return finish(out, begin(out, advice_on_owner(plan, user, account, reader), user->login) ||
+                           add_same_person(out, plan, user, account));
+}
+
+// --- the refusals that need the database -------------------------------------------------------------------
+
+const char *line_remedy_former(struct str login, const char *holder, bool reserved, struct buf *out) {
+    const char *advice = "the login belonged to a deleted or renamed user; remove that user from the file, "
+                         "or correct the login; to create a new account, run the command below";
+    if (reserved)
+        advice = "the login is reserved for a deleted or renamed user; remove that user from the file, or "
+                 "correct the login; to create a new account, check that no application still has the old "
+                 "one, and run the command below";
+    return finish(out, begin(out, advice, login) ||
+                           (holder != NULL ? buf_printf(out, ", renamed to %s", holder)
+                                           : buf_append_text(out, ", deleted")) ||
+                           add_command(out, "app release", login, STR("")));
+}
+
+const char *line_remedy_deleted(struct str login, const char *release, struct buf *out) {
+    const char *advice =
+        "the line has the UUID of a deleted account; remove the line, or run the command below to "
+        "let that account return with its groups and its access to applications";
+    return finish(out,
+                  begin(out, advice, login) || add_command(out, "app release", str_of(release), STR("")));
+}
+
+const char *line_remedy_self_registered(const char *login, const char *gain, struct buf *out) {
+    const char *advice =
+        "the account is self-registered and would get more access; if it belongs to the right "
+        "person, add --allow-self-registered, or else delete it";
+    return finish(out, begin(out, advice, str_of(login)) || buf_printf(out, ": %s", gain));
 }

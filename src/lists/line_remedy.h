@@ -1,11 +1,26 @@
-// Explains the refusal of a line whose login may belong to another person, with commands that the admin can paste.
+// Explains the refusals of the gate, with commands that the admin can paste.
+//
+// A refusal has two lines. The first is advice that does not depend on the user, so a caller prints it once for all
+// users who share it. The second begins with the login, and may end with a command:
+//
+//   the login is reserved for a deleted or renamed user; ...
+//   tim, deleted: herald app release tim
+//
 // Each function replaces the contents of `out` and returns that text, or returns "out of memory".
 #pragma once
 
 #include "lists/line_plan.h"
 
-// For LINE_OTHER_OWNER and LINE_UNCLEAR_OWNER. `in_web_ui` names the options by their labels.
-const char *line_remedy_owner(const struct line_plan *plan, const struct list_record *record,
-                              const struct line_account *account, bool in_web_ui, struct buf *out);
-// For a reserved login. `holder` is the present login of its former owner, or NULL if that account was deleted.
-const char *line_remedy_reserved(const struct list_record *record, const char *holder, struct buf *out);
+// The place where the admin reads the refusal. It decides how the advice names options.
+enum line_reader { READER_COMMAND, READER_WEB_UI, READER_SITE_FILE };
+
+// For a plan that line_plan or line_gate has refused. It returns NULL unless the refusal is LINE_OTHER_OWNER,
+// LINE_UNCLEAR_OWNER or LINE_OLD_EXPORT.
+const char *line_remedy(const struct line_plan *plan, const struct line_user *user,
+                        const struct line_account *account, enum line_reader reader, struct buf *out);
+// For a login that another account has given up. `holder` is that account's present login, or NULL if it was deleted.
+const char *line_remedy_former(struct str login, const char *holder, bool reserved, struct buf *out);
+// For the UUID of a deleted account. `release` is the argument of `herald app release`.
+const char *line_remedy_deleted(struct str login, const char *release, struct buf *out);
+// `gain` says what the self-registered account would get.
+const char *line_remedy_self_registered(const char *login, const char *gain, struct buf *out);

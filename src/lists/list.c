@@ -49,6 +49,7 @@ static int begin(struct list *reader, const struct list_source *source, struct p
                             .makes_passwords = source->makes_passwords,
                             .verifies = source->verifies,
                             .skips_chain = source->skips_chain,
+                            .hides_data = source->hides_data,
                             .now_ms = source->now_ms,
                             .undetected = source->name,
                             .form = {.quote = '"', .spaced = true},

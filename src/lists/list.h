@@ -39,11 +39,12 @@ struct list_source {
     struct str text;
     enum list_format format;
     const char *encoding,
-        *columns;                 // as typed, or NULL; an import resumes only with the same values
-    bool makes_passwords;         // --passwords is set, so "changeme" counts as no password
-    bool verifies;                // Addresses count as verified unless their line says otherwise.
-    bool skips_chain;             // The caller does not use `chain`, which costs a digest for each line.
-    int64_t now_ms;               // A user whose expiry date has passed by this time counts as disabled.
+        *columns;         // as typed, or NULL; an import resumes only with the same values
+    bool makes_passwords; // --passwords is set, so "changeme" counts as no password
+    bool verifies;        // Addresses count as verified unless their line says otherwise.
+    bool skips_chain;     // The caller does not use `chain`, which costs a digest for each line.
+    bool hides_data;      // An error does not quote a line for which list_heading_may_be_data is true.
+    int64_t now_ms;       // A user whose expiry date has passed by this time counts as disabled.
     struct columns_choice chosen; // the parsed form of `columns`
     // If set, list_open rejects a file whose users already exist on the server with logins taken from a
     // different column.
@@ -59,7 +60,7 @@ struct list {
     enum list_format format;
     const struct columns_choice *chosen;
     int64_t now_ms;
-    bool makes_passwords, verifies, skips_chain;
+    bool makes_passwords, verifies, skips_chain, hides_data;
     bool converted;          // The file was converted to CSV, and each record counts as one line.
     bool fell_back;          // A login from a fallback column has been reported in `words`.
     bool checks_logins;      // Each row is checked for an existing account under another login.
@@ -182,3 +183,5 @@ bool list_has(const struct list *reader, struct str login);
 // heading.c: processes a CSV record while the header is still unknown. Returns 0 to continue with the next
 // record, also if this record was the header. Returns -1 and sets `err` on failure.
 int list_heading(struct list *reader, struct str record, struct err *err);
+// Returns true if the best candidate for the header has no known heading. That line may hold a user's password.
+bool list_heading_may_be_data(const struct list *reader);

@@ -391,6 +391,8 @@ static const struct {
     {29, MISSED_EARLIER_MIGRATION},
     // The column behind batch level 27.
     {30, TEMPORARY_ROOMS_MIGRATION},
+    // The state behind batch level 28.
+    {31, DELETED_ACCOUNTS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

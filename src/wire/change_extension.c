@@ -56,6 +56,11 @@ bool change_can_sign_in(const struct change *change) {
            (change->kind == CHANGE_SESSION_ADD && change->session == SESSION_BROWSER);
 }
 
+bool change_can_free_login(const struct change *change) {
+    return change->kind == CHANGE_DELETE || change->kind == CHANGE_USER_ERASE ||
+           (change->kind == CHANGE_MODIFY && change->sets & CHANGE_SETS_LOGIN);
+}
+
 uint8_t change_extension_level(const struct change_extension *extension) {
     uint8_t needed = 0;
 #define EXTENSION_LEVEL(flag, level)                                                                         \
@@ -113,6 +118,7 @@ void change_extension_code(struct coder *coder, struct change *change) {
     coder_require(coder, !extension->keeps_missed || change_can_keep_missed(change));
     coder_require(coder, !extension->remembers_ends || change_can_end_sessions(change));
     coder_require(coder, !extension->spans_days || change_can_sign_in(change));
+    coder_require(coder, !extension->remembers_login || change_can_free_login(change));
     coder_require(coder, !extension->after_visit || change->kind == CHANGE_MISSED_MAIL);
     if (extension->recorded) {
         coder_require(coder, change_can_be_recorded(change));

@@ -39,6 +39,8 @@
 //   reads_timeline  A READ leaves the replies in threads unread.
 //   reads_thread  A READ moves the markers of the thread of the message `thread`, and not those of the room.
 //   after_visit  A MISSED_MAIL need not wait for a day if its user has read a message since the previous e-mail.
+//   remembers_login  A rename, DELETE or USER_ERASE records the login without an application too, and a deleted UUID
+//             (store/signin/former_logins.c). The storage thread sets it once every node has the level.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -56,7 +58,8 @@
     X(adds_followers, 26)                                                                                    \
     X(reads_timeline, 26)                                                                                    \
     X(reads_thread, 26)                                                                                      \
-    X(after_visit, 26)
+    X(after_visit, 26)                                                                                       \
+    X(remembers_login, 28)
 // clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
@@ -90,11 +93,12 @@ struct coder;
 
 // Returns whether `recorded` can alter the effect of this change.
 bool change_can_be_recorded(const struct change *change);
-// The same for `retires_secret`, `keeps_missed`, `remembers_ends` and `spans_days`.
+// The same for `retires_secret`, `keeps_missed`, `remembers_ends`, `spans_days` and `remembers_login`.
 bool change_can_retire_secret(const struct change *change);
 bool change_can_keep_missed(const struct change *change);
 bool change_can_end_sessions(const struct change *change);
 bool change_can_sign_in(const struct change *change);
+bool change_can_free_login(const struct change *change);
 // Returns the batch level that the flags need, or 0 if no flag is set.
 uint8_t change_extension_level(const struct change_extension *extension);
 // For change.c: encodes or decodes an extension that has at least one flag.

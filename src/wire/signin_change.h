@@ -47,7 +47,8 @@
 //               .rotates advances its generation. VERSION: the generation differs. The expected generation becomes the
 //               grant's spent one, unless extension.keeps_spent is set.
 //
-//   LOGIN_RELEASE  login. Frees a login that is reserved for its former owner. Needs an admin.
+//   LOGIN_RELEASE  login. Forgets the former owner of a login, or the deleted account whose UUID is given as the login.
+//               Needs an admin.
 //
 //   SCOPED_TOKEN_ADD  Like TOKEN_ADD, with .scopes (TOKEN_SCOPE_...). It needs batch level 7.
 //

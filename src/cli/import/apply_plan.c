@@ -98,7 +98,9 @@ static struct line_account read_account(struct import *import, const struct slot
 // Adds the login and the command's options to the plan's refusal.
 static void refuse(struct import *import, struct slot *slot, const struct line_account *account) {
     const struct line_plan *plan = &slot->plan;
-    struct str login = buf_str(&slot->record.login);
+    const struct line_user user = line_user_of(&slot->record);
+    const char *remedy = line_remedy(plan, &user, account, READER_COMMAND, &import->words);
+    struct str login = user.login;
     struct err err;
     if (plan->refusal == LINE_OTHER_NAME) {
         err_set(&err, ERR_EXISTS, "%s; if %.*s is the same person, add --update", plan->why, (int)login.len,
@@ -108,14 +110,8 @@ static void refuse(struct import *import, struct slot *slot, const struct line_a
         err_set(&err, ERR_EXISTS, "%.*s: another account has already verified this e-mail address; %s",
                 (int)login.len, login.ptr, plan->why);
         work_refuse(import, slot, err.text);
-    } else if (plan->refusal == LINE_OTHER_OWNER || plan->refusal == LINE_UNCLEAR_OWNER) {
-        struct buf words = {0};
-        work_say_rename(import, slot, "refused, because ",
-                        line_remedy_owner(plan, &slot->record, account, false, &words));
-        buf_free(&words);
-        work_finish(import, slot, REFUSED);
     } else {
-        work_refuse(import, slot, plan->why);
+        work_refuse(import, slot, remedy != NULL ? remedy : plan->why);
     }
 }
 
@@ -136,7 +132,7 @@ static bool needs_preview(const struct import *import, const struct slot *slot,
     if (line_plan_creates(plan))
         return args->dry_run || plan->action == LINE_REASSIGN ||
                (slot->conflicts > 0 && !slot->reassignment.renamed);
-    if ((slot->record.has_password || plan->other_uuid) && !slot->tried_creating) return true;
+    if (plan->other_uuid || (slot->record.has_password && !slot->tried_creating)) return true;
     if (args->allow_self_registered || account->admin) return args->dry_run && plan->verifies;
     return plan->verifies || plan->enables || plan->joins;
 }
@@ -206,7 +202,8 @@ static bool repeats_unverified(struct import *import, struct slot *slot) {
 
 void apply_plan(struct import *import, struct slot *slot, bool previewed) {
     const struct line_plan *plan = &slot->plan;
-    struct str address = buf_str(&slot->record.email);
+    const struct line_user user = line_user_of(&slot->record);
+    struct str address = user.email;
     struct err err;
     bool exists = slot->identity.len > 0;
     bool taken = slot->address_taken || line_forecast_claim(&import->forecast, address) > 0;
@@ -225,7 +222,7 @@ void apply_plan(struct import *import, struct slot *slot, bool previewed) {
     else if (!previewed && needs_preview(import, slot, &account))
         preview(import, slot, freed ? STR("unused@dry-run.invalid") : address);
     else if (import->api.args->dry_run &&
-             line_forecast_add(&import->forecast, &slot->record, slot->line, &account, plan, &err) != 0)
+             line_forecast_add(&import->forecast, &user, slot->line, &account, plan, &err) != 0)
         work_refuse(import, slot, err.text);
     else if (plan->action == LINE_CREATE)
         create(import, slot);

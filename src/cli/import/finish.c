@@ -41,6 +41,7 @@ void work_finish(struct import *import, struct slot *slot, enum record_end end) 
 }
 
 void work_refuse(struct import *import, struct slot *slot, const char *why) {
-    work_say_lines(import, slot->line, slot->line, why);
+    if (!advice_add(&import->advice, slot->line, str_of(why)))
+        work_say_lines(import, slot->line, slot->line, why);
     work_finish(import, slot, REFUSED);
 }

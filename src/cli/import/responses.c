@@ -165,11 +165,11 @@ static bool may_skip_preview(struct import *import, const struct slot *slot) {
 static void take_preview(struct import *import, struct slot *slot) {
     struct buf why = {0};
     buf_wipe(&slot->change); // It may hold a password.
-    if (slot->step == STEP_PREVIEW_OWNER)
-        (void)buf_append_text(&why, "refused, so the old account is unchanged: ");
     if (may_skip_preview(import, slot) || check_preview(import, slot, &why))
         apply_plan(import, slot, true);
-    else if (buf_append(&why, "", 1) != 0)
+    else if ((slot->step == STEP_PREVIEW_OWNER && memchr(why.data, '\n', why.len) == NULL &&
+              buf_append_text(&why, "; the old account is unchanged") != 0) ||
+             buf_append(&why, "", 1) != 0)
         work_refuse(import, slot, "out of memory");
     else if (slot->plan.verifies && strstr(why.data, LINE_ADDRESS_HELD))
         take_shared_address(import, slot);

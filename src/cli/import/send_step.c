@@ -35,7 +35,7 @@ void work_make_key(const struct import *import, struct slot *slot, bool anew) {
         secret_digest2(anew ? &random : &import->key, buf_str(&slot->record.login),
                        buf_str(&slot->record.body), &digest);
     for (size_t i = 0; i < sizeof digest.bytes; i++) (void)snprintf(hex + 2 * i, 3, "%02x", digest.bytes[i]);
-    (void)snprintf(slot->key, sizeof slot->key, "Idempotency-Key: import-%s", hex);
+    (void)snprintf(slot->key, sizeof slot->key, "Idempotency-Key: " LINE_KEY_PREFIX "%s", hex);
 }
 
 // --- request bodies ----------------------------------------------------------------------------------------

@@ -13,6 +13,7 @@
 //   passwords.c, import_mark.c          the password sheet; the checkpoint
 #pragma once
 
+#include "cli/advice.h"
 #include "cli/import/slot.h"
 #include "cli/manage/progress.h"
 #include "lists/line_forecast.h"
@@ -76,6 +77,7 @@ struct import {
     struct buf leavers;                  // the logins that this run has disabled, as shell words
     bool incomplete;                     // a group could not be changed as the file asks
     bool refused_earlier;                // lines were rejected before the import resumed
+    struct advice *advice;               // the refusals that the report prints under their advice
     struct buf words;                    // buffer for the reason why a line was rejected
     uint64_t unread;                     // rejected lines whose login could not be read
     const char *note;

@@ -563,11 +563,14 @@ static const struct cli_row subcommands[] = {
      .options = "--now",
      .more =
          "The new key starts signing after two days. The old key is withdrawn 30 days later.\n" CHANGES_APP},
-    {"release", "LOGIN", 1, 1, "free the login of a renamed or deleted user",
+    {"release", "LOGIN", 1, 1, "free the login or UUID of a renamed or deleted user",
      .request = &(const struct action){"login_release", "DELETE", "/v1/reserved-logins/", "", BODY_NONE,
                                        show_released},
      .more = "Such a login is reserved because applications may identify the user by it.\n" CHANGES_APP,
-     .manual = "Logins stay reserved while any application exists."},
+     .manual = "Logins are reserved only while an application exists. Even without one, herald apply does "
+               "not create a former login, and an import refuses the UUID of a deleted account, until you "
+               "release that account's last login. After an erasure, or if that login has a new owner, give "
+               "the UUID instead of LOGIN."},
     {0},
 };
 

@@ -252,7 +252,6 @@ static enum exits set_flag(struct applying *applying, const struct group_entry *
 static enum exits check_moderator(struct applying *applying, struct str line) {
     struct ask *ask = &applying->ask;
     struct api *api = applying->api;
-    char why[sizeof((struct err *)0)->text];
     api_fill(api, ask, "POST", "/v1/import?preview=true&codes=true&file=line.jsonl", (struct str){0});
     ask->patient = true;
     ask->type = "Content-Type: application/octet-stream";
@@ -263,9 +262,9 @@ static enum exits check_moderator(struct applying *applying, struct str line) {
     struct value_walk walk = value_walk(value_member(api_value(api, ask), "lines"));
     const struct value *refusal = value_next(&walk);
     if (!str_equal_text(value_member_text(refusal, "code"), "self_registered")) return EXIT_DONE;
-    struct str text = value_member_text(refusal, "why");
-    (void)snprintf(why, sizeof why, "%.*s", (int)text.len, text.ptr);
-    return refuse(applying, why);
+    return refuse(applying,
+                  "this account is self-registered, and it would become a moderator; if it belongs to the "
+                  "right person, add --allow-self-registered, or else delete it");
 }
 
 enum exits group_settings_import(struct api *api, uint64_t line, struct str text) {

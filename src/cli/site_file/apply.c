@@ -6,6 +6,7 @@
 #include "cli/site_file/site_report.h"
 
 #include "base/clock.h"
+#include "cli/advice.h"
 #include "cli/manage/control.h"
 #include "cli/output.h"
 
@@ -24,8 +25,9 @@ struct run {
     struct site_file file;
     int fd;
     struct control_response response;
-    struct buf steps;    // a line for each step of the current plan
-    struct buf warnings; // the distinct lines of all plans
+    struct buf steps;      // a line for each step of the current plan
+    struct buf warnings;   // the distinct lines of all plans
+    struct advice *advice; // the refusals of the gate
     unsigned changed;
     bool has_written;     // Even a failed step may have deleted the object that it replaces.
     uint64_t progress_ms; // the time of the start or of the last written step
@@ -67,6 +69,7 @@ static int write_request(struct buf *line, const struct site_object *object, con
     json_put_text(&json, "command", "apply_plan");
     json_put_text(&json, "kind", kind != NULL ? kind : site_sections[object->kind].kind);
     json_put_text(&json, "name", object->name);
+    json_put_int(&json, "line", object->line);
     json_put_bool(&json, "absent", object->absent);
     json_put_bool(&json, "posts", object->posts);
     if (kind == NULL && object->body.len > 0) json_put_raw(&json, "body", buf_str(&object->body));
@@ -90,8 +93,10 @@ static int keep_warning(struct buf *all, const struct site_object *object, struc
 
 static enum exits keep_steps(struct run *run, const struct site_object *object) {
     struct value_walk steps = value_walk(value_member(result_of(run), "steps"));
-    struct str warning = value_member_text(result_of(run), "warning");
-    int status = warning.len > 0 && keep_warning(&run->warnings, object, warning);
+    int status = 0;
+    for (struct str rest = value_member_text(result_of(run), "warning"), line;
+         status == 0 && text_line(&rest, &line);)
+        status = keep_warning(&run->warnings, object, line);
     for (const struct value *step; status == 0 && (step = value_next(&steps)) != NULL;)
         status = site_report_step(&run->steps, object, run->response.parser, step, run->args->json);
     return status == 0 ? EXIT_DONE : output_out_of_memory();
@@ -113,6 +118,8 @@ static enum exits plan_part(struct run *run, const struct site_object *object, c
         site_mistake(file, object->line, object, NULL, "the limit is 16 KiB for an entry; shorten it");
     else if (!has_code(run, "invalid"))
         return result_of(run) != NULL ? keep_steps(run, object) : judge_response(run);
+    else if (advice_add(&run->advice, member != NULL ? member->line : object->line, error))
+        file->mistakes++;
     else if (member != NULL)
         site_mistake(file, member->line, object, "members", "%.*s", (int)error.len, error.ptr);
     else
@@ -141,6 +148,7 @@ static enum exits plan(struct run *run) {
     enum exits outcome = judge_response(run);
     for (size_t i = 0; outcome == EXIT_DONE && i < run->file.count; i++)
         outcome = plan_object(run, &run->file.objects[i]);
+    advice_say(&run->advice, site_file_title(&run->file));
     return run->file.mistakes > 0 ? EXIT_REFUSED : outcome;
 }
 
@@ -159,14 +167,6 @@ static enum exits write_step(struct run *run, struct str line) {
     return outcome;
 }
 
-static void say_app_warnings(const struct value *app) {
-    struct value_walk walk = value_walk(value_member(app, "warnings"));
-    struct str name = value_member_text(app, "name");
-    for (const struct value *warning; (warning = value_next(&walk)) != NULL;)
-        say("warning: app %.*s: %.*s", (int)name.len, name.ptr, (int)value_text(warning).len,
-            value_text(warning).ptr);
-}
-
 static enum exits write_steps(struct run *run) {
     enum exits outcome = EXIT_DONE;
     for (struct str rest = buf_str(&run->steps), line; outcome == EXIT_DONE && text_line(&rest, &line);) {
@@ -175,7 +175,6 @@ static enum exits write_steps(struct run *run) {
         if (outcome != EXIT_DONE) break;
         run->changed++;
         outcome = output_line(&out, buf_append_str(&out, line));
-        say_app_warnings(result_of(run));
     }
     return outcome;
 }

@@ -11,9 +11,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define MISTAKES_SHOWN 100
+#define MISTAKES_SHOWN  100
+#define NAMED_USERS_MAX 10 // in one warning
 
-static const char *title_of(const struct site_file *file) {
+const char *site_file_title(const struct site_file *file) {
     return strcmp(file->path, "-") == 0 ? "standard input" : file->path;
 }
 
@@ -28,7 +29,7 @@ bool site_mistake(struct site_file *file, uint32_t line, const struct site_objec
         (void)snprintf(subject, sizeof subject, "%s %.*s: ", site_sections[object->kind].kind,
                        LOGIN_MAX_BYTES, object->name);
     if (file->mistakes++ < MISTAKES_SHOWN)
-        say("%s: line %u: %s%s%s%s", title_of(file), line, subject, key != NULL ? key : "",
+        say("%s: line %u: %s%s%s%s", site_file_title(file), line, subject, key != NULL ? key : "",
             key != NULL ? ": " : "", text);
     return false;
 }
@@ -106,7 +107,7 @@ static const struct tree_node *read_document(struct site_file *file) {
                          "a second document begins here; remove the line --- before it");
     }
     if (document == NULL)
-        say("%s: %s", title_of(file),
+        say("%s: %s", site_file_title(file),
             root == NULL ? err.text : "the file is empty; herald apply --help shows an example");
     if (root == NULL && strstr(err.text, "cannot start any token") != NULL)
         say("a name that starts with @ needs quotes, as in \"@general\"");
@@ -196,6 +197,22 @@ static int compare_objects(const void *left, const void *right) {
     return (a->position > b->position) - (a->position < b->position);
 }
 
+// The admin must learn this before one of these users leaves.
+static void warn_of_enabling(const struct site_file *file) {
+    struct buf names = {0};
+    size_t count = 0;
+    for (size_t i = 0; i < file->count; i++)
+        if (file->objects[i].enables && count++ < NAMED_USERS_MAX)
+            (void)buf_printf(&names, "%s%s", count > 1 ? ", " : "", file->objects[i].name);
+    if (count > NAMED_USERS_MAX) (void)buf_printf(&names, " and %zu more", count - NAMED_USERS_MAX);
+    if (count > 0)
+        say("warning: every run enables these users, even after they have left and were disabled by hand: "
+            "%.*s; "
+            "remove disabled: no from their entries",
+            (int)names.len, names.len > 0 ? names.data : "");
+    buf_free(&names);
+}
+
 bool site_file_read(struct site_file *file, const char *path) {
     struct site_mapping sections = {0};
     file->path = path;
@@ -208,6 +225,7 @@ bool site_file_read(struct site_file *file, const char *path) {
     for (size_t i = 0; i < sections.count; i++) read_section(file, &sections.pairs[i]);
     free(sections.pairs);
     if (file->mistakes > 0) return false;
+    warn_of_enabling(file);
     add_bots(file);
     qsort(file->objects, file->count, sizeof *file->objects, compare_objects);
     site_warn_of_inline_secret(file);

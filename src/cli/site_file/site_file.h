@@ -55,6 +55,7 @@ struct site_object {
     const struct tree_node *members; // NULL if the entry has no such key
     bool absent;
     bool posts;                      // A webhook names this user. The file need not have an entry for it.
+    bool enables;                    // The entry has disabled: no.
     bool gains_rights, loses_rights; // A key makes this user an admin or enabled; a key does the opposite.
 };
 
@@ -72,6 +73,7 @@ struct site_file {    // Start with all zeros.
 // Prints each mistake, and returns false if there is any. Call site_file_fini either way.
 bool site_file_read(struct site_file *file, const char *path);
 void site_file_fini(struct site_file *file);
+const char *site_file_title(const struct site_file *file); // for messages
 // Prints and counts a mistake, and returns false. `object` and `key` may be NULL.
 __attribute__((format(printf, 5, 6))) bool site_mistake(struct site_file *file, uint32_t line,
                                                         const struct site_object *object, const char *key,
@@ -84,7 +86,8 @@ bool site_read_mapping(struct site_file *file, const struct tree_node *node, con
                        struct site_mapping *mapping);
 const char *site_read_text(struct site_file *file, const struct site_object *object, const char *key,
                            const struct tree_node *node);
-// Appends a claim's value as JSON. An unquoted text that is valid JSON keeps its type.
+// Appends a claim's value as JSON. An unquoted text that is valid JSON keeps its type, and any other
+// unquoted word for a boolean is a mistake.
 bool site_write_json(struct site_file *file, const struct site_object *object, const struct tree_node *node,
                      struct buf *out);
 

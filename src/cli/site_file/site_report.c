@@ -92,8 +92,7 @@ void site_report_refusal(struct site_file *file, const struct site_object *objec
         pair != NULL ? find_quoted(&file->tree, pair->value, error, CLAIM_RULE_DEPTH) : object->line;
     if (pair != NULL && line == 0) line = pair->line;
     // The checks of an application are those of `herald app`, and give their remedies as options.
-    bool names_options = object->kind == SITE_APP && memmem(error.ptr, error.len, " --", 3) != NULL &&
-                         memmem(error.ptr, error.len, "--allow-self", 12) == NULL;
+    bool names_options = object->kind == SITE_APP && memmem(error.ptr, error.len, " --", 3) != NULL;
     site_mistake(file, line, object, key, "%.*s%s", (int)error.len, error.ptr,
                  names_options ? " (in the file, an option is a key without dashes)" : "");
 }

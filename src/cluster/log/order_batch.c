@@ -72,6 +72,7 @@ void batch_choose_latest_rules(struct change *change, uint8_t level, bool in_clu
     extension->keeps_missed = level >= BATCH_NOTIFICATIONS && change_can_keep_missed(change);
     extension->spans_days = level >= BATCH_ENDED_ACCESS && change_can_sign_in(change);
     extension->adds_followers = level >= BATCH_FOLLOWING && extension->in_thread;
+    extension->remembers_login = level >= BATCH_FORMER_LOGINS && change_can_free_login(change);
     // A single server cannot split.
     extension->remembers_ends = in_cluster && level >= BATCH_SESSION_ENDS && change_can_end_sessions(change);
 }

@@ -16,7 +16,7 @@
 
 #define BATCH_CHANGES 512            // maximum account changes in a batch
 #define BATCH_BYTES   (1280u * 1024) // maximum size; etcd accepts 1.5 MiB
-#define BATCH_LEVEL   27             // highest feature level that this node can apply
+#define BATCH_LEVEL   28             // highest feature level that this node can apply
 #define BATCH_PROCESS 16             // bytes of the process ID, which is random for each start
 
 struct batch {
@@ -79,6 +79,7 @@ bool batch_only_reads(const struct proposal *first);
 //      level once all nodes support it.
 //  26  followed threads, and replies in a room's timeline. Every batch has this level once all nodes support it.
 //  27  applications that are limited to rooms, the default notification level `none`, and temporary rooms
+//  28  the record of deleted accounts, and of former logins while no application exists
 #define BATCH_STRICT         5
 #define BATCH_MESSAGES       6
 #define BATCH_REVISED        7
@@ -103,6 +104,7 @@ bool batch_only_reads(const struct proposal *first);
 #define BATCH_ENDED_ACCESS   25
 #define BATCH_FOLLOWING      26
 #define BATCH_PROGRAM_ROOMS  27
+#define BATCH_FORMER_LOGINS  28
 uint8_t batch_revised_level(enum change_kind kind); // the level from which this kind can have `revised`
 uint8_t batch_level_of(enum change_kind kind);      // the lowest feature level that can apply this kind
 uint8_t batch_level_for(const struct change *change);

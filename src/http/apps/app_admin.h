@@ -82,6 +82,11 @@ void app_ldap_url(const struct app_server *server, char url[APP_LDAP_URL_SIZE]);
 // Writes the fields of an application into the current JSON object. `secret` is empty if there is none to show.
 void app_write(struct json_writer *json, const struct app_server *server, const struct app *app,
                const char *secret);
+// Appends a line for each problem of the application's setup. `rooms` is the number of its rooms that exist. Only
+// `is_detailed` compares it with users and other applications, which cannot happen while applications are being listed.
+// Returns -1 on failure.
+int app_append_warnings(struct buf *lines, const struct app_server *server, const struct app *app,
+                        unsigned rooms, bool is_detailed);
 // Writes the field "apps" with all applications. Returns -1 if the database cannot be read.
 int app_write_all(struct json_writer *json, const struct app_server *server, struct err *err);
 

@@ -309,7 +309,8 @@ static const struct route routes[] = {
      .prepare = release_login, .steps = app_write_steps, .operation = "releaseLogin", .tag = "applications",
      .summary = "Release a reserved login",
      .about = "While any application exists, the login of a renamed or deleted user stays reserved for that "
-              "user. This request makes it available to others.",
+              "user. This request makes it available to others. It also lets an import reuse a deleted "
+              "account's UUID, which may be given instead of the login.",
      .gives = "204,404"},
 };
 

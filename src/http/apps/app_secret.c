@@ -28,21 +28,21 @@ static bool has_surroundings(struct str text) {
            contains(text, "secret: ") || contains(text, "secret = ") || contains(text, "_secret=");
 }
 
+#define NEW_SECRET "create one with: openssl rand -hex 32"
+
 // Returns NULL, or a cause and a remedy that do not quote the secret. RFC 6749 permits printable ASCII.
 static const char *secret_problem(struct str text) {
-    if (text.len > SUPPLIED_MAX)
-        return "the limit is 512 characters for a client secret; let Herald generate a new secret instead";
+    if (text.len > SUPPLIED_MAX) return "the limit is 512 characters for a client secret; " NEW_SECRET;
     if (contains(text, "$plaintext$"))
         return "Authelia's prefix $plaintext$ is not part of the client secret; give only what follows it";
     if (is_hash(text))
         return "this is a hash, as in Authelia's configuration, and not the client secret; copy the secret "
-               "from the application's own settings, or let Herald generate a new secret";
+               "from the application's own settings, or " NEW_SECRET;
     for (size_t i = 0; i < text.len; i++)
         if (text.ptr[i] < ' ' || text.ptr[i] > '~')
             return "a client secret can have only printable ASCII characters; copy it again as plain text, "
-                   "or let Herald generate a new secret";
-    if (text.len < SUPPLIED_MIN)
-        return "a client secret needs at least 32 characters; let Herald generate a new secret instead";
+                   "or " NEW_SECRET;
+    if (text.len < SUPPLIED_MIN) return "a client secret needs at least 32 characters; " NEW_SECRET;
     if (has_surroundings(text))
         return "the client secret has quotes, spaces or the name of a setting around it; give only the "
                "secret";

@@ -75,21 +75,23 @@ bool app_read_display_name(const struct app_reading *reading, const struct value
     return true;
 }
 
-static bool read_web_url(const struct app_reading *reading, const struct value *value,
+// An error does not quote a confidential URL, because it may end up in the logs of other programs.
+static bool read_web_url(const struct app_reading *reading, const struct value *value, bool is_confidential,
                          char out[APP_URL_MAX + 1]) {
     struct str url = value_text(value);
     if (!is_text_or_null(value)) return app_refuse_field(reading, "the value must be one URL or null");
     const char *problem = url.len > 0 ? app_url_problem(url) : NULL;
-    if (problem != NULL) return app_refuse_value(reading, url, problem);
+    if (problem != NULL)
+        return is_confidential ? app_refuse_field(reading, problem) : app_refuse_value(reading, url, problem);
     return str_copy(url, out, APP_URL_MAX + 1);
 }
 
 bool app_read_url(const struct app_reading *reading, const struct value *value) {
-    return read_web_url(reading, value, reading->app->settings.url);
+    return read_web_url(reading, value, false, reading->app->settings.url);
 }
 
 bool app_read_logout_url(const struct app_reading *reading, const struct value *value) {
-    return read_web_url(reading, value, reading->app->settings.backchannel_logout);
+    return read_web_url(reading, value, true, reading->app->settings.backchannel_logout);
 }
 
 bool app_check_logout_url(const struct app_reading *reading) {
@@ -106,7 +108,7 @@ bool app_check_logout_url(const struct app_reading *reading) {
     if (problem == NULL && !(settings->flags & APP_ALLOW_HTTP) && app_uri_problem(url, false) != NULL)
         problem = "http would expose logout tokens on the network; use https, or accept that risk with "
                   "--allow-http";
-    return problem == NULL || app_refuse_value(&of_field, url, problem);
+    return problem == NULL || app_refuse_field(&of_field, problem);
 }
 
 bool app_check_site(const struct app_reading *reading) {

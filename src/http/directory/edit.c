@@ -6,6 +6,7 @@
 #include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
+#include "http/directory/import_guard.h"
 #include "http/signin/credentials.h"
 #include "store/signin/logouts.h"
 #include "wire/value.h"
@@ -118,11 +119,11 @@ static void keep_verified(struct change *change, const struct account *account) 
     }
 }
 
-// A starting node can catch up just before it learns the batch level. CREATE and MODIFY need no particular level, so
-// the node would write them without an event in the account's history.
+// A starting node can catch up just before it learns the batch level. These three kinds need no particular level, so
+// the node would write them without an event in the account's history, or without a record of the deletion.
 static bool awaits_level(struct call *call) {
     enum change_kind kind = call->edit->proposal.change.kind;
-    if ((kind != CHANGE_CREATE && kind != CHANGE_MODIFY) || call->timed_out ||
+    if ((kind != CHANGE_CREATE && kind != CHANGE_MODIFY && kind != CHANGE_DELETE) || call->timed_out ||
         proposer_knows_level(call->worker->proposer))
         return false;
     uint64_t now_ms = loop_now(call->worker->loop);
@@ -141,6 +142,9 @@ enum step_result edit_settle(struct call *call) {
         steps_park(call, UINT64_MAX, 1); // It resumes at the worker's next tick.
         return STEP_WAITING;
     }
+    if (import_revives_account(worker_store(call->worker), change))
+        return step_refuse(call, PROBLEM_TAKEN,
+                           "this uuid belongs to a deleted account; remove the line from the file", "uuid");
     if (!edit->keeps_verified) return STEP_DONE;
     change->sets = edit->sets;
     change->verified = false;

@@ -276,26 +276,10 @@ static void note(struct import *import, const char *text) {
     note_with_code(import, str_of(text), NULL);
 }
 
-// Reports the results of an accepted line that the admin may not expect.
 static void note_plan(struct import *import) {
-    const struct line_plan *plan = &import->plan;
-    const char *remark = line_plan_remark(plan, &import->record);
-    if (import->record.locked && !plan->stays_enabled) note(import, LIST_LOCKED);
-    if (remark != NULL) note_with_code(import, str_of(remark), "status");
-    if (plan->shares_address)
-        note(import, "shares its e-mail address with another user, so the address is not verified");
-    if (plan->kept_attributes) note(import, LIST_ATTRIBUTES_KEPT);
-    if (plan->kept_expiry) note(import, "has another expiry date in the file; only an update sets it");
-    if (plan->other_uuid)
-        note(
-            import,
-            "already exists with another UUID, so applications will see a new user; " LINE_OTHER_UUID_REMEDY);
-    if (plan->stays_disabled)
-        note(import, import->options.rules.update
-                         ? "stays disabled"
-                         : "stays disabled; herald user import --enable-listed enables it");
-    if (plan->stays_enabled)
-        note(import, "is disabled in the file but stays enabled; herald user import --update disables it");
+    if (import_notes_add_plan(&import->notes, import->reader.line, &import->record, &import->plan,
+                              import->options.rules.update, import->codes) != 0)
+        err_set(&import->trouble, ERR_MEMORY, "out of memory");
 }
 
 // Finds the groups that the account leaves, and adds them to the summary.
@@ -394,49 +378,60 @@ static bool take_update(struct call *call, const struct account *account) {
     return false;
 }
 
-// Fills import->plan, and adds the checks that need the database. `account` is NULL if the login is free. Returns false
-// after it has refused or skipped the line.
-static bool decide(struct call *call, const struct account *account) {
+// Applies the checks that need the database to an accepted plan. Returns false after it has refused the line.
+static bool guard(struct call *call, const struct line_user *user, const struct account *account,
+                  const struct line_account *facts) {
     struct import *import = call->kept;
     struct store *store = worker_store(call->worker);
     const struct change *change = &call->edit->proposal.change;
-    const struct list_record *record = &import->record;
     const struct line_plan *plan = &import->plan;
-    struct line_account facts = account ? import_account(store, record, account) : (struct line_account){0};
+    const char *code = NULL, *why = import_guard_uuid(store, user, &import->why);
     struct err err;
-    char why[CHANGE_NAME_MAX + sizeof err.text];
-    bool taken = import_address_is_taken(store, &import->forecast, change, account, &err);
-    import->plan = line_plan(record, account ? &facts : NULL, taken, &import->options.rules);
+    if (why == NULL && plan->action == LINE_CREATE && !import->reassignment.renamed &&
+        !(import->options.rules.reassign && import_was_interrupted(store, change, &import->record)))
+        why = import_guard_login(store, change, false, &import->why);
+    if (why == NULL && !line_plan_creates(plan) && !import->options.allow_self_registered) {
+        why = import_guard_account(store, account, plan, &import->record.groups, &import->why);
+        if (why != NULL) code = IMPORT_GUARD_CODE;
+    }
     bool predicts =
         plan->other_uuid || plan->action == LINE_REASSIGN || (plan->action == LINE_CREATE && import->preview);
-    const char *reserved =
-        plan->action == LINE_CREATE && !import->reassignment.renamed
-            ? import_check_reserved(store, change, record, import->options.rules.reassign, &import->why)
-            : NULL;
-    if (reserved != NULL) {
-        refuse(import, str_of(reserved));
-    } else if (plan->refusal == LINE_OTHER_OWNER || plan->refusal == LINE_UNCLEAR_OWNER) {
-        refuse(import, str_of(line_remedy_owner(plan, record, &facts, true, &import->why)));
-    } else if (plan->refusal == LINE_OTHER_NAME) {
+    if (why == NULL && ((predicts && import_check_conflicts(store, change, account, &err) != 0) ||
+                        (import->preview && line_forecast_add(&import->forecast, user, import->reader.line,
+                                                              facts, plan, &err) != 0)))
+        why = err.text;
+    if (why != NULL) refuse_with_code(import, str_of(why), code);
+    return why == NULL;
+}
+
+// Fills import->plan. `account` is NULL if the login is free. Returns false after it has refused or skipped the line.
+static bool decide(struct call *call, const struct account *account) {
+    struct import *import = call->kept;
+    struct store *store = worker_store(call->worker);
+    const struct list_record *record = &import->record;
+    const struct line_plan *plan = &import->plan;
+    const struct line_user user = line_user_of(record);
+    struct line_account facts =
+        account ? import_account(store, &record->groups, account) : (struct line_account){0};
+    struct err err;
+    char why[CHANGE_NAME_MAX + sizeof err.text];
+    bool taken =
+        import_address_is_taken(store, &import->forecast, &call->edit->proposal.change, account, &err);
+    import->plan = line_plan(record, account ? &facts : NULL, taken, &import->options.rules);
+    if (plan->refusal == LINE_OTHER_NAME) {
         (void)snprintf(why, sizeof why, "the login is already taken by %s",
                        facts.name.len > 0 ? facts.name.ptr : "a user without a full name");
         refuse_with_code(import, str_of(why), "login_taken");
     } else if (plan->refusal == LINE_ADDRESS_TAKEN) {
         (void)snprintf(why, sizeof why, "%s; %s", err.text, plan->why);
         refuse(import, str_of(why));
+    } else if (plan->action == LINE_REFUSE) {
+        const char *remedy = line_remedy(plan, &user, &facts, READER_WEB_UI, &import->why);
+        refuse(import, str_of(remedy != NULL ? remedy : plan->why));
     } else if (plan->action == LINE_SKIP) {
         note(import, LIST_BOT_SKIPPED);
-    } else if (plan->action == LINE_REFUSE) {
-        refuse(import, str_of(plan->why));
-    } else if (!line_plan_creates(plan) && !import->options.allow_self_registered &&
-               import_guard_account(store, record, account, plan, &err) != 0) {
-        refuse_with_code(import, str_of(err.text), IMPORT_GUARD_CODE);
-    } else if ((predicts && import_check_conflicts(store, change, account, &err) != 0) ||
-               (import->preview &&
-                line_forecast_add(&import->forecast, record, import->reader.line, &facts, plan, &err) != 0)) {
-        refuse(import, str_of(err.text));
     } else {
-        return true;
+        return guard(call, &user, account, &facts);
     }
     return false;
 }
@@ -469,10 +464,12 @@ static bool take_person(struct call *call) {
     struct import *import = call->kept;
     struct err err;
     // `herald import` applies group settings itself, but asks for a preview before it appoints a moderator.
-    if (import->record.of_group && import->preview && !import->options.allow_self_registered &&
-        import_guard_moderator(worker_store(call->worker), call->worker->parser, &import->record, &err) !=
-            0) {
-        refuse_with_code(import, str_of(err.text), IMPORT_GUARD_CODE);
+    const char *why = import->record.of_group && import->preview && !import->options.allow_self_registered
+                          ? import_guard_moderator(worker_store(call->worker), call->worker->parser,
+                                                   &import->record, &import->why)
+                          : NULL;
+    if (why != NULL) {
+        refuse_with_code(import, str_of(why), IMPORT_GUARD_CODE);
         return false;
     }
     if (import->record.setting) {
@@ -517,8 +514,6 @@ static bool read_one(struct call *call, enum list_result *result, struct err *er
         import->trouble.text[0] ? LIST_FAILED : import_reader_take(&import->reader, &import->record, err);
     if (*result != LIST_END && *result != LIST_FAILED) return true;
     if (*result == LIST_FAILED && import->trouble.text[0] == '\0') import->trouble = *err;
-    char *quoted = strstr(import->trouble.text, "; found: "); // The message ends with the line itself.
-    if (quoted != NULL && import_may_be_data(&import->reader.list)) *quoted = '\0';
     answer(call, false);
     return false;
 }

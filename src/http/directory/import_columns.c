@@ -5,14 +5,9 @@
 
 #include <string.h>
 
-bool import_may_be_data(const struct list *reader) {
-    return reader->format == LIST_CSV && !reader->headed && reader->names.len > 0 &&
-           !reader->columns.ambiguous && columns_known(&reader->columns) == 0;
-}
-
 int import_put_columns(struct buf *out, const struct list *reader) {
     struct str names = buf_str(&reader->names);
-    if (import_may_be_data(reader)) names.len = strlen(names.ptr) + 1;
+    if (list_heading_may_be_data(reader)) names.len = strlen(names.ptr) + 1;
     int rc = buf_append_text(out, "\"columns\":[");
     for (size_t i = 0; names.len > 0; i++) {
         struct str name = str_of(names.ptr);

@@ -3,10 +3,7 @@
 
 #include "lists/list.h"
 
-// A line in which no column name is recognized may be a user's data, including the password. Only its first field is shown.
-bool import_may_be_data(const struct list *reader);
-
-// Appends the JSON field "columns". Returns nonzero if out of memory.
+// Appends the JSON field "columns", with only the first field of a line that may be data. Returns nonzero if out of memory.
 int import_put_columns(struct buf *out, const struct list *reader);
 
 // Appends the record to the sample rows in `out`, as JSON. Returns nonzero if out of memory.

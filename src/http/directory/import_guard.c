@@ -1,16 +1,39 @@
-// Finds the lines of an import that would give access to a self-registered account. See import_guard.h.
+// Checks a list of users against the database. See import_guard.h.
 #include "http/directory/import_guard.h"
 
+#include "lists/line_remedy.h"
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
 #include "store/signin/apps.h"
 #include "wire/value.h"
 
 #include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
-#define CAUSE  "this account is self-registered, and "
-#define REMEDY "; if it belongs to the right person, import with --allow-self-registered, or else delete it"
+static const char *explain_failure(const struct err *err, struct buf *out) {
+    buf_truncate(out, 0);
+    return buf_append(out, err->text, strlen(err->text) + 1) == 0 ? out->data : "out of memory";
+}
+
+// --- self-registered accounts ------------------------------------------------------------------------------
+
+// The functions below return 1 with a description of the gain in `err`, 0 if there is none, or -1.
+__attribute__((format(printf, 2, 3))) static int gain(struct err *err, const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(err->text, sizeof err->text, format, arguments);
+    va_end(arguments);
+    return 1;
+}
+
+static const char *explain(int status, const struct account *account, const struct err *err,
+                           struct buf *out) {
+    if (status == 0) return NULL;
+    return status < 0 ? explain_failure(err, out)
+                      : line_remedy_self_registered(account->login, err->text, out);
+}
 
 static int is_guarded(struct store *store, const struct account *account, struct err *err) {
     enum creator creator;
@@ -47,10 +70,8 @@ static int check_group(struct store *store, const char *name, const struct accou
     }
     if (found != 0) return found < 0 ? -1 : 0;
     if (store_apps(store, 0, INT_MAX, check_app, &search, err) < 0) return -1;
-    if (search.name[0] == '\0') return 0;
-    // Long names would push the remedy out of the message.
-    return err_set(err, ERR_INVALID, CAUSE "the application %.32s admits the group %s" REMEDY, search.name,
-                   strlen(name) <= 40 ? name : "on this line");
+    return search.name[0] == '\0' ? 0
+                                  : gain(err, "the application %s admits the group %s", search.name, name);
 }
 
 struct admission {
@@ -64,9 +85,7 @@ static bool check_admission(const struct app *app, void *context) {
     struct admission *admission = context;
     admission->status = store_app_admits(admission->store, app, &admission->account, admission->err);
     if (admission->status == 1)
-        admission->status =
-            err_set(admission->err, ERR_INVALID,
-                    CAUSE "the application %s would admit it once it is enabled" REMEDY, app->name);
+        (void)gain(admission->err, "the application %s would admit it once it is enabled", app->name);
     return admission->status == 0;
 }
 
@@ -77,37 +96,94 @@ static int check_enabling(struct store *store, const struct account *account, st
     return store_apps(store, 0, INT_MAX, check_admission, &admission, err) < 0 ? -1 : admission.status;
 }
 
-int import_guard_account(struct store *store, const struct list_record *record, const struct account *account,
-                         const struct line_plan *plan, struct err *err) {
-    const struct buf *groups = &record->groups;
+static int check_applications(struct store *store, const struct account *account,
+                              const struct line_plan *plan, const struct buf *groups, struct err *err) {
     struct app_search search = {0};
-    int guarded = plan->joins || plan->verifies || plan->enables ? is_guarded(store, account, err) : 0;
-    if (guarded != 1) return guarded;
-    for (size_t at = 0; at < groups->len; at += strlen(groups->data + at) + 1)
-        if (check_group(store, groups->data + at, account, err) != 0) return -1;
-    if (plan->enables && check_enabling(store, account, err) != 0) return -1;
+    int status = 0;
+    for (size_t at = 0; status == 0 && at < groups->len; at += strlen(groups->data + at) + 1)
+        status = check_group(store, groups->data + at, account, err);
+    if (status == 0 && plan->enables) status = check_enabling(store, account, err);
+    if (status != 0 || !plan->verifies) return status;
     // Applications link accounts by verified address. An admin has already accepted the members of admitted groups.
-    if (plan->verifies && store_apps(store, 0, INT_MAX, check_app, &search, err) < 0) return -1;
-    if (search.name[0] == '\0') return 0;
-    return err_set(err, ERR_INVALID, CAUSE "the application %s would trust its verified address" REMEDY,
-                   search.name);
+    if (store_apps(store, 0, INT_MAX, check_app, &search, err) < 0) return -1;
+    return search.name[0] == '\0'
+               ? 0
+               : gain(err, "the application %s would trust its verified address", search.name);
 }
 
-int import_guard_moderator(struct store *store, struct parser *parser, const struct list_record *record,
-                           struct err *err) {
+// Returns NULL if the plan gives the account nothing.
+static const char *describe_gain(const struct line_plan *plan) {
+    if (plan->promotes) return "it would become an admin";
+    if (plan->joins) return "it would get a group or an application";
+    if (plan->enables) return "it would be enabled";
+    if (plan->verifies) return "its address would be verified";
+    return plan->extends ? "it would expire later" : NULL;
+}
+
+const char *import_guard_account(struct store *store, const struct account *account,
+                                 const struct line_plan *plan, const struct buf *groups, struct buf *out) {
+    struct err err;
+    int status = describe_gain(plan) != NULL ? is_guarded(store, account, &err) : 0;
+    if (status == 1)
+        status = groups != NULL ? check_applications(store, account, plan, groups, &err)
+                                : gain(&err, "%s", describe_gain(plan));
+    return explain(status, account, &err, out);
+}
+
+static int check_moderator(struct store *store, struct parser *parser, const struct list_record *record,
+                           struct account *account, struct err *err) {
     const struct value *line = value_read(parser, buf_str(&record->body), err);
     struct membership membership = {0};
-    struct account account;
     struct group group;
     struct login login, name;
     bool appoints = login_parse(value_member_text(line, "moderator"), &login, NULL) == 0 &&
                     group_name_parse(value_member_text(line, "group_settings"), &name, NULL) == 0;
     parser_forget(parser);
-    int found = appoints ? store_find(store, login.fold, &account, NULL, err) : 0;
-    if (found == 1) found = is_guarded(store, &account, err);
+    int found = appoints ? store_find(store, login.fold, account, NULL, err) : 0;
+    if (found == 1) found = is_guarded(store, account, err);
     if (found != 1) return found;
     found = store_group_named(store, name.fold, &group, err);
-    if (found == 1) found = store_membership(store, &group.uuid, &account.uuid, &membership, err);
+    if (found == 1) found = store_membership(store, &group.uuid, &account->uuid, &membership, err);
     if (found < 0) return -1;
-    return membership.moderator ? 0 : err_set(err, ERR_INVALID, CAUSE "it would become a moderator" REMEDY);
+    return membership.moderator ? 0 : gain(err, "it would become a moderator");
+}
+
+const char *import_guard_moderator(struct store *store, struct parser *parser,
+                                   const struct list_record *record, struct buf *out) {
+    struct account account;
+    struct err err;
+    return explain(check_moderator(store, parser, record, &account, &err), &account, &err, out);
+}
+
+// --- deleted and renamed accounts --------------------------------------------------------------------------
+
+const char *import_guard_uuid(struct store *store, const struct line_user *user, struct buf *out) {
+    char release[LOGIN_MAX_BYTES + 1];
+    struct err err;
+    int found = uuid_is_nil(&user->uuid) ? 0 : store_deleted_account(store, &user->uuid, release, &err);
+    if (found == 0) return NULL;
+    return found < 0 ? explain_failure(&err, out) : line_remedy_deleted(user->login, release, out);
+}
+
+const char *import_guard_login(struct store *store, const struct change *creation, bool any_former,
+                               struct buf *out) {
+    struct former_login former;
+    struct account holder;
+    struct err err;
+    int found = store_former_login(store, creation->login.fold, &former, &err);
+    if (found == 0 ||
+        (found == 1 && (uuid_equal(&former.account, &creation->uuid) || !(former.reserved || any_former))))
+        return NULL;
+    if (found == 1) found = store_find_uuid(store, &former.account, &holder, NULL, &err);
+    if (found < 0) return explain_failure(&err, out);
+    return line_remedy_former(str_of(creation->login.name), found == 1 ? holder.login : NULL, former.reserved,
+                              out);
+}
+
+// If the database cannot be read, the preview reports that.
+bool import_revives_account(struct store *store, const struct change *change) {
+    char release[LOGIN_MAX_BYTES + 1];
+    struct str key = str_of(change->request.key);
+    return change->moved && str_take_prefix(&key, LINE_KEY_PREFIX) && key.len == LINE_KEY_DIGITS &&
+           store_deleted_account(store, &change->uuid, release, NULL) != 0;
 }

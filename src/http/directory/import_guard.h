@@ -1,7 +1,7 @@
-// Keeps an import from giving access to a self-registered account. A visitor can register the login and the full
-// name of a future employee, and nothing in the file tells the two apart. Nothing here writes to the database.
+// The checks of the gate (lists/line_gate.h) that need the database. Imports and site files share them. Nothing here writes.
 //
-// Two kinds of account pass: admins, and accounts from before Herald recorded who creates an account.
+// Each check returns NULL if it has no objection. Otherwise it returns a refusal from lists/line_remedy.h, or the cause of
+// a failure of the database. That text is in `out`.
 #pragma once
 
 #include "lists/line_plan.h"
@@ -9,10 +9,24 @@
 
 #define IMPORT_GUARD_CODE "self_registered"
 
-// Checks a line for an existing account. Returns -1 with the cause and the remedy if the line needs the admin's
-// consent, or if the database cannot be read.
-int import_guard_account(struct store *store, const struct list_record *record, const struct account *account,
-                         const struct line_plan *plan, struct err *err);
+// Keeps a list from giving access to a self-registered account. A visitor can register the login and the full name of a
+// future employee, and nothing in the file tells the two apart. Admins pass, and so do accounts from before Herald
+// recorded who creates an account.
+//
+// With the `groups` of a line, only access to an existing application counts. A site file passes NULL, and then every
+// gain counts, because the same run may create applications.
+const char *import_guard_account(struct store *store, const struct account *account,
+                                 const struct line_plan *plan, const struct buf *groups, struct buf *out);
 // The same for a line of group settings, which may appoint a moderator. It discards the parser's values.
-int import_guard_moderator(struct store *store, struct parser *parser, const struct list_record *record,
-                           struct err *err);
+const char *import_guard_moderator(struct store *store, struct parser *parser,
+                                   const struct list_record *record, struct buf *out);
+
+// Refuses the UUID of a deleted account.
+const char *import_guard_uuid(struct store *store, const struct line_user *user, struct buf *out);
+// Refuses a new account whose login is reserved for another UUID. With `any_former`, it also refuses a login that
+// another account has given up without a reservation.
+const char *import_guard_login(struct store *store, const struct change *creation, bool any_former,
+                               struct buf *out);
+// Returns true if `herald import` has sent this change, and the UUID is that of a deleted account. The command then gets
+// the refusal from a preview. Other clients of POST /v1/identities may reuse such a UUID.
+bool import_revives_account(struct store *store, const struct change *change);

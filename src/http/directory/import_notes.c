@@ -27,3 +27,29 @@ int import_notes_add(struct import_notes *notes, uint64_t line, const struct lis
     notes->plain[notes->plain_count++].end = notes->json.len;
     return 0;
 }
+
+int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struct list_record *record,
+                          const struct line_plan *plan, bool updates, bool with_code) {
+    const char *remark = line_plan_remark(plan, record);
+    const struct {
+        bool applies;
+        const char *text, *code;
+    } all[] = {
+        {record->locked && !plan->stays_enabled, LIST_LOCKED},
+        {remark != NULL, remark, "status"},
+        {plan->shares_address, "shares its e-mail address with another user, so the address is not verified"},
+        {plan->kept_attributes, LIST_ATTRIBUTES_KEPT},
+        {plan->kept_expiry, "has another expiry date in the file; only an update sets it"},
+        {plan->other_uuid,
+         "already exists with another UUID, so applications will see a new user; " LINE_OTHER_UUID_REMEDY},
+        {plan->stays_disabled,
+         updates ? "stays disabled" : "stays disabled; herald user import --enable-listed enables it"},
+        {plan->stays_enabled,
+         "is disabled in the file but stays enabled; herald user import --update disables it"},
+    };
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+        if (all[i].applies &&
+            import_notes_add(notes, line, record, str_of(all[i].text), all[i].code, with_code) != 0)
+            return -1;
+    return 0;
+}

@@ -1,7 +1,6 @@
 // Plans how an import gives a login to another person. See import_reassign.h.
 #include "http/directory/import_reassign.h"
 
-#include "lists/line_remedy.h"
 #include "store/signin/apps.h"
 
 #include <string.h>
@@ -76,15 +75,13 @@ static bool was_reassigned(const struct list_record *record, const struct accoun
     return false;
 }
 
-const char *import_check_reserved(struct store *store, const struct change *change,
-                                  const struct list_record *record, bool reassign, struct buf *out) {
-    struct uuid uuid;
+bool import_was_interrupted(struct store *store, const struct change *change,
+                            const struct list_record *record) {
+    struct former_login former;
     struct account holder;
-    if (store_former_owner(store, change->login.fold, &uuid, NULL) != 1 || uuid_equal(&uuid, &change->uuid))
-        return NULL;
-    bool exists = store_find_uuid(store, &uuid, &holder, NULL, NULL) == 1;
-    if (reassign && exists && was_reassigned(record, &holder) && has_former_owner(store, record)) return NULL;
-    return line_remedy_reserved(record, exists ? holder.login : NULL, out);
+    return store_former_login(store, change->login.fold, &former, NULL) == 1 &&
+           store_find_uuid(store, &former.account, &holder, NULL, NULL) == 1 &&
+           was_reassigned(record, &holder) && has_former_owner(store, record);
 }
 
 bool import_release_login(struct store *store, struct import_reassignment *state,

@@ -23,10 +23,9 @@ bool import_address_is_taken(struct store *store, const struct line_forecast *fo
 int import_check_conflicts(struct store *store, const struct change *change, const struct account *owner,
                            struct err *err);
 
-// Returns the refusal, in `out`, if the login of the new account is reserved and the import will not release it.
-// Otherwise it returns NULL.
-const char *import_check_reserved(struct store *store, const struct change *change,
-                                  const struct list_record *record, bool reassign, struct buf *out);
+// Returns true if an earlier import has taken the new account's login from its owner, but has not released the login.
+bool import_was_interrupted(struct store *store, const struct change *change,
+                            const struct list_record *record);
 
 // Turns `change` into the change that disables and renames `owner`. That change fails if the account is modified in
 // the meantime. Returns -1 and sets `err` on failure.

@@ -43,6 +43,7 @@ struct list_source import_source(const char *file, const char *encoding, struct 
                                 .format = format == LIST_ANY ? LIST_CSV : format,
                                 .encoding = encoding[0] ? encoding : NULL,
                                 .skips_chain = true,
+                                .hides_data = true,
                                 .now_ms = clock_wall_ms(),
                                 .chosen.moves = true};
 }
@@ -59,9 +60,7 @@ void import_scan_fini(struct import_scan *scan) {
     seen_fini(&scan->groups);
 }
 
-static bool lacks_group(struct store *store, const struct list_record *record,
-                        const struct account *account) {
-    const struct buf *names = &record->groups;
+static bool lacks_group(struct store *store, const struct buf *names, const struct account *account) {
     for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1) {
         struct membership membership;
         struct group group;
@@ -112,7 +111,7 @@ int import_groups_to_leave(struct store *store, const struct import_options *opt
 
 // --- the fields of an account -------------------------------------------------------------------------------
 
-struct line_account import_account(struct store *store, const struct list_record *record,
+struct line_account import_account(struct store *store, const struct buf *groups,
                                    const struct account *account) {
     struct line_account facts = {.uuid = account->uuid,
                                  .name = str_of(account->name),
@@ -123,7 +122,7 @@ struct line_account import_account(struct store *store, const struct list_record
                                  .bot = account->bot,
                                  .expires_ms = account->expires_ms,
                                  .expired = expiry_has_passed(account->expires_ms, clock_wall_ms()),
-                                 .lacks_group = lacks_group(store, record, account)};
+                                 .lacks_group = lacks_group(store, groups, account)};
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++)
         facts.attributes[each] = user_list_get(str_of(account->attributes), each);
     return facts;

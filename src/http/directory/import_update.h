@@ -34,8 +34,8 @@ struct import_scan {
 void import_scan_add(struct import_scan *scan, enum list_result result, const struct list_record *record);
 void import_scan_fini(struct import_scan *scan);
 
-// Describes the account for line_plan. The result points into `account`.
-struct line_account import_account(struct store *store, const struct list_record *record,
+// Describes the account for line_plan and line_gate. `groups` are those of the line. The result points into `account`.
+struct line_account import_account(struct store *store, const struct buf *groups,
                                    const struct account *account);
 
 // Appends a `struct uuid` to `leaving` for each group that the account must leave, and appends the names of those

@@ -40,6 +40,12 @@ static void free_command(struct apply_command *command) {
     free(command);
 }
 
+static void succeed(struct apply_command *command) {
+    struct json_writer json = talk_begin_result(command->talk);
+    talk_end_result(command->talk, &json);
+    free_command(command);
+}
+
 // Ends the plan, and frees the command.
 static void fail(struct apply_command *command, const char *code, const char *why) {
     struct talk *talk = command->talk;
@@ -79,9 +85,7 @@ static void open_plan(struct apply_command *command) {
         fail(command, "storage", err.text);
         return;
     }
-    struct json_writer json = talk_begin_result(talk);
-    talk_end_result(talk, &json);
-    free_command(command);
+    succeed(command);
 }
 
 static void on_caught_up(struct proposal *proposal, void *context) {
@@ -105,23 +109,29 @@ static void begin(struct talk *talk, const struct value *line) {
         open_plan(command);
 }
 
-static void add_entry(struct talk *talk, const struct value *line) {
-    struct app_refusal refusal;
-    struct json_writer json = talk_begin_result(talk);
-    if (site_plan_add(talk->plan, talk->control->parser, line, &json, &refusal)) {
-        talk_end_result(talk, &json);
-        return;
-    }
-    buf_truncate(&talk->out, json.start);
-    json = json_begin(&talk->out);
+static void refuse_entry(struct talk *talk, const struct app_refusal *refusal, struct str explanation) {
+    struct json_writer json = json_begin(&talk->out);
     json_put_bool(&json, "ok", false);
-    json_put_text(&json, "code", refusal.problem == PROBLEM_FIELD ? "invalid" : "refused");
-    json_put_text(&json, "field", refusal.field);
+    json_put_text(&json, "code", refusal->problem == PROBLEM_FIELD ? "invalid" : "refused");
+    json_put_text(&json, "field", refusal->field);
     // The size of the text may have cut its last character.
-    struct str detail = str_of(refusal.detail);
+    struct str detail = explanation.len > 0 ? explanation : str_of(refusal->detail);
     while (!text_is_utf8(detail)) detail.len--;
     json_put_str(&json, "error", detail);
     if (json_end(&json) != 0 || buf_append_text(&talk->out, "\n") != 0) talk->over = true;
+}
+
+static void add_entry(struct talk *talk, const struct value *line) {
+    struct app_refusal refusal;
+    struct buf explanation = {0};
+    struct json_writer json = talk_begin_result(talk);
+    if (site_plan_add(talk->plan, talk->control->parser, line, &json, &refusal, &explanation)) {
+        talk_end_result(talk, &json);
+    } else {
+        buf_truncate(&talk->out, json.start);
+        refuse_entry(talk, &refusal, buf_str(&explanation));
+    }
+    buf_free(&explanation);
 }
 
 // --- writing -----------------------------------------------------------------------------------------------
@@ -189,22 +199,6 @@ static void start_next_write(struct apply_command *command) {
         fail(command, "invalid", "the plan has no step to write");
 }
 
-// The response describes a new or changed application, so that the client can print its warnings.
-static void finish_step(struct apply_command *command) {
-    struct talk *talk = command->talk;
-    const struct change *change = &command->proposal.change;
-    struct json_writer json = talk_begin_result(talk);
-    struct app app;
-    if ((change->kind == CHANGE_APP_ADD || change->kind == CHANGE_APP_MODIFY) &&
-        store_app(talk->control->store, &change->uuid, &app, NULL) == 1) {
-        char issuer[HTTP_HOME_SIZE];
-        struct app_server server = app_server_describe(talk->control->server, talk->control->store, issuer);
-        app_write(&json, &server, &app, "");
-    }
-    talk_end_result(talk, &json);
-    free_command(command);
-}
-
 static void fail_write(struct apply_command *command) {
     const struct proposal *proposal = &command->proposal;
     const struct answer *answer = &proposal->answer;
@@ -235,7 +229,7 @@ static void on_written(struct proposal *proposal, void *context) {
     else if (outcome != OUTCOME_DONE)
         fail_write(command);
     else if (command->write->ends_step)
-        finish_step(command);
+        succeed(command);
     else
         start_next_write(command);
     talk_flush(talk);

@@ -3,6 +3,7 @@
 #include "http/site_file/site_entry.h"
 
 #include "http/apps/app_fields.h"
+#include "http/server_private.h"
 #include "wire/host_commands.h"
 #include "wire/webhook.h"
 
@@ -66,6 +67,15 @@ static bool note_differences(struct site_entry *entry, const struct app_server *
     return noted || site_refuse_memory(entry);
 }
 
+// Only a new or changed application gets these warnings, as with the commands.
+static bool warn_of_app(struct site_entry *entry, const struct app_server *server, const struct app *app) {
+    if (planned_add_site(&entry->plan->planned, app->name, app->settings.forward) != 0)
+        return site_refuse_memory(entry);
+    return app_append_warnings(&entry->warnings, server, app, app->settings.rooms.count, true) == 0 ||
+           app_refuse(entry->refusal, PROBLEM_STORAGE, "",
+                      "the server cannot check the application; try again later");
+}
+
 static bool plan_settings(struct site_entry *entry, const struct app_server *server, const struct app *before,
                           const struct app_edit *edit) {
     struct buf stored = {0};
@@ -73,21 +83,21 @@ static bool plan_settings(struct site_entry *entry, const struct app_server *ser
     bool same = str_equal(buf_str(&stored), buf_str(&edit->encoded));
     buf_free(&stored);
     if (before->settings.flags & ~edit->app.settings.flags & APP_UNIX)
-        entry->warning = HOSTS_KEEP_USERS HOST_COMMAND_DISCONNECT;
+        site_warn(entry, HOSTS_KEEP_USERS HOST_COMMAND_DISCONNECT);
     struct change change = {.kind = CHANGE_APP_MODIFY,
                             .uuid = before->uuid,
                             .expects = true,
                             .expected = before->version,
                             .value = buf_str(&edit->encoded)};
     return same || (note_differences(entry, server, before, &edit->app) &&
-                    site_add_step(entry, &change, "changed", NULL));
+                    site_add_step(entry, &change, "changed", NULL) && warn_of_app(entry, server, &edit->app));
 }
 
-static bool plan_secret(struct site_entry *entry, const struct app *before,
+static bool plan_secret(struct site_entry *entry, const struct app *before, const struct app *after,
                         const struct secret_digest *secret) {
     if (secret_equal(&before->secret, secret, sizeof *secret)) return true;
-    if (before->settings.flags & APP_UNIX && entry->warning == NULL)
-        entry->warning = HOSTS_KEEP_USERS HOST_COMMAND_NEW_SECRET;
+    if (before->settings.flags & after->settings.flags & APP_UNIX)
+        site_warn(entry, HOSTS_KEEP_USERS HOST_COMMAND_NEW_SECRET);
     site_note_text(entry, "client_secret", NULL);
     return site_add_step(entry,
                          &(struct change){.kind = CHANGE_APP_SECRET, .uuid = before->uuid, .token = *secret},
@@ -100,18 +110,13 @@ static bool needs_secret(const struct app_settings *settings) {
             settings->flags & (APP_DIRECTORY | APP_UNIX));
 }
 
-// Adapts a refusal of app_prepare to a file, whose output may end up in the logs of other programs.
-static bool reword(struct site_entry *entry) {
-    char detail[sizeof entry->refusal->detail];
-    memcpy(detail, entry->refusal->detail, sizeof detail);
-    const char *after_url = detail[0] == '"' ? strrchr(detail, '"') : NULL,
-               *advice = strstr(detail, "let Herald generate");
-    if (after_url != NULL && strcmp(entry->refusal->field, "backchannel_logout_uri") == 0)
-        return SITE_REFUSE(entry, "backchannel_logout_uri", "%s", after_url + strspn(after_url, "\": "));
-    if (advice != NULL && strcmp(entry->refusal->field, "client_secret") == 0)
-        return SITE_REFUSE(entry, "client_secret", "%.*screate one with: openssl rand -hex 32",
-                           (int)(advice - detail), detail);
-    return false;
+// The user can read whatever the application does with the account.
+static bool check_account(struct site_entry *entry, const struct app *before) {
+    struct account account;
+    if (value_member(entry->body, "account") == NULL) return true;
+    if (!site_find_account(entry, "account", &account)) return false;
+    return (before != NULL && uuid_equal(&before->settings.account, &account.uuid)) ||
+           site_gate_gain(entry, &account);
 }
 
 // `before` is NULL for a new application.
@@ -121,31 +126,31 @@ static bool plan_present(struct site_entry *entry, const struct app *before, str
     struct app_server server = app_server_describe(plan->server, plan->store, issuer);
     const struct app_request request = {.parser = entry->parser, .body = entry->body};
     struct change change = {.kind = CHANGE_APP_ADD};
-    struct account account;
     bool has_secret = value_member(entry->body, "client_secret") != NULL;
     server.planned = &plan->planned;
+    if (plan->makes_private) server.settings = &plan->server->when_private;
     (void)str_copy(entry->name, edit->app.name, sizeof edit->app.name);
-    if (value_member(entry->body, "account") != NULL && !site_find_account(entry, "account", &account))
+    if (!check_account(entry, before) || !app_prepare(&server, &request, edit, &change, entry->refusal))
         return false;
-    if (!app_prepare(&server, &request, edit, &change, entry->refusal)) return reword(entry);
     if (!has_secret && needs_secret(&edit->app.settings))
         return SITE_REFUSE(entry, "client_secret",
                            "this application needs a secret; supply its current secret, or create one with: "
                            "openssl rand -hex 32");
     if (before == NULL)
         return plan->apps++ < APPS_MOST
-                   ? site_add_step(entry, &change, "created", NULL)
+                   ? site_add_step(entry, &change, "created", NULL) && warn_of_app(entry, &server, &edit->app)
                    : SITE_REFUSE(entry, "", "the limit is %d applications; delete one first", APPS_MOST);
     if (strcmp(before->name, edit->app.name) != 0)
         return SITE_REFUSE(entry, "", "the name is the client ID, so its case cannot change; write %s",
                            before->name);
     return plan_settings(entry, &server, before, edit) &&
-           (!has_secret || plan_secret(entry, before, &change.token));
+           (!has_secret || plan_secret(entry, before, &edit->app, &change.token));
 }
 
 static bool plan_absent(struct site_entry *entry, const struct app *app) {
-    if (app->settings.flags & APP_UNIX) entry->warning = HOSTS_KEEP_USERS HOST_COMMAND_DISCONNECT;
+    if (app->settings.flags & APP_UNIX) site_warn(entry, HOSTS_KEEP_USERS HOST_COMMAND_DISCONNECT);
     entry->plan->apps--;
+    if (planned_add_site(&entry->plan->planned, app->name, "") != 0) return site_refuse_memory(entry);
     return site_add_step(entry, &(struct change){.kind = CHANGE_APP_DELETE, .uuid = app->uuid}, "deleted",
                          NULL);
 }

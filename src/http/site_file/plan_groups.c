@@ -119,6 +119,17 @@ static bool find_group(struct site_entry *entry, struct group *group) {
     return found == 1 || SITE_REFUSE(entry, "", GENERAL_HAS_ONLY_NOTIFY);
 }
 
+static bool change_membership(struct site_entry *entry, const struct group *group,
+                              const struct account *account, bool joins) {
+    struct change change = {.kind = joins ? CHANGE_MEMBER_ADD : CHANGE_MEMBER_REMOVE,
+                            .uuid = group->uuid,
+                            .member = account->uuid,
+                            .keeps_muted = joins};
+    if (!site_add_step(entry, &change, joins ? "added" : "removed", account->login)) return false;
+    return planned_add_membership(&entry->plan->planned, &group->uuid, account, joins) == 0 ||
+           site_refuse_memory(entry);
+}
+
 bool site_plan_member(struct site_entry *entry) {
     struct membership membership;
     struct account account;
@@ -129,10 +140,9 @@ bool site_plan_member(struct site_entry *entry) {
     if (site_is_marked(entry, "member", SITE_BYTES(key))) return true;
     int found = store_membership(entry->plan->store, &group.uuid, &account.uuid, &membership, &entry->err);
     if (found < 0) return site_refuse_storage(entry);
-    struct change change = {
-        .kind = CHANGE_MEMBER_ADD, .uuid = group.uuid, .member = account.uuid, .keeps_muted = true};
-    return site_mark(entry, "member", SITE_BYTES(key)) &&
-           (found == 1 || site_add_step(entry, &change, "added", account.login));
+    if (!site_mark(entry, "member", SITE_BYTES(key))) return false;
+    if (found == 1 || site_is_marked(entry, SITE_ONLY_DISABLED, SITE_BYTES(account.uuid))) return true;
+    return site_gate_gain(entry, &account) && change_membership(entry, &group, &account, true);
 }
 
 struct removal {
@@ -147,8 +157,7 @@ static bool remove_if_unlisted(const struct account *account, const struct membe
     const struct member_key key = {removal->group.uuid, account->uuid};
     (void)membership;
     if (site_is_marked(removal->entry, "member", SITE_BYTES(key))) return true;
-    struct change change = {.kind = CHANGE_MEMBER_REMOVE, .uuid = key.group, .member = key.account};
-    removal->planned = site_add_step(removal->entry, &change, "removed", account->login);
+    removal->planned = change_membership(removal->entry, &removal->group, account, false);
     return removal->planned;
 }
 

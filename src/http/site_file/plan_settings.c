@@ -48,6 +48,8 @@ static bool plan_value(struct site_entry *entry, struct change *change, struct b
     if (known != NULL && !permit(entry, known, buf_str(before), change->value)) return false;
     if (str_equal_text(entry->name, "herald.history.age"))
         plan->history_age_ms = known_setting_limit(known, change->value);
+    if (str_equal_text(entry->name, PRIVATE_SETTING))
+        plan->makes_private = private_value_is_on(change->value);
     if (entry->absent ? found == 0 : found == 1 && str_equal(buf_str(before), change->value)) return true;
     change->expects = true;
     change->expected = found == 1 ? stored.version : 0;

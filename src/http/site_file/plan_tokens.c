@@ -87,7 +87,7 @@ static bool plan_present(struct site_entry *entry, struct admin_token *before) {
         (before != NULL && !note_differences(entry, before, &change)))
         return false;
     bool has_expired = expiry_has_passed(change.extension.expires_ms, clock_wall_ms());
-    if (has_expired) entry->warning = "it has expired; write a later date, or absent: yes";
+    if (has_expired) site_warn(entry, "it has expired; write a later date, or absent: yes");
     if (before != NULL && !site_has_notes(entry)) return true;
     if (has_expired)
         return SITE_REFUSE(entry, "expires", "the date is in the past; write a later date, or absent: yes");

@@ -6,9 +6,9 @@
 #include "base/password.h"
 #include "http/directory/edit.h"
 #include "http/server_private.h"
+#include "lists/line_gate.h"
 #include "store/directory/account_expiry.h"
 #include "store/directory/attributes.h"
-#include "store/directory/privacy.h"
 
 struct user {
     bool exists;
@@ -17,25 +17,11 @@ struct user {
     char attributes[USER_LIST_SIZE]; // The change borrows this list.
 };
 
-// A visitor can register a login before the file creates it, and nothing tells the two persons apart.
-static bool permit_creator(struct site_entry *entry, const char *field, const struct account *account) {
-    enum creator creator = CREATOR_ADMIN;
-    if (entry->plan->allow_self_registered) return true;
-    if (store_creator(entry->plan->store, &account->uuid, &creator, &entry->err) < 0)
-        return site_refuse_storage(entry);
-    return (creator != CREATOR_SELF && creator != CREATOR_LINK) ||
-           SITE_REFUSE(entry, field,
-                       "the account %s is self-registered; if it belongs to the right person, add "
-                       "--allow-self-registered, "
-                       "or else delete it",
-                       account->login);
-}
-
 bool site_find_account(struct site_entry *entry, const char *field, struct account *account) {
     struct str login = value_member_text(entry->body, field);
     int found = planned_account(&entry->plan->planned, entry->plan->store, login, account, &entry->err);
     if (found < 0) return site_refuse_storage(entry);
-    if (found == 1) return permit_creator(entry, field, account);
+    if (found == 1) return true;
     if (login.len > 0 && memchr(login.ptr, ',', login.len) != NULL && strcmp(field, "login") == 0)
         return SITE_REFUSE(entry, field, "there is no such user; put a list into brackets, as in [ida, tom]");
     return SITE_REFUSE(entry, field,
@@ -77,25 +63,10 @@ static bool read_names(struct site_entry *entry, struct user *user) {
     return true;
 }
 
-// Refuses a case-folded address or login that another account has verified as its address.
-static bool check_address_is_free(struct site_entry *entry, const char *field, const char *fold) {
-    struct account owner;
-    int found = site_is_marked(entry, "released address", str_of(fold))
-                    ? 0
-                    : store_find_verified(entry->plan->store, fold, &owner, &entry->err);
-    if (found < 0) return site_refuse_storage(entry);
-    return (found == 0 && !site_is_marked(entry, "verified address", str_of(fold))) ||
-           SITE_REFUSE(
-               entry, field,
-               "this is the verified e-mail address of %s; change that user's address in an earlier run",
-               found == 1 ? owner.login : "another user in the file");
-}
-
 static bool read_email(struct site_entry *entry, struct user *user) {
     const struct value *email = value_member(entry->body, "email"),
                        *verified = value_member(entry->body, "email_verified");
     struct change *change = &user->change;
-    struct email former = {0};
     struct err err;
     if (verified != NULL && (email == NULL || (value_is_true(verified) && value_text(email).len == 0)))
         return SITE_REFUSE(entry, "email_verified",
@@ -103,16 +74,13 @@ static bool read_email(struct site_entry *entry, struct user *user) {
     if (email == NULL) return true;
     if (value_text(email).len > 0 && email_parse(value_text(email), &change->email, &err) != 0)
         return SITE_REFUSE(entry, "email", "%s", err.text);
-    (void)email_parse_stored(str_of(user->before.email), &former, &err);
-    bool was_verified = user->before.verified && strcmp(former.fold, change->email.fold) == 0;
+    bool was_verified =
+        user->before.verified && line_is_same_address(str_of(user->before.email), value_text(email));
     user->after.verified = change->verified = verified != NULL ? value_is_true(verified) : was_verified;
     memcpy(user->after.email, change->email.text, sizeof user->after.email);
     if (strcmp(user->before.email, user->after.email) != 0 || user->before.verified != user->after.verified)
         change->sets |= CHANGE_SETS_EMAIL;
-    if (was_verified && change->verified) return true;
-    if (user->before.verified && !site_mark(entry, "released address", str_of(former.fold))) return false;
-    return !change->verified || (check_address_is_free(entry, "email", change->email.fold) &&
-                                 site_mark(entry, "verified address", str_of(change->email.fold)));
+    return true;
 }
 
 static bool flag_or(const struct site_entry *entry, const char *field, bool unlisted) {
@@ -156,18 +124,34 @@ static bool keep_an_admin(struct site_entry *entry, const struct user *user) {
     return true;
 }
 
-static bool check_new_login(struct site_entry *entry, const struct login *login) {
-    struct uuid owner;
-    if (login_is_anonymous(login))
-        return SITE_REFUSE(entry, "", "this login is reserved; choose another login");
-    int reserved = store_former_owner(entry->plan->store, login->fold, &owner, &entry->err);
-    if (reserved < 0) return site_refuse_storage(entry);
-    if (reserved == 0) return check_address_is_free(entry, "", login->fold);
-    return SITE_REFUSE(
-        entry, "",
-        "the login is reserved, because its account was deleted or renamed; update the file, or free "
-        "the login with: herald app release %s",
-        login->name);
+// Users can rename themselves, and a refusal would leave such a leaver enabled. With the old name, the next run still
+// notices another person.
+static bool plan_only_disabling(struct site_entry *entry, struct user *user) {
+    const struct account *before = &user->before;
+    struct account after = *before;
+    after.disabled = true;
+    after.admin = before->admin && user->after.admin;
+    if (!site_extends(before, &user->after)) after.expires_ms = user->after.expires_ms;
+    user->after = after;
+    user->change =
+        (struct change){.kind = CHANGE_MODIFY, .uuid = after.uuid, .disabled = true, .is_admin = after.admin};
+    user->change.sets = (before->disabled ? 0u : CHANGE_SETS_DISABLED) |
+                        (after.admin != before->admin ? CHANGE_SETS_ADMIN : 0u);
+    user->change.extension.sets_expiry = after.expires_ms != before->expires_ms;
+    user->change.extension.expires_ms = after.expires_ms;
+    site_warn(
+        entry,
+        "the disabled account keeps its name and address and gets no group or role, because the entry could "
+        "mean another person; for the same person, change them with herald user modify");
+    return site_mark(entry, SITE_ONLY_DISABLED, SITE_BYTES(after.uuid));
+}
+
+static bool pass_gate(struct site_entry *entry, struct user *user) {
+    if (!site_gate_note_keys(entry, &user->after.uuid)) return false;
+    if (user->exists && flag_or(entry, "disabled", false) &&
+        site_gate_doubts_owner(entry, &user->before, &user->after) && !plan_only_disabling(entry, user))
+        return false;
+    return site_gate_user(entry, &user->before, &user->after, &user->change);
 }
 
 static bool create(struct site_entry *entry, struct user *user) {
@@ -194,21 +178,24 @@ static bool create(struct site_entry *entry, struct user *user) {
     return true;
 }
 
-static const char *warning_for(const struct site_entry *entry, const struct account *before,
-                               const struct account *after) {
-    if (before->disabled && !after->disabled)
-        return "remove disabled: no after this run, or every run enables the account again";
-    if (!before->disabled && after->disabled && before->admin)
-        return "this admin's outgoing webhooks are paused, and some access may remain; herald user disable "
-               "LOGIN lists it";
+static void warn_of_account(struct site_entry *entry, const struct account *before,
+                            const struct account *after) {
     if (!before->disabled && after->disabled)
-        return "some access may remain; herald user disable LOGIN lists it";
-    if (before->admin && !after->admin)
-        return "any outgoing webhook that this admin has configured is paused; check herald webhook list";
-    if (before->has_secret || value_member(entry->body, "password") == NULL) return NULL;
-    return "the account has no password, because initial-password applies only to a new user; use herald "
-           "user "
-           "link LOGIN";
+        site_warn(entry,
+                  before->admin
+                      ? "this admin's outgoing webhooks are paused, and some access may remain; herald "
+                        "user disable LOGIN lists it"
+                      : "some access may remain; herald user disable LOGIN lists it");
+    else if (before->admin && !after->admin)
+        site_warn(entry,
+                  "any outgoing webhook that this admin has configured is paused; check herald webhook list");
+    if (after->admin && value_member(entry->body, "admin") == NULL)
+        site_warn(entry, "stays an admin although the entry does not say so; write admin: yes or admin: no");
+    if (!before->has_secret && value_member(entry->body, "password") != NULL)
+        site_warn(
+            entry,
+            "the account has no password, because initial-password applies only to a new user; use herald "
+            "user link LOGIN");
 }
 
 static bool modify(struct site_entry *entry, struct user *user) {
@@ -226,7 +213,7 @@ static bool modify(struct site_entry *entry, struct user *user) {
     if (before->disabled != after->disabled) site_note_bool(entry, "disabled", before->disabled);
     if (before->expires_ms != after->expires_ms)
         site_note_text(entry, "expires", expiry_format(before->expires_ms, text));
-    entry->warning = warning_for(entry, before, after);
+    warn_of_account(entry, before, after);
     user->change.expects = true;
     user->change.expected = before->version;
     return !site_has_notes(entry) || site_add_step(entry, &user->change, "changed", NULL);
@@ -237,6 +224,8 @@ bool site_plan_user(struct site_entry *entry) {
     struct login *login = &user.change.login;
     if (login_parse(entry->name, login, &entry->err) != 0)
         return SITE_REFUSE(entry, "", "%s", entry->err.text);
+    if (login_is_anonymous(login))
+        return SITE_REFUSE(entry, "", "this login is reserved; choose another login");
     int found = store_find(entry->plan->store, login->fold, &user.before, NULL, &entry->err);
     if (found < 0) return site_refuse_storage(entry);
     user.exists = found == 1;
@@ -248,9 +237,9 @@ bool site_plan_user(struct site_entry *entry) {
     }
     user.change.kind = user.exists ? CHANGE_MODIFY : CHANGE_CREATE;
     user.change.uuid = user.after.uuid;
-    bool planned = (user.exists ? permit_creator(entry, "", &user.before) : check_new_login(entry, login)) &&
-                   read_names(entry, &user) && read_email(entry, &user) && read_rights(entry, &user) &&
-                   keep_an_admin(entry, &user) && (user.exists ? modify(entry, &user) : create(entry, &user));
+    bool planned = read_names(entry, &user) && read_email(entry, &user) && read_rights(entry, &user) &&
+                   pass_gate(entry, &user) && keep_an_admin(entry, &user) &&
+                   (user.exists ? modify(entry, &user) : create(entry, &user));
     // A refused user is known too, so that the entries that name it report only their own mistakes.
     if (!planned && !user.exists) user.after.bot = true;
     return planned_add_account(&entry->plan->planned, login->fold, &user.after) == 0

@@ -43,8 +43,8 @@ static bool read_incoming(struct site_entry *entry, struct hook *hook) {
                            "a webhook cannot post as a person or an admin; choose another login");
     if (!site_read_secret(entry, &digest)) return false;
     if (hook->bot.disabled)
-        entry->warning = "it cannot post, because its bot is disabled; see the login with herald webhook "
-                         "list, and use herald user enable";
+        site_warn(entry, "it cannot post, because its bot is disabled; see the login with herald webhook "
+                         "list, and use herald user enable");
     hook->after.bot = hook->bot.uuid;
     memcpy(hook->after.secret, digest.bytes, sizeof digest.bytes);
     return true;
@@ -154,8 +154,8 @@ static bool plan_present(struct site_entry *entry, struct hook *hook) {
     if (!read_fields(entry, hook)) return false;
     bool replaces = hook->exists && note_differences(entry, &hook->before.settings, &hook->after);
     if (hook->before.settings.pause != WEBHOOK_ACTIVE)
-        entry->warning =
-            "it stays paused; see the cause with herald webhook list, and use herald webhook resume";
+        site_warn(entry,
+                  "it stays paused; see the cause with herald webhook list, and use herald webhook resume");
     if (hook->exists && !site_has_notes(entry)) return true;
     if (hook->room.is_private)
         return SITE_REFUSE(

@@ -5,6 +5,7 @@
 
 #include "http/directory/planned.h"
 #include "http/site_file/site_plan.h"
+#include "lists/line_forecast.h"
 
 struct site_plan {
     const struct http_server *server;
@@ -16,6 +17,8 @@ struct site_plan {
 
     // These fields describe the database after the writes so far.
     struct planned planned;
+    struct line_forecast forecast;
+    bool makes_private;
     int admins; // enabled admins who have a password
     int apps, webhooks;
     uint64_t history_age_ms; // UINT64_MAX if there is no limit
@@ -25,14 +28,16 @@ struct site_entry {
     struct site_plan *plan;
     struct parser *parser; // holds the body
     struct str name;
+    uint64_t line; // in the file
     const struct value *body;
     bool absent; // The object is to be deleted.
     bool posts;  // A webhook names this user.
     struct app_refusal *refusal;
-    struct err err; // for lookups in the database
+    struct buf *explanation; // See site_plan_add.
+    struct err err;          // for lookups in the database
     struct json_writer *steps;
-    struct buf was; // the fields of `was` in the next step
-    const char *warning;
+    struct buf was;      // the fields of `was` in the next step
+    struct buf warnings; // Each ends with a newline.
 };
 
 typedef bool site_planner(struct site_entry *entry);
@@ -64,6 +69,8 @@ static inline bool site_has_notes(const struct site_entry *entry) {
     return entry->was.len > 0;
 }
 
+void site_warn(struct site_entry *entry, const char *warning);
+
 // --- what earlier entries have done ------------------------------------------------------------------------
 
 // A plan has named sets of values, such as the secrets that its entries use.
@@ -74,9 +81,28 @@ bool site_mark_once(struct site_entry *entry, const char *set, struct str value,
                     const char *detail);
 #define SITE_BYTES(object) ((struct str){(const char *)&(object), sizeof(object)})
 
+// --- site_gate.c: the accounts before and after the run -----------------------------------------------------
+
+// Call it for a user's entry before the other functions.
+bool site_gate_note_keys(struct site_entry *entry, const struct uuid *account);
+// Returns true if the entry could be about another person than the account's owner. It never refuses.
+bool site_gate_doubts_owner(const struct site_entry *entry, const struct account *before,
+                            const struct account *after);
+// Judges a user's entry, which `change` carries out. `before` is all zeros for a new account.
+bool site_gate_user(struct site_entry *entry, const struct account *before, const struct account *after,
+                    const struct change *change);
+// Judges a new group or application of an account from site_find_account, together with that user's entry.
+bool site_gate_gain(struct site_entry *entry, const struct account *after);
+
+static inline bool site_extends(const struct account *before, const struct account *after) {
+    return before->expires_ms != 0 && (after->expires_ms == 0 || after->expires_ms > before->expires_ms);
+}
+// The set of the UUIDs of doubtful accounts, which the run only disables.
+#define SITE_ONLY_DISABLED "only disabled"
+
 // --- values that several kinds of entry have ---------------------------------------------------------------
 
-// Finds a planned or stored account, and refuses one that is self-registered (plan_users.c).
+// Finds a planned or stored account (plan_users.c).
 bool site_find_account(struct site_entry *entry, const char *field, struct account *account);
 // Reads the field `expires`, and leaves *expires_ms if there is none.
 bool site_read_expiry(struct site_entry *entry, int64_t *expires_ms);

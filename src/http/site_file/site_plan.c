@@ -78,6 +78,10 @@ void site_note_bool(struct site_entry *entry, const char *field, bool was) {
     site_note_json(entry, field, was ? STR("true") : STR("false"));
 }
 
+void site_warn(struct site_entry *entry, const char *warning) {
+    if (buf_printf(&entry->warnings, "%s\n", warning) != 0) entry->steps->failed = true;
+}
+
 struct site_write *site_plan_take(struct site_plan *plan) {
     struct site_write *write = plan->refused ? NULL : plan->writes;
     store_close(plan->store);
@@ -203,19 +207,24 @@ static bool plan_entry(struct site_entry *entry, struct str kind) {
 }
 
 bool site_plan_add(struct site_plan *plan, struct parser *parser, const struct value *entry,
-                   struct json_writer *json, struct app_refusal *refusal) {
+                   struct json_writer *json, struct app_refusal *refusal, struct buf *explanation) {
+    uint64_t line = 1;
+    (void)text_parse_u64(value_member_text(entry, "line"), &line);
     struct site_entry reading = {.plan = plan,
                                  .parser = parser,
                                  .name = value_member_text(entry, "name"),
                                  .body = value_member(entry, "body"),
                                  .absent = value_is_true(value_member(entry, "absent")),
                                  .posts = value_is_true(value_member(entry, "posts")),
+                                 .line = line,
                                  .refusal = refusal,
+                                 .explanation = explanation,
                                  .steps = json};
     json_begin_array(json, "steps");
     bool planned = plan_entry(&reading, value_member_text(entry, "kind"));
     json_end_array(json);
-    if (reading.warning != NULL) json_put_text(json, "warning", reading.warning);
+    if (reading.warnings.len > 0) json_put_str(json, "warning", buf_str(&reading.warnings));
+    buf_free(&reading.warnings);
     buf_free(&reading.was);
     plan->refused |= !planned;
     return planned;
@@ -264,5 +273,6 @@ void site_plan_close(struct site_plan *plan) {
     }
     store_close(plan->store);
     planned_fini(&plan->planned);
+    line_forecast_fini(&plan->forecast);
     free(plan);
 }

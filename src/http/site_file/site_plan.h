@@ -31,16 +31,17 @@ struct site_plan *site_plan_open(const struct http_server *server, bool allow_se
                                  struct err *err);
 void site_plan_close(struct site_plan *plan); // accepts NULL
 
-// Plans one entry, {"kind":KIND,"name":NAME,"body":{...},"absent":BOOL,"posts":BOOL}, which `parser` holds.
+// Plans one entry, {"kind":KIND,"name":NAME,"line":N,"body":{...},"absent":BOOL,"posts":BOOL}, which `parser` holds.
 // site_plan.c lists the kinds. The client has made sure that no object has two entries. The function writes
 // these fields into the current JSON object, or returns false and fills `refusal`:
 //
 //   "steps":[{"action":"changed","was":{"name":"Ida R.","secret":null}},{"action":"added","member":"ida"}],
 //   "warning":"..."
 //
-// `was` has the former value of each changed field, or null if that value is confidential.
+// `was` has the former value of each changed field, or null if that value is confidential. `warning` has a line
+// for each warning. A refusal of the gate may not fit into `refusal`, so its whole text is also appended to `explanation`.
 bool site_plan_add(struct site_plan *plan, struct parser *parser, const struct value *entry,
-                   struct json_writer *json, struct app_refusal *refusal);
+                   struct json_writer *json, struct app_refusal *refusal, struct buf *explanation);
 
 // Removes the first write from the plan. Returns NULL if there is none, or if any entry was refused.
 struct site_write *site_plan_take(struct site_plan *plan);

@@ -114,7 +114,7 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
         return OUTCOME_FAILED;
     answer->account = account;
     store->meta.accounts++;
-    if (change->moved && former_login_drop(store, change->login.fold, err) < 0) return OUTCOME_FAILED;
+    if (former_login_follow_creation(store, change, err) != 0) return OUTCOME_FAILED;
     return reserved_end(store, change, err) < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
 }
 

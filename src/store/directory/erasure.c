@@ -45,7 +45,8 @@ static enum outcome delete_account(struct store *store, const struct change *era
                                     .at_ms = erasure->at_ms,
                                     .uuid = erasure->uuid,
                                     .strict = true,
-                                    .revised = true};
+                                    .revised = true,
+                                    .extension.remembers_login = erasure->extension.remembers_login};
     // This deletion has no admin behind it, so it refuses an admin's account.
     enum outcome outcome = store_apply(store, &deletion, &deleted, err);
     if (outcome == OUTCOME_FORBIDDEN) return answer_refuse(answer, outcome, ERASURE_OF_ADMIN);
@@ -88,7 +89,8 @@ enum outcome apply_user_erase(struct store *store, const struct change *change, 
     if (change->extension.erases_conversations &&
         retention_clear_conversations(store, &change->uuid, err) != 0)
         return OUTCOME_FAILED;
-    if (STORE_RUN(store, STATEMENT_ENDED_SESSIONS_ERASE, err, AS_ID(&change->uuid)) != 0)
+    if (STORE_RUN(store, STATEMENT_ENDED_SESSIONS_ERASE, err, AS_ID(&change->uuid)) != 0 ||
+        STORE_RUN(store, STATEMENT_FORMER_LOGINS_ERASE, err, AS_ID(&change->uuid)) != 0)
         return OUTCOME_FAILED;
     return blank_names(store, &change->uuid, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }

@@ -7,7 +7,8 @@
 //   3. It blanks the user's values in the change log and in stored responses. The events and the UUID stay.
 //      A response cannot have an empty login, so it gets the digits of the UUID.
 //   4. It removes the UUID and the address of a former admin from the histories of other accounts.
-// The outcome is FORBIDDEN for an admin's account, and DONE even for an unknown UUID. Reserved logins stay reserved.
+//   5. It forgets the user's former logins, unless they are reserved. The UUID stays recorded as deleted.
+// The outcome is FORBIDDEN for an admin's account, and DONE even for an unknown UUID.
 #pragma once
 
 #include "store/store.h"

@@ -78,5 +78,15 @@ int store_token_acts_for(struct store *store, const struct uuid *token, const st
 // Returns 1 and sets *refusal to a static text if they do, 0 if not, and -1 on error.
 int store_login_refusal(struct store *store, const struct login *login, const char **refusal,
                         struct err *err);
-// Finds the account, possibly deleted, for which a case-folded login is reserved. Returns 1, 0 or -1.
-int store_former_owner(struct store *store, const char *fold, struct uuid *owner, struct err *err);
+
+struct former_login {
+    char login[LOGIN_MAX_BYTES + 1];
+    struct uuid account; // It may be deleted.
+    bool reserved;       // No other account can get the login.
+};
+// Finds the account that has given up a case-folded login. Returns 1, 0 or -1.
+int store_former_login(struct store *store, const char *fold, struct former_login *former, struct err *err);
+// Returns 1 if the UUID is that of a deleted account and is not released, or else 0 or -1. `release` gets the login or
+// UUID to release. A deletion below batch level 28 is known only if it has reserved the login.
+int store_deleted_account(struct store *store, const struct uuid *uuid, char release[LOGIN_MAX_BYTES + 1],
+                          struct err *err);

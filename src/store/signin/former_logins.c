@@ -1,17 +1,19 @@
-// Protects the logins by which applications identify users.
+// Remembers the logins that accounts have given up, and the UUIDs of deleted accounts.
 //
 // While any application exists, only admins change logins. A login that is freed by a rename or a deletion then
 // stays reserved for the UUID that had it, until an admin releases it.
+//
+// With extension.remembers_login, the login is recorded without an application too. Such a row reserves nothing: it only
+// stops site files, and the next account with that login removes it. A deletion then also records the UUID, which
+// imports refuse. Releasing the account's last login, or the UUID itself, removes that record.
 #include "base/translatable.h"
 #include "store/signin/apps.h"
 #include "store/signin/signin_private.h"
 
 #include <string.h>
 
-struct former_login {
-    char login[LOGIN_MAX_BYTES + 1];
-    struct uuid account;
-};
+// Users can rename themselves while no application exists, so only the first renames of an account are recorded.
+#define RECORDED_RENAMES_MAX 20
 
 // Most servers have no former logins, so a batch of new accounts needs only one query. Returns 1, 0 or -1.
 static int may_have_former(struct store *store, struct err *err) {
@@ -26,7 +28,7 @@ static int may_have_former(struct store *store, struct err *err) {
     return store->former_logins == FORMER_LOGINS_SOME;
 }
 
-static int find_former(struct store *store, const char *fold, struct former_login *former, struct err *err) {
+int store_former_login(struct store *store, const char *fold, struct former_login *former, struct err *err) {
     int found = may_have_former(store, err);
     if (found != 1) return found;
     struct row row = ROW_BEGIN(store, STATEMENT_FORMER_LOGIN, AS_TEXT(fold));
@@ -34,14 +36,18 @@ static int find_former(struct store *store, const char *fold, struct former_logi
     if (found == 1 &&
         (!row_text(&row, 0, former->login, sizeof former->login) || !row_id(&row, 1, &former->account)))
         found = row_damaged(&row, err);
+    former->reserved = found == 1 && row_number(&row, 2) != 0;
     row_end(&row);
     return found;
 }
 
-int store_former_owner(struct store *store, const char *fold, struct uuid *owner, struct err *err) {
-    struct former_login former;
-    int found = find_former(store, fold, &former, err);
-    if (found == 1) *owner = former.account;
+int store_deleted_account(struct store *store, const struct uuid *uuid, char release[LOGIN_MAX_BYTES + 1],
+                          struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_DELETED_ACCOUNT, AS_ID(uuid));
+    int found = row_next(&row, err);
+    if (found == 1 && !row_text(&row, 0, release, LOGIN_MAX_BYTES + 1)) found = row_damaged(&row, err);
+    if (found == 1 && release[0] == '\0') uuid_format(uuid, release);
+    row_end(&row);
     return found;
 }
 
@@ -72,9 +78,9 @@ int store_login_refusal(struct store *store, const struct login *login, const ch
 enum outcome former_login_meet(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     struct former_login former;
-    int found = find_former(store, change->login.fold, &former, err);
+    int found = store_former_login(store, change->login.fold, &former, err);
     if (found < 0) return OUTCOME_FAILED;
-    if (found == 0 || memcmp(&former.account, &change->uuid, sizeof change->uuid) == 0) return OUTCOME_DONE;
+    if (found == 0 || !former.reserved || uuid_equal(&former.account, &change->uuid)) return OUTCOME_DONE;
     return refuse_with(answer, OUTCOME_TAKEN,
                        TRANSLATABLE("this login is reserved for the account that had it before; choose "
                                     "another login, or ask an admin to run herald app release LOGIN"));
@@ -82,25 +88,56 @@ enum outcome former_login_meet(struct store *store, const struct change *change,
 
 int former_login_keep(struct store *store, const struct change *change, const struct account *account,
                       const char *fold, struct err *err) {
-    int guarded = store_has_apps(store, err);
-    if (guarded <= 0) return guarded;
+    bool remembers = change->extension.remembers_login, deletes = change->kind == CHANGE_DELETE;
+    uint64_t revision = store->meta.clock + 1;
+    int reserves = store_has_apps(store, err);
+    if (reserves < 0 || (reserves == 0 && !remembers)) return reserves;
+    if (remembers && deletes &&
+        STORE_RUN(store, STATEMENT_DELETED_ACCOUNT_ADD, err, AS_ID(&account->uuid), AS_NATURAL(revision)) !=
+            0)
+        return -1;
     store->former_logins = FORMER_LOGINS_SOME;
-    return STORE_RUN(store, STATEMENT_FORMER_LOGIN_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_TEXT(fold),
-                     AS_TEXT(account->login), AS_ID(&account->uuid), AS_NUMBER(change->at_ms));
+    return STORE_RUN(store, STATEMENT_FORMER_LOGIN_ADD, err, AS_NATURAL(revision), AS_TEXT(fold),
+                     AS_TEXT(account->login), AS_ID(&account->uuid), AS_NUMBER(change->at_ms),
+                     remembers ? AS_NUMBER(reserves) : AS_NULL,
+                     reserves || deletes ? AS_NULL : AS_NUMBER(RECORDED_RENAMES_MAX));
 }
 
 int former_login_drop(struct store *store, const char *fold, struct err *err) {
-    int rc = STORE_RUN(store, STATEMENT_FORMER_LOGIN_DROP, err, AS_TEXT(fold));
-    return rc != 0 ? -1 : sqlite3_changes(store->db);
+    return STORE_RUN(store, STATEMENT_FORMER_LOGIN_DROP, err, AS_TEXT(fold));
+}
+
+int former_login_follow_creation(struct store *store, const struct change *change, struct err *err) {
+    struct former_login former;
+    int found = store_former_login(store, change->login.fold, &former, err);
+    if (found == 1 && (change->moved || !former.reserved))
+        found = former_login_drop(store, change->login.fold, err);
+    if (found < 0) return -1;
+    return change->moved ? STORE_RUN(store, STATEMENT_DELETED_ACCOUNT_DROP, err, AS_ID(&change->uuid)) : 0;
+}
+
+// The last login of an erased account is gone, and that of another deleted account may have a new owner.
+static enum outcome release_uuid(struct store *store, const struct login *text, struct answer *answer,
+                                 struct err *err) {
+    struct uuid uuid;
+    if (!uuid_parse(str_of(text->fold), &uuid)) return OUTCOME_ABSENT;
+    if (STORE_RUN(store, STATEMENT_DELETED_ACCOUNT_DROP, err, AS_ID(&uuid)) != 0) return OUTCOME_FAILED;
+    if (sqlite3_changes(store->db) == 0) return OUTCOME_ABSENT;
+    answer->account.uuid = uuid;
+    (void)str_copy(str_of(text->fold), answer->account.login, sizeof answer->account.login);
+    return OUTCOME_DONE;
 }
 
 enum outcome apply_login_release(struct store *store, const struct change *change, struct answer *answer,
                                  struct err *err) {
+    const char *fold = change->login.fold;
     struct former_login former;
     if (!admin_allows(change)) return OUTCOME_FORBIDDEN;
-    int found = find_former(store, change->login.fold, &former, err);
-    if (found == 1) found = former_login_drop(store, change->login.fold, err);
-    if (found != 1) return outcome_of(found, OUTCOME_ABSENT);
+    int found = store_former_login(store, fold, &former, err);
+    if (found == 0) return release_uuid(store, &change->login, answer, err);
+    if (found < 0 || STORE_RUN(store, STATEMENT_DELETED_ACCOUNT_RELEASE, err, AS_TEXT(fold)) != 0 ||
+        former_login_drop(store, fold, err) != 0)
+        return OUTCOME_FAILED;
     answer->account.uuid = former.account;
     (void)str_copy(str_of(former.login), answer->account.login, sizeof answer->account.login);
     return OUTCOME_DONE;

@@ -44,11 +44,12 @@ enum outcome login_permit(struct store *store, const struct change *change, cons
                           struct answer *answer, struct err *err);
 // Returns TAKEN if the change's login is reserved for another UUID, and otherwise DONE or FAILED.
 apply_function former_login_meet;
-// Records that the account gives up the login `fold`, if any application exists.
+// These three return 0 or -1. The first records that a MODIFY or DELETE makes the account give up the login `fold`.
 int former_login_keep(struct store *store, const struct change *change, const struct account *account,
                       const char *fold, struct err *err);
-// Ends the reservation of a login. Returns 1, 0 if there was none, or -1.
-int former_login_drop(struct store *store, const char *fold, struct err *err);
+int former_login_drop(struct store *store, const char *fold, struct err *err); // Forgets a login.
+// Forgets what a new account's login and UUID have been.
+int former_login_follow_creation(struct store *store, const struct change *change, struct err *err);
 
 // --- user_credentials.c ------------------------------------------------------------------------------------
 // Removes or suspends the credentials that do not survive the change's new password.

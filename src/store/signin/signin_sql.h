@@ -74,10 +74,21 @@
 #define SITE_PASSWORDS_MIGRATION                                                                             \
     "CREATE INDEX credentials_app ON credentials (data) WHERE " CREDENTIAL_IS_FOR_APP ";"
 
+// `reserved` is NULL in the rows that were written below batch level 28, which are all reserved. The migration fills in
+// nothing, because the nodes of a cluster run it at different revisions.
+#define DELETED_ACCOUNTS_MIGRATION                                                                           \
+    "ALTER TABLE former_logins ADD COLUMN reserved INTEGER;"                                                 \
+    "CREATE INDEX former_logins_uuid ON former_logins (uuid);"                                               \
+    "CREATE TABLE deleted_accounts ("                                                                        \
+    "  uuid BLOB NOT NULL PRIMARY KEY CHECK (length(uuid) = 16),"                                            \
+    "  freed INTEGER NOT NULL" /* the revision of the deletion, as in former_logins */                       \
+    ") STRICT, WITHOUT ROWID;"
+
 #define SIGNIN_DIGEST_QUERIES                                                                                \
     "SELECT * FROM apps ORDER BY created", "SELECT * FROM keys ORDER BY created, kind",                      \
         "SELECT * FROM credentials ORDER BY number", "SELECT * FROM token_scopes ORDER BY token",            \
-        "SELECT * FROM former_logins ORDER BY freed", "SELECT * FROM used_ids ORDER BY id"
+        "SELECT * FROM former_logins ORDER BY freed", "SELECT * FROM used_ids ORDER BY id",                  \
+        "SELECT * FROM deleted_accounts ORDER BY uuid"
 
 #define APP_ROW                                                                                              \
     "uuid, name, secret, secret_version, created, version, created_ms, modified_ms, settings FROM apps "
@@ -124,9 +135,22 @@
       "SELECT s.token, grp FROM tokens LEFT JOIN token_scopes s ON s.token = id WHERE id = ?1")              \
     X(TOKEN_SCOPE_ADD, false, "INSERT OR REPLACE INTO token_scopes VALUES (?1, ?2)")                         \
     X(TOKEN_SCOPE_DROP, false, "DELETE FROM token_scopes WHERE token = ?1")                                  \
-    X(FORMER_LOGIN, true, "SELECT login, uuid FROM former_logins WHERE fold = ?1")                           \
+    X(FORMER_LOGIN, true, "SELECT login, uuid, reserved IS NOT 0 FROM former_logins WHERE fold = ?1")        \
     X(FORMER_LOGIN_ANY, false, "SELECT 1 FROM former_logins LIMIT 1")                                        \
-    X(FORMER_LOGIN_ADD, false, "INSERT OR REPLACE INTO former_logins VALUES (?1, ?2, ?3, ?4, ?5)")           \
+    X(FORMER_LOGIN_ADD, false, /* ?7 limits the rows of the account, unless it is NULL. */                   \
+      "INSERT OR REPLACE INTO former_logins SELECT ?1, ?2, ?3, ?4, ?5, ?6 "                                  \
+      "WHERE ?7 IS NULL OR (SELECT count(*) FROM former_logins WHERE uuid = ?4) < ?7")                       \
+    X(FORMER_LOGINS_ERASE, false, "DELETE FROM former_logins WHERE uuid = ?1 AND reserved = 0")              \
+    X(DELETED_ACCOUNT, true,                                                                                 \
+      "SELECT ifnull(login, '') FROM deleted_accounts d LEFT JOIN former_logins USING (freed) WHERE d.uuid " \
+      "= ?1 "                                                                                                \
+      "UNION ALL SELECT login FROM former_logins WHERE uuid = ?1 AND reserved IS NULL "                      \
+      "AND NOT EXISTS (SELECT 1 FROM accounts WHERE uuid = ?1)")                                             \
+    X(DELETED_ACCOUNT_ADD, false, "INSERT OR REPLACE INTO deleted_accounts VALUES (?1, ?2)")                 \
+    X(DELETED_ACCOUNT_DROP, false, "DELETE FROM deleted_accounts WHERE uuid = ?1")                           \
+    X(DELETED_ACCOUNT_RELEASE, false,                                                                        \
+      "DELETE FROM deleted_accounts WHERE (uuid, freed) = (SELECT uuid, freed FROM former_logins WHERE "     \
+      "fold = ?1)")                                                                                          \
     X(FORMER_LOGIN_DROP, false, "DELETE FROM former_logins WHERE fold = ?1")                                 \
     X(KEYS, true,                                                                                            \
       "SELECT id, kind, created, signs_from_ms, withdrawn_ms, bytes FROM keys WHERE withdrawn_ms > ?1 "      \

@@ -69,15 +69,27 @@ async function encodingOf(file) {
   }
 }
 
+// A refusal may have two lines: advice that several users share, and the details, which begin with the username.
+
+/** @param {Line[]} lines */
+function groupByAdvice(lines) {
+  /** @type {Map<string, HTMLElement[]>} */
+  const groups = new Map([["", []]]);
+  for (const { line, login, why } of lines) {
+    const [first, details] = why.split("\n");
+    const advice = details ? first : "";
+    const words = details ? [name(details)] : [make("b", {}, name(login)), " ", name(why)];
+    groups.set(advice, [...(groups.get(advice) ?? []), make("li", {}, `Line ${line}: `, ...words)]);
+  }
+  return [...groups].flatMap(([advice, items]) => [
+    ...(advice ? [make("p", "small", `Refused, because ${advice}:`)] : []),
+    ...(items.length ? [make("ul", "small", ...items)] : []),
+  ]);
+}
+
 /** @param {Line[]} lines */
 const listed = (lines, file = "refused.csv") => [
-  make(
-    "ul",
-    "small",
-    ...lines
-      .slice(0, 20)
-      .map(({ line, login, why }) => make("li", {}, `Line ${line}: `, make("b", {}, name(login)), " ", name(why))),
-  ),
+  ...groupByAdvice(lines.slice(0, 20)),
   sheet(file, [["line", "login", "reason"], ...lines.map(({ line, login, why }) => [`${line}`, login, why])], "Download as CSV"),
 ];
 

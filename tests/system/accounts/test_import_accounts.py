@@ -91,7 +91,7 @@ def test_an_update_refuses_to_give_an_account_to_another_person(site):
     for flags in (["--update", "--dry-run"], ["--update"], ["--replace-groups", "--enable-listed"]):
         done = site.load(text, *flags)
         assert done.returncode == REFUSED and refused_lines(done) == {2, 3, 4}, done
-        assert f'{leaver}, "Ida Roth" to "Ivo Roth": refused' in done.stderr and "--reassign" in done.stderr
+        assert f'{leaver}, "Ida Roth" to "Ivo Roth" with more access' in done.stderr and "--reassign" in done.stderr
         assert leaver not in done.stdout
         assert [site.user(login) for login in (leaver, visitor, disabled)] == before
 
@@ -189,7 +189,7 @@ def test_a_new_name_with_a_new_group_and_no_address_is_refused_until_the_admin_d
     done, result = site.load(text, "--reassign"), site.api("POST", "/v1/import?reassign=true", text.encode())
     assert done.returncode == REFUSED and [site.user(same), site.user(leaver)] == before
     for why in done.stderr, result["lines"][0]["why"]:
-        assert "full name first" in why and "disable the account first" in why
+        assert f"herald user modify {same} --name 'Tim Aas'" in why and "--reassign --enable-listed" in why
     site.api("PATCH", f"/v1/identities/{before[0]['uuid']}", {"name": "Tim Aas"})
     site.api("PATCH", f"/v1/identities/{before[1]['uuid']}", {"disabled": True})
     assert site.load(text, "--reassign").returncode == DONE and site.groups(same) == site.groups(leaver) == {group}
@@ -309,6 +309,7 @@ def test_an_exported_admin_can_be_imported_as_an_ordinary_user(site):
     boss, _ = site.add_admin(), site.add_admin()
     line = site.run("lookup", boss, "--json").stdout
     assert control(site.server, command="admin_remove", login=boss)["ok"] and site.run("delete", boss).returncode == DONE
+    assert site.run("app", "release", boss).returncode == DONE
     assert "--columns admin=" in site.load(line, name="users.jsonl").stderr
     assert site.load(line, "--columns", "admin=", name="users.jsonl").returncode == DONE and "admin" not in site.user(boss)
 

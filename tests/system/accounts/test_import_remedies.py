@@ -70,8 +70,11 @@ def test_another_person_gets_a_new_account(site, name, group):
     login, address = pupil(site), f"{new_name()}@example.org"
     uuid, text = site.user(login)["uuid"], f"login,name,email,groups\n{login},{{}},{address},{group}\n"
     report = refusal(site, login, text.format(name), *YEARLY, "reassign")
-    assert "--reassign --enable-listed" in report and ("add the full name" in report) == (not name)
-    paste(site, report, "user disable")
+    assert "--reassign --enable-listed" in report and "with a full name" in report
+    if site.way == "command":
+        paste(site, report.replace("LOGIN", login), "user disable")
+    else:
+        site.modify(login, disabled=True)
     site.report(text.format("Jade Lin"), "reassign", "enable_listed")
     assert site.user(f"{login}.former1")["uuid"] == uuid and site.user(login)["email"] == address
     assert not site.signs_in(login, PASSWORD)
@@ -92,7 +95,7 @@ def test_a_reserved_login_is_refused_with_its_owner(site, deleted):
     text = f"login,name\n{login},Jon Lee\n"
     for options in [], ["reassign"]:
         report = refusal(site, login, text, *options)
-        assert ("a deleted user" if deleted else f"who is now {present};") in report
+        assert (f"{login}, deleted:" if deleted else f"{login}, renamed to {present}:") in report and "is reserved" in report
     paste(site, report, "app release")
     assert site.report(text) == "" and site.user(login)
 
@@ -153,7 +156,7 @@ def test_an_old_export_does_not_undo_a_marriage(site):
     login = pupil(site)
     _, text, _ = export(site, "CSV", [login])
     site.modify(login, name="Jon Berg", email="berg@example.org")
-    assert re.search("export the users again.*herald user modify", refusal(site, login, text, "reassign"))
+    assert re.search("(?s)export the users again.*herald user modify", refusal(site, login, text, "reassign"))
 
 
 def test_a_line_that_was_refused_before_an_interruption_stops_the_disabling(start, home, tmp_path):
@@ -192,8 +195,7 @@ def test_a_refusal_names_the_options_that_the_importer_has(site):
         assert '"Reassign accounts" and "Enable disabled users"' in report and "--passwords" not in report
         assert '"Reassign accounts"' in site.report(text.rstrip() + "5b", *YEARLY)
         return
-    assert "without --disable-missing and with --email-verified yes --reassign" in site.report(text, *YEARLY)
-    assert "without --disable-missing and with --reassign" in site.report(text, "update")
+    assert "without --disable-missing and with --reassign --enable-listed" in site.report(text, *YEARLY)
 
 
 def test_a_dry_run_says_how_to_keep_the_account_of_a_user_with_a_new_login(server, home, tmp_path):
@@ -255,3 +257,50 @@ def test_the_route_skips_a_foreign_bot_with_a_short_password(start, home, tmp_pa
     site = Importer("http", start(password_min=8), home, tmp_path)
     text = f"login,status,password\n{new_name()},Bot,"
     assert site.report(text + "short") == site.report(text)
+
+
+def test_corrected_spellings_need_no_command_and_the_advice_appears_once(site):
+    spellings = [("Rene Muller", "René Müller"), ("Anna Lena Koch", "Anna-Lena Koch"), ("Sean O'Neill", "Sean O’Neill")] * 10
+    corrected = {site.add(name=old): new for old, new in spellings}
+    others, group = [site.add(name="Jana Meier") for _ in range(25)], new_name()
+    names = corrected | dict.fromkeys(others, "Jonas Meier")
+    report = site.report("login,name,groups\n" + "".join(f"{login},{name},{group}\n" for login, name in names.items()), *YEARLY)
+    assert all((site.user(login)["name"], site.user(login)["groups"]) == (name, [group]) for login, name in corrected.items())
+    assert re.findall(r"herald user modify (\S+) --name 'Jonas Meier'\n", report) == others
+    assert site.way == "http" or report.count("for another person") == 1
+    # The manual's way to accept many checked names at once
+    text = "login,name,email,groups\n" + "".join(f"{login},Jonas Meier,{login}@example.org,{group}\n" for login in others)
+    site.report(text, "update", columns="groups=,email=,account_expires_at=")
+    assert "another person" not in site.report(text, *YEARLY) and site.user(others[-1])["groups"] == [group]
+
+
+def test_a_line_that_disables_a_user_keeps_the_name(site):
+    login = pupil(site)
+    assert "keeps its name" in site.report(f"login,name,disabled\n{login},Jade Lin,yes\n", "update")
+    assert (site.user(login)["name"], site.user(login)["disabled"]) == ("Jon Lee", True)
+
+
+@pytest.mark.parametrize("has_application", [False, True])
+def test_no_import_creates_the_uuid_of_a_deleted_account_until_it_is_released(site, start, has_application):
+    if not has_application:
+        site = Importer(site.way, start(), site.home, site.folder)
+    for removal, taken in (["delete"], False), (["erase", "--yes"], False), (["delete"], not has_application):
+        login, added = pupil(site), new_name()
+        uuid, (_, text, _) = site.user(login)["uuid"], export(site, "CSV", [login])
+        run(site, "user", *removal, login)
+        if taken:
+            site.add(login=login, name="Jon Lee")
+        for file in text.replace(f"\n{login},", f"\n{added},"), text:
+            report = refusal(site, login, file)
+            assert "the UUID of a deleted account" in report and not site.user(added)
+        assert (f"release {uuid}\n" in report) == (not has_application and (taken or "erase" in removal))
+        paste(site, report, "app release")
+        site.report(text.replace(f"\n{login},", f"\n{added},"))
+        assert site.user(added)["uuid"] == uuid
+
+
+def test_a_program_can_still_create_an_account_with_a_deleted_uuid(server, home, tmp_path):
+    site = Importer("http", server, home, tmp_path)
+    user = site.user(pupil(site))
+    run(site, "user", "delete", user["login"])
+    assert site.user(site.add(login=user["login"], uuid=user["uuid"]))["uuid"] == user["uuid"]

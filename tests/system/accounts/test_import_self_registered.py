@@ -1,6 +1,7 @@
 """An import gives a self-registered account access only with the admin's consent."""
 
 import json
+import re
 import sqlite3
 from contextlib import closing
 
@@ -38,10 +39,11 @@ class Site:
         return herald_run(self.home, "import", self.home / name, *words, HERALD_SERVERS=url(self.server), HERALD_TOKEN=self.token)
 
     def refusals(self, way, text, *options):
-        """Imports with options in the command's spelling, and returns the refusals as "line N: why"."""
+        """Imports with options in the command's spelling, and returns the refusals as "line N: details; advice"."""
         if way == "command":
             done = self.command(text, *options)
-            lines = [line.removeprefix("herald: ") for line in done.stderr.splitlines()
+            advice = "".join(re.findall(r"(?m)^herald: refused, because (.*):$", done.stderr))
+            lines = [f"{line.removeprefix('herald: ')}; {advice}" for line in done.stderr.splitlines()
                      if line.startswith("herald: line ") and " disabled, and this import " not in line]
             assert done.returncode == (REFUSED if lines else DONE), done.stderr
             return lines
@@ -49,7 +51,7 @@ class Site:
                  "--enable-listed": "enable_listed"}
         query = "".join(f"&{names[option]}=true" for option in options)
         result = self.ask("POST", f"/v1/import?file=a.csv{query}", text.encode())
-        return [f"line {one['line']}: {one['why']}" for one in result["lines"]]
+        return [f"line {one['line']}: {'; '.join(reversed(one['why'].splitlines()))}" for one in result["lines"]]
 
 
 @pytest.fixture
@@ -71,7 +73,7 @@ def test_a_group_that_an_application_admits_needs_the_flag(site, way):
     assert site.refusals(way, people("choir")) == []
     for options in (["--dry-run"], [], ["--update", "--dry-run"], ["--update"]):
         refusal, = site.refusals(way, people("Staff"), *options)
-        assert refusal.startswith("line 2: this account is self-registered, and the application mail admits the group Staff")
+        assert refusal.startswith("line 2: eve: the application mail admits the group Staff; the account is self-registered")
         assert FLAG in refusal and refusal.endswith("delete it")
     assert site.user("eve")["groups"] == ["choir"] and not site.user("eve").get("email")
     assert "staff" in site.user("bob")["groups"]

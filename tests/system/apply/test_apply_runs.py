@@ -34,7 +34,8 @@ def random_file(dice):
 
     def user(login):
         flags = {key: dice.random() < 0.3 for key in ("email-verified", "admin", "disabled")}
-        return {"name": version(login), "email": f"{version(login)}@example.org"} | flags | optional({"last-name": version("R")})
+        name = dice.choice([login, f"{login.title()}."])  # Another name would suggest another person.
+        return {"name": name, "email": f"{version(login)}@example.org"} | flags | optional({"last-name": version("R")})
 
     def app(name):
         claims = some({"name": "role", "value": version("role"), "group": groups[0]}, {"name": "mail", "from": "email"},
@@ -121,7 +122,8 @@ def test_a_visitor_who_registers_a_planned_login_during_the_run_gets_nothing(sta
     with halfway(start, site, file) as command:
         assert site.server.registers("ida", secret("visitor"))
     command.expect_exit(REFUSED)
-    assert "ida is self-registered" in command.err[0] and "applied only in part" in command.err[1]
+    assert "self-registered" in command.err[0] and "ida: it would become an admin" in command.err[1]
+    assert "applied only in part" in command.err[2]
     assert site.select("SELECT login FROM accounts WHERE admin") == []
 
 

@@ -38,14 +38,14 @@ def site(start, home):
 def test_each_change_by_hand_is_undone_and_printed(site):
     state = site.state()
     (token,) = control(site.server, command="token_list")["tokens"]
-    for command in ("settings set herald.name Away", f"settings set shop/key {secret('shop')}", "user modify tom --name Tommy",
+    for command in ("settings set herald.name Away", f"settings set shop/key {secret('shop')}", "user modify tom --name Tóm",
                     "admin add tom", "group options family --past joined", "group remove family tom", "group add family ida",
                     "app modify wiki --unset group --everyone", "app claim add wiki role 1", "app secret wiki",
                     "webhook delete alerts", f"admin token revoke {token['id']}"):
         site.by_hand(*command.split())
     assert site.converge(FILE) == [
         'setting herald.name: changed (was "Away")', "setting shop/key: changed",
-        'user tom: changed name (was "Tommy"), admin (was yes)',
+        'user tom: changed name (was "Tóm"), admin (was yes)',
         'group family: changed past (was "joined")', "group family: added tom", "group family: removed ida",
         'app wiki: changed group (was []), claims (was [{"name":"role","value":1}]), everyone (was yes)',
         "app wiki: changed client-secret", "webhook alerts: created", "token prometheus: created"]
@@ -67,7 +67,7 @@ def test_only_an_explicit_key_enables_a_user(site):
     site.by_hand("user", "disable", "tom", "monitoring")
     assert site.converge(FILE) == []
     assert "its bot is disabled" in site.attempt(FILE).stderr
-    assert site.converge({"users": {"tom": {"name": "Thomas", "expires": "2090-01-01"}}})
+    assert site.converge({"users": {"tom": {"name": "TOM", "expires": "2090-01-01"}}})
     assert not site.server.lets_in("tom", PASSWORD)
     done = site.attempt({"users": {"tom": {"disabled": False}}})
     assert done.stdout == "user tom: changed disabled (was yes)\nchanged 1\n" and "remove disabled: no" in done.stderr
@@ -103,23 +103,26 @@ def test_the_limit_on_applications_counts_the_existing_and_the_deleted_ones(site
 @pytest.mark.parametrize("command", ["delete tom", "modify tom --login thomas", "delete monitoring"])
 def test_no_account_is_created_with_a_reserved_login(site, command):
     site.by_hand("user", *command.split())
-    error, _ = site.refusal(FILE).splitlines()
-    assert "the login is reserved" in error
+    advice, error, _ = site.refusal(FILE).splitlines()
+    assert "the login is reserved" in advice
     site.by_hand(*error.split(": herald ")[-1].split())
     assert f"user {command.split()[1]}: created" in site.apply(FILE)
 
 
 @pytest.mark.parametrize("way", ["registration", "link"])
-def test_a_self_registered_account_is_refused_wherever_it_is_named(site, way):
+def test_a_self_registered_account_needs_the_option_only_to_gain_access(site, way):
     if way == "link":
         assert Link(Provider(site.server), approve=False).use("eve").status == 201
     else:
         assert site.server.registers("eve", PASSWORD)
-    assert "self-registered" in site.refusal({"webhooks": {"alerts": ALERTS | {"as": "eve"}}})
+    assert "cannot post as a person" in site.refusal({"webhooks": {"alerts": ALERTS | {"as": "eve"}}})
+    site.by_hand("user", "modify", "eve", "--expires", "2090-01-01")
+    assert site.converge({"users": {"eve": {"name": "Eve Eng", "email": "eve@example.org", "disabled": True}}})
     for file in ({"groups": {"family": {"members": ["EVE"]}}}, {"apps": {"wiki": WIKI | {"account": "eve"}}},
-                 {"users": {"eve": {"admin": True}}}):
-        assert "the account eve is self-registered" in site.refusal(file)
-        assert site.apply(file, "--allow-self-registered")
+                 {"users": {"eve": {"disabled": False}}}, {"users": {"eve": {"expires": "never"}}},
+                 {"users": {"eve": {"email": "eve@example.org", "email-verified": True}}}, {"users": {"eve": {"admin": True}}}):
+        assert re.search(r"is self-registered.* add --allow-self-registered.*\n.*: eve: ", site.refusal(file))
+        assert site.apply(file, "--allow-self-registered") and site.apply(file) == []
 
 
 def test_an_address_is_verified_only_together_with_the_address(site):
@@ -128,7 +131,7 @@ def test_an_address_is_verified_only_together_with_the_address(site):
     assert "email-verified: this needs the key email" in site.refusal({"users": {"tom": {"email-verified": True}}})
     site.apply({"users": {"tom": verified}})
     assert site.apply({"users": {"tom": {"email": "tom@example.org"}}}) == []
-    assert "the verified e-mail address of tom" in site.refusal({"users": {"ida": verified}})
+    assert "the account tom has this verified e-mail address" in site.refusal({"users": {"ida": verified}})
     assert site.converge({"users": {"tom": {"email": "new@example.org", "admin": False}, "ida": verified}})[0] == (
         'user tom: changed email (was "tom@example.org"), email-verified (was yes)')
 
@@ -216,13 +219,6 @@ def test_the_warnings_of_the_commands_are_printed(site):
     for login, keys, warning in (("monitoring", {"initial-password": PASSWORD}, "the account has no password"),
                                  ("ida", {"admin": False}, "any outgoing webhook"), ("tom", {"disabled": True}, "some access")):
         assert f"warning: user {login}: {warning}" in site.attempt({"users": {login: keys, "new": ADMIN}}).stderr
-
-
-def test_without_an_application_a_deleted_user_is_created_again_and_printed(start, home):
-    site, file = Site(start(), home), {"users": {"tom": None}}
-    site.apply(file)
-    site.by_hand("user", "delete", "tom")
-    assert site.apply(file) == ["user tom: created"]
 
 
 def test_a_file_cannot_contradict_the_option_private(start, home):

@@ -151,14 +151,15 @@ static void the_gate_refuses_plans_that_no_line_should_cause(void **state) {
     (void)state;
     const struct line_options update = {.update = true};
     struct line_plan made = plan(RENAMED, UPDATE);
-    assert_int_equal(line_gate(&made, &record, &account, &update).action, LINE_UPDATE);
-    assert_int_equal(line_gate(&made, &record, &account, &(struct line_options){0}).action, LINE_REFUSE);
+    const struct line_user user = line_user_of(&record);
+    assert_int_equal(line_gate(&made, &user, &account, &update).action, LINE_UPDATE);
+    assert_int_equal(line_gate(&made, &user, &account, &(struct line_options){0}).action, LINE_REFUSE);
     made.sets |= CHANGE_SETS_SECRET;
-    assert_int_equal(line_gate(&made, &record, &account, &update).action, LINE_REFUSE);
+    assert_int_equal(line_gate(&made, &user, &account, &update).action, LINE_REFUSE);
     made = (struct line_plan){.action = LINE_UPDATE, .renames = true, .verifies = true};
-    assert_int_equal(line_gate(&made, &record, &account, &update).action, LINE_REFUSE);
+    assert_int_equal(line_gate(&made, &user, &account, &update).action, LINE_REFUSE);
     made = (struct line_plan){.action = LINE_UPDATE, .renames = true, .enables = true};
-    assert_int_equal(line_gate(&made, &record, &account, &update).action, LINE_REFUSE);
+    assert_int_equal(line_gate(&made, &user, &account, &update).action, LINE_REFUSE);
 }
 
 static void an_export_does_not_extend_an_account_that_has_just_expired(void **state) {
@@ -255,7 +256,8 @@ static void a_forecast_follows_a_changed_address(void **state) {
     (void)state;
     struct line_forecast forecast = {0};
     struct line_plan moved = plan(MOVED, UPDATE | VERIFY | VERIFIED);
-    assert_int_equal(line_forecast_add(&forecast, &record, 7, &account, &moved, NULL), 0);
+    const struct line_user user = line_user_of(&record);
+    assert_int_equal(line_forecast_add(&forecast, &user, 7, &account, &moved, NULL), 0);
     assert_int_equal(line_forecast_claim(&forecast, STR("NEW@x.example")), 7);
     assert_true(line_forecast_is_freed(&forecast, STR("jon@x.example")));
     assert_false(line_forecast_is_freed(&forecast, STR("new@x.example")));

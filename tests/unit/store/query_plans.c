@@ -4,7 +4,8 @@
 
 // These tables have one row or a small limit.
 static bool is_small(const char *source) {
-    static const char *const prefixes[] = {"meta", "history", "apps", "webhooks", "(subquery"};
+    static const char *const prefixes[] = {"CONSTANT ROW", "meta",     "history",
+                                           "apps",         "webhooks", "(subquery"};
     for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
         if (strncmp(source, prefixes[i], strlen(prefixes[i])) == 0) return true;
     return false;
@@ -44,6 +45,7 @@ static void disabling_and_deleting_a_user_uses_indexes(void **state) {
         changes[i].machine = changes[i].strict = true;
         changes[i].revised = change_has_revised_rules(&changes[i]);
         changes[i].extension.recorded = change_can_be_recorded(&changes[i]);
+        changes[i].extension.remembers_login = change_can_free_login(&changes[i]);
         done(store, changes[i]);
     }
     for (unsigned i = 0; i < STATEMENT_END; i++)

@@ -109,11 +109,14 @@ static const struct account_table {
     {"blocks", DELETES, NOTHING},
     {"changes", NOTHING, UPDATES, .remains = "The events keep the UUID, so that mirrors can follow them."},
     {"credentials", DELETES, NOTHING},
+    {"deleted_accounts", NOTHING, NOTHING,
+     .remains = "The UUID stays, so that no import brings the account back.",
+     .not_exported = "It has no row for an existing account."},
     {"ended_sessions", NOTHING, DELETES},
     {"file_usage", DELETES, DELETES, .not_exported = "It only adds up `files`."},
     {"files", DELETES, DELETES},
     {"follows", DELETES, DELETES},
-    {"former_logins", NOTHING, NOTHING,
+    {"former_logins", NOTHING, DELETES,
      .remains = "A login stays reserved, so that no other user gets its rights in an application.",
      .not_exported = "The export has the earlier logins from the change log, until that is trimmed."},
     {"found", DELETES, NOTHING, .not_exported = "It is the search index of the login and the name."},
@@ -266,7 +269,7 @@ static void give_ann_everything(struct store *store) {
 // Applies a change, and leaves its effects in `uses`. Setting an authorizer makes SQLite compile each statement again
 // when it next runs.
 static void observe(struct store *store, struct change change) {
-    change.machine = true;
+    change.machine = change.extension.remembers_login = true;
     memset(uses, 0, sizeof uses);
     assert_int_equal(store_begin(store, NULL), 0);
     assert_int_equal(sqlite3_set_authorizer(store->db, note_use, NULL), SQLITE_OK);

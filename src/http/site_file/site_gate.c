@@ -1,0 +1,143 @@
+// Presents what a site file does to an account to the gate of imports (lists/line_gate.h). See site_entry.h.
+//
+// The sections of a file are planned one after the other. An account is therefore judged for its own entry, and again for
+// each group or application that it gains. Each time, the gate compares the stored account with the planned one.
+#include "http/site_file/site_entry.h"
+
+#include "http/directory/import_guard.h"
+#include "http/directory/import_reassign.h"
+#include "http/directory/import_update.h"
+#include "lists/line_gate.h"
+#include "lists/line_remedy.h"
+
+// These sets of a plan hold the UUIDs of accounts.
+#define HAS_NAME  "entry has a full name"
+#define HAS_PARTS "entry has a first or last name"
+#define POSTS     "a webhook posts as the account"
+#define REFUSED   "the gate has refused the account"
+
+static const struct line_options options = {.importer = IMPORTER_ADMIN, .update = true};
+
+// It points into the two accounts and into itself.
+struct comparison {
+    struct line_user user;
+    struct line_account account;
+    struct line_plan plan;
+    char joined_before[CHANGE_NAME_MAX + 1], joined_after[CHANGE_NAME_MAX + 1];
+};
+
+static bool is_in(const struct site_entry *entry, const char *set, const struct account *account) {
+    return site_is_marked(entry, set, SITE_BYTES(account->uuid));
+}
+
+// A first and last name do not replace a full name, but applications receive them, so they can suggest another person.
+static void compare_names(const struct site_entry *entry, const struct account *before,
+                          const struct account *after, struct comparison *out) {
+    if (is_in(entry, HAS_NAME, after)) {
+        out->user.name = str_of(after->name);
+    } else if (is_in(entry, HAS_PARTS, after)) {
+        user_list_join_name(str_of(before->attributes), out->joined_before, sizeof out->joined_before);
+        user_list_join_name(str_of(after->attributes), out->joined_after, sizeof out->joined_after);
+        if (out->joined_before[0] != '\0') out->account.name = str_of(out->joined_before);
+        out->user.name = str_of(out->joined_after);
+        out->user.name_parts = str_of(after->attributes);
+    }
+}
+
+// `before` is all zeros for a new account.
+static void compare(const struct site_entry *entry, const struct account *before, const struct account *after,
+                    struct comparison *out) {
+    *out = (struct comparison){.user = {.login = str_of(after->login),
+                                        .email = str_of(after->email),
+                                        .bot = is_in(entry, POSTS, after),
+                                        .declared_verified = true},
+                               .account = import_account(entry->plan->store, &(struct buf){0}, before)};
+    compare_names(entry, before, after, out);
+    bool stays_verified =
+        before->verified && after->verified && line_is_same_address(out->user.email, out->account.email);
+    out->plan = (struct line_plan){.action = uuid_is_nil(&before->uuid) ? LINE_CREATE : LINE_UPDATE,
+                                   .sets = before->disabled != after->disabled ? CHANGE_SETS_DISABLED : 0u,
+                                   .verifies = after->verified && !stays_verified,
+                                   .frees_address = before->verified && !stays_verified,
+                                   .enables = before->disabled && !after->disabled,
+                                   .promotes = after->admin && !before->admin,
+                                   .extends = site_extends(before, after),
+                                   .renames = line_is_other_name(out->user.name, &out->account),
+                                   .changes_address = line_is_other_address(out->user.email, &out->account)};
+}
+
+static bool refuse(struct site_entry *entry, const struct account *account, const char *why) {
+    if (!site_mark(entry, REFUSED, SITE_BYTES(account->uuid))) return false;
+    return buf_append_text(entry->explanation, why) == 0 ? SITE_REFUSE(entry, "", "%s", why)
+                                                         : site_refuse_memory(entry);
+}
+
+// `creation` is NULL for an existing account.
+static bool judge(struct site_entry *entry, const struct comparison *seen, const struct account *before,
+                  const struct account *after, const struct change *creation) {
+    struct site_plan *plan = entry->plan;
+    struct buf text = {0};
+    const struct line_plan verdict =
+        line_gate(&seen->plan, &seen->user, creation != NULL ? NULL : &seen->account, &options);
+    const char *why = NULL;
+    if (verdict.refusal == LINE_ADDRESS_TAKEN)
+        return SITE_REFUSE(entry, "email", "%s; %s, or change the other user's address in an earlier run",
+                           entry->err.text, verdict.why);
+    if (verdict.action == LINE_REFUSE) {
+        why = line_remedy(&verdict, &seen->user, &seen->account, READER_SITE_FILE, &text);
+        if (why == NULL) why = verdict.why;
+    } else if (creation != NULL) {
+        why = import_guard_login(plan->store, creation, true, &text);
+    } else if (!plan->allow_self_registered) {
+        why = import_guard_account(plan->store, before, &verdict, NULL, &text);
+    }
+    bool passes = why == NULL || refuse(entry, after, why);
+    buf_free(&text);
+    return passes;
+}
+
+bool site_gate_note_keys(struct site_entry *entry, const struct uuid *account) {
+    bool has_parts = false;
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++)
+        has_parts |= user_attributes[each].part_of_name &&
+                     value_member(entry->body, user_attributes[each].field) != NULL;
+    return (value_member(entry->body, "name") == NULL || site_mark(entry, HAS_NAME, SITE_BYTES(*account))) &&
+           (!has_parts || site_mark(entry, HAS_PARTS, SITE_BYTES(*account))) &&
+           (!entry->posts || site_mark(entry, POSTS, SITE_BYTES(*account)));
+}
+
+bool site_gate_doubts_owner(const struct site_entry *entry, const struct account *before,
+                            const struct account *after) {
+    struct comparison seen;
+    compare(entry, before, after, &seen);
+    return line_gate(&seen.plan, &seen.user, &seen.account, &options).refusal == LINE_UNCLEAR_OWNER;
+}
+
+bool site_gate_user(struct site_entry *entry, const struct account *before, const struct account *after,
+                    const struct change *change) {
+    struct site_plan *plan = entry->plan;
+    bool creates = change->kind == CHANGE_CREATE;
+    struct comparison seen;
+    compare(entry, before, after, &seen);
+    seen.plan.shares_address = seen.plan.verifies && import_address_is_taken(plan->store, &plan->forecast,
+                                                                             change, before, &entry->err);
+    if (!judge(entry, &seen, before, after, creates ? change : NULL)) return false;
+    if ((creates && !line_forecast_is_freed(&plan->forecast, seen.user.login) &&
+         import_check_conflicts(plan->store, change, NULL, &entry->err) != 0) ||
+        line_forecast_add(&plan->forecast, &seen.user, entry->line, &seen.account, &seen.plan, &entry->err) !=
+            0)
+        return SITE_REFUSE(entry, "", "%s; change that user's address in an earlier run", entry->err.text);
+    return true;
+}
+
+bool site_gate_gain(struct site_entry *entry, const struct account *after) {
+    struct comparison seen;
+    struct account before;
+    // One line for each user is enough, and the plan is not written anyway.
+    if (is_in(entry, REFUSED, after)) return true;
+    int found = store_find_uuid(entry->plan->store, &after->uuid, &before, NULL, &entry->err);
+    if (found != 1) return found == 0 || site_refuse_storage(entry);
+    compare(entry, &before, after, &seen);
+    seen.plan.joins = true;
+    return judge(entry, &seen, &before, after, NULL);
+}

@@ -1,0 +1,147 @@
+"""A site file hands no account to another person, brings no leaver back, and warns alike in a dry run. All names are invented."""
+
+import shlex
+
+import pytest
+from herald_harness.site_files import Site, secret
+
+PASSWORD = secret("password")
+CLIENT = {"redirect": "https://board.example/cb", "public": True}
+
+
+@pytest.fixture
+def site(start, home):
+    site = Site(start(), home)
+    mia = {"name": "Mia Weber", "email": "mia@example.org", "expires": "2090-01-01", "initial-password": PASSWORD}
+    site.apply({"users": {"mweber": mia}, "groups": {"staff": None, "office": None}})
+    return site
+
+
+def run_remedies(site, report):
+    """Runs the command at the end of each line that follows the advice."""
+    advice, *lines, _ = [line for line in report.splitlines() if "warning: " not in line]
+    assert advice.startswith("herald: refused, because ") and all("standard input: line " in line for line in lines), report
+    for line in lines:
+        site.by_hand(*shlex.split(line.split(": herald ")[-1]))
+    return lines
+
+
+def warnings(site, file, *options):
+    """Returns the warnings of a run, after it has checked that the dry run prints the same."""
+    dry, real = site.attempt(file, "--dry-run", *options), site.attempt(file, *options)
+    assert (real.returncode, dry.stdout) == (0, real.stdout), real
+    assert dry.stderr.removesuffix("herald: this was a dry run, so nothing was changed\n") == real.stderr
+    return real.stderr
+
+
+@pytest.mark.parametrize("name", [{"name": "Markus O'Weber"}, {"first-name": "Markus", "last-name": "Weber"}])
+@pytest.mark.parametrize("keys, sections", [
+    ({"admin": True, "expires": "never"}, {}), ({"expires": "2091-01-01"}, {}), ({"email": "markus@example.org"}, {}),
+    ({"email": "mia@example.org", "email-verified": True}, {}),
+    ({}, {"groups": {"staff": {"members": ["MWeber"]}, "office": {"members": ["mweber"]}}}),
+    ({}, {"apps": {"robot": {"account": "mweber", "client-secret": secret("robot")}}})],
+    ids=["role", "expiry", "address", "verification", "groups", "application"])
+def test_another_name_with_more_access_needs_the_printed_command(site, name, keys, sections):
+    file = {"users": {"mweber": name | keys}} | sections
+    (line,) = run_remedies(site, site.refusal(file))
+    assert '"Mia Weber" to "Markus ' in line
+    assert site.converge(file)
+
+
+def test_the_printed_commands_give_the_login_to_another_person(site):
+    pupil, file = site.user("mweber")["uuid"], {"users": {"mweber": {"name": "Markus Weber", "admin": True, "expires": "never"}}}
+    assert "herald user modify LOGIN --login NEW and then herald app release LOGIN" in site.refusal(file)
+    site.by_hand("user", "modify", "mweber", "--login", "mia")
+    site.by_hand("app", "release", "mweber")
+    assert site.converge(file) == ["user mweber: created"] and site.user("mia")["uuid"] == pupil
+
+
+def test_a_corrected_spelling_and_a_name_alone_need_no_command(site):
+    assert len(site.converge({"users": {"mweber": {"name": "Mía Weber"}}, "groups": {"staff": {"members": "mweber"}}})) == 2
+    assert len(site.converge({"users": {"mweber": {"name": "Mia Berg"}}, "groups": {"staff": {"members": "mweber"}}})) == 1
+
+
+def test_an_entry_without_a_name_cannot_bring_another_address_and_a_group(site):
+    file = {"users": {"mweber": {"email": "markus@example.org"}}, "groups": {"staff": {"members": "mweber"}}}
+    run_remedies(site, site.refusal(file))
+    assert site.converge(file) == ["group staff: added mweber"]
+
+
+def test_a_bot_gets_another_name_only_together_with_its_webhook(site):
+    hook = {"webhooks": {"alerts": {"to": "staff", "as": "robot", "webhook-secret": secret("alerts")}}}
+    site.apply(hook)
+    assert "for a bot" in site.refusal({"users": {"robot": {"name": "Rob Ott"}}})
+    assert site.converge({"users": {"robot": {"name": "Alerts"}}} | hook)
+
+
+def test_a_disabled_account_keeps_its_name_and_a_doubtful_entry_still_disables(site):
+    markus = {"name": "Markus Weber", "email": "markus@example.org", "expires": "never", "admin": True}
+    file = {"users": {"mweber": markus | {"disabled": True}}, "groups": {"staff": {"members": "mweber"}}}
+    before = site.user("mweber")
+    assert "keeps its name and address" in warnings(site, file)
+    assert site.converge(file) == []
+    assert site.user("mweber") | {"modified_at": ""} == before | {"disabled": True, "modified_at": ""}
+    assert site.state()["groups"]["staff"] == [None]
+    for keys in {}, {"disabled": False}:
+        assert "for a disabled account" in site.refusal({"users": {"mweber": {"name": "Markus Weber"} | keys}})
+
+
+@pytest.mark.parametrize("command", ["delete mweber", "modify mweber --login mia"])
+def test_a_former_login_is_refused_without_an_application(site, command):
+    file = {"users": {"MWeber": {"admin": True, "initial-password": PASSWORD}}, "groups": {"staff": {"members": "mweber"}}}
+    site.by_hand("user", *command.split())
+    (line,) = run_remedies(site, site.refusal(file))
+    assert ("deleted" if "delete" in command else "renamed to mia") in line
+    assert site.converge(file) == ["user MWeber: created", "group staff: added MWeber"]
+
+
+def test_the_record_stops_only_site_files_and_an_erasure_removes_it(site):
+    file = {"users": {"mweber": None}}
+    site.by_hand("user", "delete", "mweber")
+    assert site.server.registers("mweber", PASSWORD) and site.converge(file) == []
+    assert "remove the user from your lists of users and site files" in site.run("user", "erase", "mweber", "--yes").stderr
+    assert not site.select("SELECT * FROM former_logins")
+    assert site.converge(file) == ["user mweber: created"]
+
+
+def test_disabling_and_deleting_name_the_site_file(site):
+    for command in "disable mweber", "modify mweber --disabled yes", "delete mweber":
+        assert "if a site file or a list" in site.run("user", *command.split()).stderr
+
+
+def test_every_run_warns_once_about_the_key_that_enables(site):
+    file = {"users": {f"user{number}": {"disabled": False} for number in range(12)} | {"mweber": {"disabled": True}}}
+    for _ in range(2):
+        (warning,) = [line for line in warnings(site, file).splitlines() if "remove disabled: no" in line]
+        assert "user0, user1, " in warning and "user9 and 2 more;" in warning and "mweber" not in warning
+
+
+def test_an_admin_whose_entry_lacks_the_role_keeps_it_with_a_warning(site):
+    assert warnings(site, {"users": {"ida": {"admin": True}}}) == ""
+    assert "user ida: stays an admin although the entry does not say so" in warnings(site, {"users": {"ida": None}})
+    assert site.user("ida")["admin"]
+
+
+def test_the_warnings_about_an_application_describe_the_server_after_the_run(site):
+    def check(file, *options):
+        printed = warnings(site, file, *options).splitlines()
+        *_, name = file["apps"]
+        stored = [line for line in site.run("app", "show", name).stderr.splitlines() if "warning: " in line]
+        assert [line.replace(f"app {name}: ", "") for line in printed if f"app {name}: " in line] == stored
+        return "\n".join(stored)
+    assert site.server.registers("eve", PASSWORD)
+    assert "registration is open" in check({"apps": {"board": CLIENT | {"everyone": True, "stream": True}}})
+    assert "registration" not in check({"settings": {"herald.private": True}, "apps": {"board": CLIENT | {"everyone": True}}})
+    users = {"ann": None, "bob": {"email": "bob@example.org"}, "cat": {"disabled": True}, "dan": None}
+    rules = [{"name": "role", "value": 1, "group": "team"}, {"name": "role", "value": 2, "group": "team"}]
+    text = check({"users": users, "groups": {"team": {"members": ["ann", "bob", "cat", "eve", "mweber"]}},
+                  "apps": {"board": CLIENT | {"group": "team", "claims": rules, "stream": True, "room": "team"}}},
+                 "--allow-self-registered")
+    assert "2 users who can sign in have an unverified" in text and "2 users who can sign in have no e-mail" in text
+    assert "1 self-registered account, eve," in text and "never applies" in text
+    text = check({"users": {"bob": {"email": "bob@example.org", "email-verified": True}},
+                  "groups": {"team": {"members": ["ann", "bob"]}}, "apps": {"board": CLIENT | {"group": "team"}}})
+    assert text.count("\n") == 0 and "1 user who can sign in has no e-mail" in text
+    protected = {"forward": "https://files.example", "group": "team"}
+    assert "one protects the same site" in check({"apps": {"one": protected, "two": protected}})
+    assert "same site" not in check({"apps": {"one": {"absent": True}, "two": {"absent": True}, "three": protected}})
