@@ -1,13 +1,15 @@
 """Random lists and old exports, between renames and deletions, through `herald import` and through POST /v1/import.
 
 Both must give the same accounts. Each is also judged by its accounts before and after, because both could be wrong.
+The last test adds site files, sign-ups and erasures, with the generators and judges of herald_harness/list_story.py.
 """
 
+import contextlib
 import copy
 import csv
-import io
 import json
 import re
+from collections import Counter
 from types import SimpleNamespace
 
 import pytest
@@ -15,6 +17,7 @@ from herald_harness import Http, admin, control
 from herald_harness.command import DONE, herald_run, url
 from herald_harness.dice import new_dice
 from herald_harness.importer import flags_of
+from herald_harness.list_story import GAINS, Story, as_csv, by_login, play_round
 
 PASSWORD = "a long password"
 NAMES = [("Jon", "Lee"), ("Jade", "Lin"), ("Åsa", "Öst")]
@@ -26,14 +29,6 @@ UPDATES = {"update", "replace_groups", "enable_listed", "reassign"}
 COLUMNS = {"name": 0.7, "email": 0.8, "groups": 0.7, "disabled": 0.4, "email_verified": 0.3, "password": 0.4, "status": 0.3,
            "account_expires_at": 0.6}
 FIELDS = "login", "name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot", "has_password"
-
-
-def as_csv(lines):
-    out = io.StringIO()
-    writer = csv.DictWriter(out, list(lines[0]) if lines else ["login"])
-    writer.writeheader()
-    writer.writerows(lines)
-    return out.getvalue()
 
 
 class Site:
@@ -108,10 +103,6 @@ class Site:
 
     def groups(self):
         return sorted(one["name"] for one in self.ask("GET", "/v1/groups?limit=1000")["groups"])
-
-
-def by_login(accounts):
-    return {one["login"]: one for one in accounts.values()}
 
 
 def random_line(random, login, school, account):
@@ -290,3 +281,35 @@ def test_the_command_and_the_route_give_the_same_accounts_and_groups(start, home
             other.change(login, {"disabled": True})  # The route lacks that option.
         assert by_login(after[0]) == by_login(other.accounts())
         assert one.groups() == other.groups()
+
+
+def check_variety(stories, rounds):
+    """Every rule has been the only reason for a refusal, and enough lists were accepted."""
+    both = [f"{sign} with {gain}" for sign in ("name", "address") for gain in ("group", "enabling", "date")]
+    both += ["name with verification", "name with address", "name of a disabled account"]
+    only_files = [f"{sign} with {gain}" for sign in ("name", "address") for gain in ("admin", "application")]
+    only_files += [f"self-registered with {gain}" for gain in GAINS] + ["bot", "shared address"]
+    least = {f"file refused: {reason}": 1 for reason in both + only_files}
+    least |= {f"import refused: {reason}": 1 for reason in both if reason != "name with verification"}
+    least |= {f"file accepted: spelling with {gain}": 1 for gain in GAINS}
+    least |= {"file accepted": 35, "file accepted: only disabling": 6, "file accepted: application with warnings": 3,
+              "file accepted: self-registered without the option": 2, "import accepted: spelling with group": 1,
+              "advice: user modify": 4, "advice: app release": 2}
+    for_each = {"file refused: former login": 3, "import refused: deleted account": 2, "import refused: erased account": 3,
+                "import of a released account": 2}
+    for seen, numbers in (sum((story.seen for story in stories), Counter()), least), *((one.seen, for_each) for one in stories):
+        print(*sorted(seen.items()), "", sep="\n")
+        assert not {outcome: seen[outcome] for outcome, number in numbers.items() if seen[outcome] < number * rounds}
+
+
+@pytest.mark.parametrize("with_apps, rounds, seed", [
+    pytest.param(["always", "never"], 1, 1, id="short"),
+    pytest.param(["always", "never", "sometimes"], 4, None, id="long", marks=pytest.mark.long)])
+def test_no_site_file_or_import_hands_an_account_over_or_brings_one_back(start, home, with_apps, rounds, seed):
+    random, servers = new_dice(seed), [start(password_min=8, registers_per_minute=0) for _ in with_apps]
+    with contextlib.ExitStack() as stack:
+        stories = [Story(server, home, stack.enter_context(Http(server)), random, kind)
+                   for server, kind in zip(servers, with_apps, strict=True)]
+        for _ in range(rounds):
+            play_round(stories, random)
+    check_variety(stories, rounds)
