@@ -224,7 +224,9 @@ struct line_plan line_plan(const struct list_record *record, const struct line_a
                                               : plan_without_update(record, account, options);
     const struct line_user user = line_user_of(record);
     // A refusal would leave a leaver enabled. With the old name, the next import still notices another person.
-    if (account != NULL && !account->admin && (plan.renames || plan.changes_address) && disables(record) &&
+    // An admin is disabled only if the name is the sole doubt.
+    if (account != NULL && !(account->admin && (plan.joins || plan.changes_address)) &&
+        (plan.renames || plan.changes_address) && disables(record) &&
         line_gate(&plan, &user, account, options).refusal == LINE_UNCLEAR_OWNER)
         plan = plan_only_disabling(record, account, &plan);
     return line_gate(&plan, &user, account, options);

@@ -105,8 +105,8 @@ const char *line_remedy_former(struct str login, const char *holder, bool reserv
 
 const char *line_remedy_deleted(struct str login, const char *release, struct buf *out) {
     const char *advice =
-        "the line has the UUID of a deleted account; remove the line, or run the command below to "
-        "let that account return with its groups and its access to applications";
+        "the line has the UUID of a deleted account; remove the line; to let that user return with "
+        "the old groups, check that nobody else has the login now, and run the command below";
     return finish(out,
                   begin(out, advice, login) || add_command(out, "app release", str_of(release), STR("")));
 }

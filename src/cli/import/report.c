@@ -208,6 +208,8 @@ static void say_doubt(const struct list_doubt *doubt, const char *what) {
 enum exits work_report(struct import *import) {
     struct import_mark all = count_all(import);
     advice_say(&import->advice, NULL);
+    if (import->refused_earlier)
+        say("to see the lines that were refused before the interruption, use --dry-run");
     if (!import->api.args->passwords)
         say_doubt(&import->reader.no_password,
                   "the password is a placeholder (x, *, !, NULL, ********), so no password was set; set one "

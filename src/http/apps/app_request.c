@@ -350,7 +350,7 @@ bool app_explain(const struct answer *answer, struct app_refusal *refusal) {
     case OUTCOME_ABSENT:
         if (answer->kind == CHANGE_LOGIN_RELEASE)
             (void)app_refuse(refusal, PROBLEM_NO_RESERVATION, "",
-                             "this login is not reserved; check its spelling");
+                             "this login or UUID is not reserved, and needs no release; check its spelling");
         else
             (void)refuse_absent(refusal);
         return true;

@@ -130,15 +130,15 @@ static void warn_of_addresses(struct warnings *out, const struct app *app) {
     counts.app.settings.account = (struct uuid){0};
     counts.all =
         store_app_unverified(out->store, &app->settings, ACCOUNTS_EXAMINED, &counts.with_address, NULL);
-    out->failed |=
-        counts.all < 0 ||
-        planned_each_account(out->planned, out->store, count_planned_account, &counts, NULL) != 0 ||
-        (counts.all > 0 && store_count(out->store, &accounts, NULL) != 0);
+    out->failed |= counts.all < 0;
+    int left_out = planned_each_account(out->planned, out->store, count_planned_account, &counts, NULL);
+    out->failed |= left_out < 0 || (counts.all > 0 && store_count(out->store, &accounts, NULL) != 0);
+    bool is_exact = accounts <= ACCOUNTS_EXAMINED && left_out == 0;
     if (out->failed) return;
-    warn_of_users(out, counts.with_address, accounts <= ACCOUNTS_EXAMINED,
+    warn_of_users(out, counts.with_address, is_exact,
                   "an unverified e-mail address, which applications do not receive; mark it as verified "
                   "under Users in the web UI, or with herald user modify LOGIN --email-verified yes");
-    warn_of_users(out, counts.all - counts.with_address, accounts <= ACCOUNTS_EXAMINED,
+    warn_of_users(out, counts.all - counts.with_address, is_exact,
                   "no e-mail address; add one if the application requires it");
 }
 

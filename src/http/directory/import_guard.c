@@ -37,8 +37,13 @@ static const char *explain(int status, const struct account *account, const stru
 
 static int is_guarded(struct store *store, const struct account *account, struct err *err) {
     enum creator creator;
+    struct former_login former;
+    struct login login;
     int found = account->admin ? 0 : store_creator(store, &account->uuid, &creator, err);
-    return found == 1 ? creator == CREATOR_SELF || creator == CREATOR_LINK : found;
+    if (found != 1 || creator == CREATOR_SELF || creator == CREATOR_LINK) return found;
+    if (login_parse(str_of(account->login), &login, NULL) != 0) return 0;
+    found = store_former_login(store, login.fold, &former, err);
+    return found == 1 ? !uuid_equal(&former.account, &account->uuid) : found;
 }
 
 struct app_search {

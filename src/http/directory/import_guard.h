@@ -10,7 +10,8 @@
 #define IMPORT_GUARD_CODE "self_registered"
 
 // Keeps a list from giving access to a self-registered account. A visitor can register the login and the full name of a
-// future employee, and nothing in the file tells the two apart. Admins pass, and so do accounts from before Herald
+// future employee, and nothing in the file tells the two apart. The same holds for a user who has taken the former
+// login of another account by a rename. Admins pass, and so do accounts from before Herald
 // recorded who creates an account.
 //
 // With the `groups` of a line, only access to an existing application counts. A site file passes NULL, and then every

@@ -192,14 +192,16 @@ int planned_same_site(const struct planned *planned, struct store *store, const 
 int planned_each_account(const struct planned *planned, struct store *store, planned_visitor *each,
                          void *context, struct err *err) {
     struct account before;
+    unsigned members = 0;
     if (planned == NULL) return 0;
     for (const struct planned_object *object = planned->accounts; object != NULL; object = object->hh.next) {
         int found = store_find_uuid(store, &object->account.uuid, &before, NULL, err);
         if (found < 0 || each(found == 1 ? &before : NULL, &object->account, context) != 0) return -1;
     }
     for (const struct planned_membership *one = planned->memberships; one != NULL; one = one->hh.next) {
-        int found =
-            uuid_is_nil(&one->key.group) ? store_find_uuid(store, &one->key.account, &before, NULL, err) : 0;
+        if (!uuid_is_nil(&one->key.group)) continue;
+        if (members++ == PLANNED_MEMBERS_VISITED) return 1;
+        int found = store_find_uuid(store, &one->key.account, &before, NULL, err);
         if (found < 0 || (found == 1 && each(&before, &before, context) != 0)) return -1;
     }
     return 0;

@@ -40,7 +40,8 @@ int planned_same_site(const struct planned *planned, struct store *store, const 
                       char other[APP_NAME_MAX + 1], struct err *err);
 
 // Calls `each` for every account that has a planned entry or membership. `before` is NULL for a new account. Returns 0,
-// or -1 if the database or `each` fails.
+// 1 if it has left accounts out, or -1 if the database or `each` fails.
+#define PLANNED_MEMBERS_VISITED 1000u // of the accounts without an entry, because this runs on an event loop
 typedef int planned_visitor(const struct account *before, const struct account *after, void *context);
 int planned_each_account(const struct planned *planned, struct store *store, planned_visitor *each,
                          void *context, struct err *err);

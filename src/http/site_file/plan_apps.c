@@ -115,8 +115,13 @@ static bool check_account(struct site_entry *entry, const struct app *before) {
     struct account account;
     if (value_member(entry->body, "account") == NULL) return true;
     if (!site_find_account(entry, "account", &account)) return false;
-    return (before != NULL && uuid_equal(&before->settings.account, &account.uuid)) ||
-           site_gate_gain(entry, &account);
+    if (before != NULL && uuid_equal(&before->settings.account, &account.uuid)) return true;
+    if (site_is_marked(entry, SITE_ONLY_DISABLED, SITE_BYTES(account.uuid)))
+        return SITE_REFUSE(
+            entry, "account",
+            "this user's entry could mean another person; choose another account, or first change "
+            "the name and address with herald user modify");
+    return site_gate_gain(entry, &account);
 }
 
 // `before` is NULL for a new application.

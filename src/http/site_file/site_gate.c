@@ -30,16 +30,24 @@ static bool is_in(const struct site_entry *entry, const char *set, const struct 
     return site_is_marked(entry, set, SITE_BYTES(account->uuid));
 }
 
+static struct str join_for_applications(const struct account *account, char joined[CHANGE_NAME_MAX + 1]) {
+    const struct user_names names = {account->login, account->name, account->attributes};
+    char parts[USER_LIST_SIZE] = "";
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT && account->name[0] != '\0'; each++)
+        if (user_attributes[each].part_of_name)
+            user_list_add(parts, each, user_attribute_for_apps(&names, each));
+    user_list_join_name(str_of(parts), joined, CHANGE_NAME_MAX + 1);
+    return str_of(joined);
+}
+
 // A first and last name do not replace a full name, but applications receive them, so they can suggest another person.
 static void compare_names(const struct site_entry *entry, const struct account *before,
                           const struct account *after, struct comparison *out) {
     if (is_in(entry, HAS_NAME, after)) {
         out->user.name = str_of(after->name);
     } else if (is_in(entry, HAS_PARTS, after)) {
-        user_list_join_name(str_of(before->attributes), out->joined_before, sizeof out->joined_before);
-        user_list_join_name(str_of(after->attributes), out->joined_after, sizeof out->joined_after);
-        if (out->joined_before[0] != '\0') out->account.name = str_of(out->joined_before);
-        out->user.name = str_of(out->joined_after);
+        out->account.name = join_for_applications(before, out->joined_before);
+        out->user.name = join_for_applications(after, out->joined_after);
         out->user.name_parts = str_of(after->attributes);
     }
 }
@@ -110,6 +118,7 @@ bool site_gate_doubts_owner(const struct site_entry *entry, const struct account
                             const struct account *after) {
     struct comparison seen;
     compare(entry, before, after, &seen);
+    seen.plan.joins = true; // A later section may give the account a group.
     return line_gate(&seen.plan, &seen.user, &seen.account, &options).refusal == LINE_UNCLEAR_OWNER;
 }
 

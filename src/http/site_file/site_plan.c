@@ -223,7 +223,8 @@ bool site_plan_add(struct site_plan *plan, struct parser *parser, const struct v
     json_begin_array(json, "steps");
     bool planned = plan_entry(&reading, value_member_text(entry, "kind"));
     json_end_array(json);
-    if (reading.warnings.len > 0) json_put_str(json, "warning", buf_str(&reading.warnings));
+    if (reading.warnings.len > 0)
+        json_put_str(json, "warning", (struct str){reading.warnings.data, reading.warnings.len - 1});
     buf_free(&reading.warnings);
     buf_free(&reading.was);
     plan->refused |= !planned;

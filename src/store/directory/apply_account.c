@@ -171,7 +171,7 @@ static enum outcome rename_account(struct store *store, const struct change *cha
     if (outcome == OUTCOME_DONE && found == 0)
         outcome = login_meet(store, change, holding->account.created, err);
     if (outcome != OUTCOME_DONE) return outcome;
-    if (found == 0 && (former_login_drop(store, change->login.fold, err) < 0 ||
+    if (found == 0 && (former_login_follow_rename(store, change, err) != 0 ||
                        former_login_keep(store, change, &holding->account, holding->fold, err) != 0))
         return OUTCOME_FAILED;
     if (STORE_RUN(store, STATEMENT_RENAME, err, AS_NATURAL(holding->account.created),

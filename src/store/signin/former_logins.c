@@ -4,8 +4,9 @@
 // stays reserved for the UUID that had it, until an admin releases it.
 //
 // With extension.remembers_login, the login is recorded without an application too. Such a row reserves nothing: it only
-// stops site files, and the next account with that login removes it. A deletion then also records the UUID, which
-// imports refuse. Releasing the account's last login, or the UUID itself, removes that record.
+// stops site files, and the next account with that login removes it. If users rename themselves to the login, the row
+// stays, so that lists do not mistake them for its former owner. A deletion also records the UUID, which imports refuse.
+// Releasing the account's last login, or the UUID itself, removes that record.
 #include "base/translatable.h"
 #include "store/signin/apps.h"
 #include "store/signin/signin_private.h"
@@ -103,8 +104,16 @@ int former_login_keep(struct store *store, const struct change *change, const st
                      reserves || deletes ? AS_NULL : AS_NUMBER(RECORDED_RENAMES_MAX));
 }
 
-int former_login_drop(struct store *store, const char *fold, struct err *err) {
+static int former_login_drop(struct store *store, const char *fold, struct err *err) {
     return STORE_RUN(store, STATEMENT_FORMER_LOGIN_DROP, err, AS_TEXT(fold));
+}
+
+int former_login_follow_rename(struct store *store, const struct change *change, struct err *err) {
+    struct former_login former;
+    int found = store_former_login(store, change->login.fold, &former, err);
+    if (found != 1) return found;
+    bool stays = !admin_allows(change) && !uuid_equal(&former.account, &change->uuid);
+    return stays ? 0 : former_login_drop(store, change->login.fold, err);
 }
 
 int former_login_follow_creation(struct store *store, const struct change *change, struct err *err) {

@@ -47,8 +47,8 @@ apply_function former_login_meet;
 // These three return 0 or -1. The first records that a MODIFY or DELETE makes the account give up the login `fold`.
 int former_login_keep(struct store *store, const struct change *change, const struct account *account,
                       const char *fold, struct err *err);
-int former_login_drop(struct store *store, const char *fold, struct err *err); // Forgets a login.
-// Forgets what a new account's login and UUID have been.
+// These forget what the account's new login, and a new account's UUID, have been.
+int former_login_follow_rename(struct store *store, const struct change *change, struct err *err);
 int former_login_follow_creation(struct store *store, const struct change *change, struct err *err);
 
 // --- user_credentials.c ------------------------------------------------------------------------------------

@@ -280,6 +280,15 @@ def test_a_line_that_disables_a_user_keeps_the_name(site):
     assert (site.user(login)["name"], site.user(login)["disabled"]) == ("Jon Lee", True)
 
 
+def test_another_name_alone_does_not_keep_an_admin_enabled(start, home, tmp_path):
+    site = Importer("command", start(), home, tmp_path)
+    login = site.add(name="Ada Min")
+    run(site, "admin", "add", login)
+    (tmp_path / "a.csv").write_text(f"login,name,disabled\n{login},Ada Berg,yes\n")
+    run(site, "user", "import", tmp_path / "a.csv", "--update")
+    assert (site.user(login)["name"], site.user(login)["disabled"]) == ("Ada Min", True)
+
+
 @pytest.mark.parametrize("has_application", [False, True])
 def test_no_import_creates_the_uuid_of_a_deleted_account_until_it_is_released(site, start, has_application):
     if not has_application:

@@ -3,6 +3,7 @@
 import shlex
 
 import pytest
+from herald_harness import Http
 from herald_harness.site_files import Site, secret
 
 PASSWORD = secret("password")
@@ -59,6 +60,7 @@ def test_the_printed_commands_give_the_login_to_another_person(site):
 def test_a_corrected_spelling_and_a_name_alone_need_no_command(site):
     assert len(site.converge({"users": {"mweber": {"name": "Mía Weber"}}, "groups": {"staff": {"members": "mweber"}}})) == 2
     assert len(site.converge({"users": {"mweber": {"name": "Mia Berg"}}, "groups": {"staff": {"members": "mweber"}}})) == 1
+    assert len(site.converge({"users": {"mweber": {"first-name": "Mia"}}, "groups": {"office": {"members": "mweber"}}})) == 2
 
 
 def test_an_entry_without_a_name_cannot_bring_another_address_and_a_group(site):
@@ -82,6 +84,9 @@ def test_a_disabled_account_keeps_its_name_and_a_doubtful_entry_still_disables(s
     assert site.converge(file) == []
     assert site.user("mweber") | {"modified_at": ""} == before | {"disabled": True, "modified_at": ""}
     assert site.state()["groups"]["staff"] == [None]
+    robot = {"apps": {"robot": {"account": "mweber", "client-secret": secret("robot")}}}
+    assert "account: this user's entry could mean another person" in site.refusal(file | robot)
+    assert site.converge(file | {"users": {"mweber": {"email": "markus@example.org", "disabled": True}}}) == []
     for keys in {}, {"disabled": False}:
         assert "for a disabled account" in site.refusal({"users": {"mweber": {"name": "Markus Weber"} | keys}})
 
@@ -102,6 +107,18 @@ def test_the_record_stops_only_site_files_and_an_erasure_removes_it(site):
     assert "remove the user from your lists of users and site files" in site.run("user", "erase", "mweber", "--yes").stderr
     assert not site.select("SELECT * FROM former_logins")
     assert site.converge(file) == ["user mweber: created"]
+
+
+def test_a_user_who_takes_a_former_login_by_a_rename_counts_as_self_registered(site):
+    file = {"users": {"tom": {"name": "Tom Berg", "admin": True, "expires": "never"}}}
+    site.apply(file)
+    site.by_hand("user", "delete", "tom")
+    with Http(site.server) as http:
+        path = f"/v1/identities/{site.user('mweber')['uuid']}"
+        assert http.request("PATCH", path, {"login": "tom", "name": "Tom Berg"}, user=("mweber", PASSWORD)).status == 200
+    assert "tom: it would become an admin" in site.refusal(file)
+    site.by_hand("app", "release", "tom")
+    assert site.converge(file)
 
 
 def test_disabling_and_deleting_name_the_site_file(site):
@@ -142,6 +159,10 @@ def test_the_warnings_about_an_application_describe_the_server_after_the_run(sit
     text = check({"users": {"bob": {"email": "bob@example.org", "email-verified": True}},
                   "groups": {"team": {"members": ["ann", "bob"]}}, "apps": {"board": CLIENT | {"group": "team"}}})
     assert text.count("\n") == 0 and "1 user who can sign in has no e-mail" in text
+    logins = [f"pupil{number}" for number in range(1001)]
+    site.run("user", "import", "-", "--format", "csv", input="\n".join(["login", *logins]))
+    many = {"groups": {"pupils": {"members": logins}}, "apps": {"board": CLIENT | {"group": "pupils"}}}
+    assert "at least 1000 users who can sign in have no e-mail" in site.attempt(many, "--dry-run").stderr
     protected = {"forward": "https://files.example", "group": "team"}
     assert "one protects the same site" in check({"apps": {"one": protected, "two": protected}})
     assert "same site" not in check({"apps": {"one": {"absent": True}, "two": {"absent": True}, "three": protected}})

@@ -67,6 +67,16 @@ static void the_next_account_clears_a_recorded_login_but_not_the_uuid(void **sta
     assert_string_equal(to_release(store, BOB), "");
 }
 
+static void a_rename_by_the_user_keeps_the_record_of_another_account(void **state) {
+    struct store *store = without_application(state);
+    expect(store, remembered(change_renaming(BOB, "robert")), DONE);
+    expect(store, own(store, change_renaming(BOB, "bob"), BOB), DONE);
+    assert_string_equal(state_of(store, "bob"), "free");
+    expect(store, remembered(change_of(CHANGE_DELETE, BOB)), DONE);
+    expect(store, own(store, change_renaming(ANN, "bob"), ANN), DONE);
+    assert_string_equal(state_of(store, "bob"), "recorded");
+}
+
 static void only_the_last_login_releases_the_uuid(void **state) {
     struct store *store = store_of(state);
     expect(store, remembered(change_renaming(BOB, "bobby")), DONE);
@@ -134,6 +144,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(a_change_without_the_flag_records_nothing_without_an_application),
         TEST(the_next_account_clears_a_recorded_login_but_not_the_uuid),
+        TEST(a_rename_by_the_user_keeps_the_record_of_another_account),
         TEST(only_the_last_login_releases_the_uuid),
         TEST(an_account_that_returns_is_no_longer_deleted),
         TEST(an_erasure_keeps_only_reserved_logins_and_the_uuid),
