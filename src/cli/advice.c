@@ -32,8 +32,10 @@ static struct advice *find_or_add(struct advice **list, struct str text) {
 }
 
 bool advice_add(struct advice **list, uint64_t line, struct str refusal) {
-    struct str first;
-    if (!text_line(&refusal, &first) || refusal.len == 0) return false;
+    const char *end = refusal.len > 0 ? memrchr(refusal.ptr, '\n', refusal.len) : NULL;
+    if (end == NULL) return false;
+    const struct str first = {refusal.ptr, (size_t)(end - refusal.ptr)};
+    refusal = (struct str){end + 1, refusal.len - first.len - 1};
     struct refused_user *user = calloc(1, sizeof *user + refusal.len + 1);
     struct advice *advice = user != NULL ? find_or_add(list, first) : NULL;
     if (advice == NULL) {
@@ -61,7 +63,8 @@ void advice_say(struct advice **list, const char *file) {
     LL_SORT(*list, compare_advice);
     for (struct advice *advice; (advice = *list) != NULL; free(advice)) {
         *list = advice->next;
-        say("refused, because %s:", advice->text);
+        for (struct str rest = str_of(advice->text), line; text_line(&rest, &line);)
+            say("%s%.*s", line.ptr == advice->text ? "refused, because " : "  ", (int)line.len, line.ptr);
         for (struct refused_user *user; (user = advice->users) != NULL; free(user)) {
             advice->users = user->next;
             say("%s%sline %" PRIu64 ": %s", file != NULL ? file : "", file != NULL ? ": " : "", user->line,

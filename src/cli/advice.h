@@ -1,5 +1,5 @@
 // Collects the refusals of a list of users, and prints each piece of advice once, followed by one line for each user.
-// lists/line_remedy.h describes the two lines of such a refusal.
+// lists/line_remedy.h describes the lines of such a refusal.
 #pragma once
 
 #include "base/text.h"

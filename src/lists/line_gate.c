@@ -61,8 +61,8 @@ static const struct {
     const char *why;
 } refusals[] = {
     {NO_EXPORT | SAME_UUID, LINE_OLD_EXPORT,
-     "the line comes from an export, and its account no longer has this login; remove the line, or export "
-     "the users again; to import it anyway, empty its cells uuid and has_password; only if the export is "
+     "the line comes from an export, and its account no longer has this login\nremove the line, or export "
+     "the users again\nto import it anyway, empty its cells uuid and has_password\nonly if the export is "
      "from another server, import without --update and --disable-missing"},
     {PERSON, LINE_UNCLEAR_OWNER, "for a bot"},
     {ACTIVE, LINE_UNCLEAR_OWNER, "for a disabled account"},

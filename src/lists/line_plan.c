@@ -182,7 +182,9 @@ static struct line_plan plan_update(const struct list_record *record, const stru
         // The gate refuses the export of another account, for which the usual remedies would not work.
         if (record->exported ? has_other_uuid(record, account) : options->reassign && !account->admin)
             return plan_new(record, account, address_taken, options);
-        return refuse(LINE_OTHER_OWNER, account->bot ? "for a bot" : "with more access");
+        return refuse(LINE_OTHER_OWNER, account->bot        ? "for a bot"
+                                        : has_left(account) ? "for a disabled account"
+                                                            : "with another address and a new group");
     }
     if (account->admin && record->expires_ms != 0) return refuse(LINE_FORBIDDEN, LINE_ADMIN_EXPIRY);
 

@@ -3,12 +3,11 @@
 
 #include "base/shell_word.h"
 
-#define SAME_PERSON "for the same person, run the command below and try again"
-#define DOUBT       "the change could mean another person; " SAME_PERSON "; for another person, "
+#define SAME_PERSON "\nfor the same person, run the command below and try again"
+#define DOUBT       "the change could mean another person\nfor another person, "
 #define OTHER_OWNER                                                                                          \
-    "the account seems to belong to another person; " SAME_PERSON                                            \
-    "; for another person, use another login, or "
-#define REASSIGNS " to disable the account and create a new one"
+    "the account seems to belong to another person\nfor another person, use another login, or "
+#define REASSIGNS ", which disables the account and creates a new one"
 
 static const char *finish(struct buf *out, int status) {
     return status || buf_append(out, "", 1) ? "out of memory" : out->data;
@@ -32,23 +31,27 @@ static const char *advice_on_owner(const struct line_plan *plan, const struct li
                                    const struct line_account *account, enum line_reader reader) {
     // With an old export, the command would restore an old name, or give it to the login's next owner.
     if (user->exported)
-        return "the change could mean another person, and the export may be out of date; export the users "
-               "again, unless you have edited the line; " SAME_PERSON;
+        return "the change could mean another person, and the export may be out of date\n"
+               "export the users again, unless you have edited the line" SAME_PERSON;
     if (reader == READER_SITE_FILE)
-        return DOUBT "use another login, or free this one with herald user modify LOGIN --login NEW and "
-                     "then herald app release LOGIN";
+        return DOUBT "use another login\nif the account's owner has left, free the login with herald user "
+                     "modify LOGIN "
+                     "--login NEW --disabled yes --email '' and then herald app release LOGIN" SAME_PERSON;
     if (account->admin)
-        return DOUBT "use another login, because an import never gives an admin's account away";
+        return DOUBT "use another login, because an import never gives an admin's account away" SAME_PERSON;
     if (plan->refusal == LINE_OTHER_OWNER && reader == READER_WEB_UI)
-        return OTHER_OWNER "select \"Reassign accounts\" (--reassign)" REASSIGNS;
-    if (plan->refusal == LINE_OTHER_OWNER) return OTHER_OWNER "add --reassign" REASSIGNS;
+        return OTHER_OWNER
+            "import only such lines with \"Reassign accounts\" (--reassign)" REASSIGNS SAME_PERSON;
+    if (plan->refusal == LINE_OTHER_OWNER)
+        return OTHER_OWNER
+            "import only such lines with --reassign and without --disable-missing" REASSIGNS SAME_PERSON;
     // No option makes such a line reassign the login.
-    if (account->bot || user->disabled) return DOUBT "use another login";
+    if (account->bot || user->disabled) return DOUBT "use another login" SAME_PERSON;
     if (reader == READER_WEB_UI)
         return DOUBT "disable the account, and import only that line, with a full name, \"Reassign "
-                     "accounts\" and \"Enable disabled users\" (--reassign --enable-listed)";
+                     "accounts\" and \"Enable disabled users\" (--reassign --enable-listed)" SAME_PERSON;
     return DOUBT "run herald user disable LOGIN; then import only that line, with a full name, without "
-                 "--disable-missing and with --reassign --enable-listed";
+                 "--disable-missing and with --reassign --enable-listed" SAME_PERSON;
 }
 
 static int add_option(struct buf *options, const char *name, struct str value) {
@@ -90,13 +93,13 @@ const char *line_remedy(const struct line_plan *plan, const struct line_user *us
 
 // --- the refusals that need the database -------------------------------------------------------------------
 
+#define FORMER "\nremove that user from the file, or correct the login\nto create a new account, "
+
 const char *line_remedy_former(struct str login, const char *holder, bool reserved, struct buf *out) {
-    const char *advice = "the login belonged to a deleted or renamed user; remove that user from the file, "
-                         "or correct the login; to create a new account, run the command below";
+    const char *advice = "the login belonged to a deleted or renamed user" FORMER "run the command below";
     if (reserved)
-        advice = "the login is reserved for a deleted or renamed user; remove that user from the file, or "
-                 "correct the login; to create a new account, check that no application still has the old "
-                 "one, and run the command below";
+        advice = "the login is reserved for a deleted or renamed user" FORMER
+                 "check that no application still has the old one, and run the command below";
     return finish(out, begin(out, advice, login) ||
                            (holder != NULL ? buf_printf(out, ", renamed to %s", holder)
                                            : buf_append_text(out, ", deleted")) ||
@@ -105,15 +108,15 @@ const char *line_remedy_former(struct str login, const char *holder, bool reserv
 
 const char *line_remedy_deleted(struct str login, const char *release, struct buf *out) {
     const char *advice =
-        "the line has the UUID of a deleted account; remove the line; to let that user return with "
-        "the old groups, check that nobody else has the login now, and run the command below";
+        "the line has the UUID of a deleted account\nremove the line from the file\nto let that user "
+        "return with the old groups, check that nobody else has the login now, and run the command below";
     return finish(out,
                   begin(out, advice, login) || add_command(out, "app release", str_of(release), STR("")));
 }
 
 const char *line_remedy_self_registered(const char *login, const char *gain, struct buf *out) {
     const char *advice =
-        "the account is self-registered and would get more access; if it belongs to the right "
+        "the account is self-registered and would get more access\nif it belongs to the right "
         "person, add --allow-self-registered, or else delete it";
     return finish(out, begin(out, advice, str_of(login)) || buf_printf(out, ": %s", gain));
 }

@@ -1,9 +1,11 @@
 // Explains the refusals of the gate, with commands that the admin can paste.
 //
-// A refusal has two lines. The first is advice that does not depend on the user, so a caller prints it once for all
-// users who share it. The second begins with the login, and may end with a command:
+// A refusal has several lines. The last one begins with the login, and may end with a command. The others give the cause
+// and the advice. They do not depend on the user, so a caller prints them once for all users who share them:
 //
-//   the login is reserved for a deleted or renamed user; ...
+//   the login belonged to a deleted or renamed user
+//   remove that user from the file, or correct the login
+//   to create a new account, run the command below
 //   tim, deleted: herald app release tim
 //
 // Each function replaces the contents of `out` and returns that text, or returns "out of memory".

@@ -3,16 +3,19 @@
 
 #include "base/glyph.h"
 
-#define DIAERESIS 0x308
+#define DIAERESIS  0x308
+#define RING_ABOVE 0x30a
 
-// These lowercase letters have no Unicode decomposition. Each has its plain spelling, and that with umlauts written out.
+// A name is compared as case-folded letters. An ASCII capital among them is a letter that the other name may lack, so
+// that "muEller" matches both "muller" and "mueller".
+
+// These letters have no Unicode decomposition.
 static const struct {
     uint32_t letter;
-    const char *spellings[2];
+    const char *spelling;
 } plain_letters[] = {
-    {0x0e6, {"ae", "ae"}}, {0x0f0, {"d", "d"}}, {0x0f8, {"o", "oe"}},
-    {0x0fe, {"th", "th"}}, {0x111, {"d", "d"}}, {0x127, {"h", "h"}},
-    {0x131, {"i", "i"}},   {0x142, {"l", "l"}}, {0x153, {"oe", "oe"}},
+    {0x0e6, "ae"}, {0x0f0, "d"}, {0x0f8, "oE"}, {0x0fe, "th"}, {0x111, "dJ"},
+    {0x127, "h"},  {0x131, "i"}, {0x142, "l"},  {0x153, "oe"},
 };
 
 // The marks of other scripts are vowels, or make another consonant, so they still count.
@@ -23,43 +26,67 @@ static bool is_ignored(struct glyph glyph) {
     return is_accent || is_apostrophe || glyph.kind != GLYPH_SHOWN || glyph_is_punctuation(character);
 }
 
-static int write_letter(struct glyph glyph, bool writes_umlauts, struct buf *out) {
-    char bytes[GLYPH_MAX_BYTES];
-    if (writes_umlauts && glyph.character == DIAERESIS) return buf_append_text(out, "e");
+static int write_letter(struct glyph glyph, struct buf *out) {
+    char bytes[GLYPH_MAX_BYTES], previous = out->len > 0 ? out->data[out->len - 1] : ' ';
+    if (glyph.character == DIAERESIS && (previous == 'a' || previous == 'o' || previous == 'u'))
+        return buf_append_text(out, "E");
+    if (glyph.character == RING_ABOVE && previous == 'a') return buf_append_text(out, "A");
     for (size_t i = 0; i < sizeof plain_letters / sizeof *plain_letters; i++)
         if (glyph.character == plain_letters[i].letter)
-            return buf_append_text(out, plain_letters[i].spellings[writes_umlauts]);
+            return buf_append_text(out, plain_letters[i].spelling);
     return is_ignored(glyph) ? 0 : buf_append(out, bytes, glyph_encode(glyph.character, bytes));
 }
 
-static int write_letters(struct str name, bool writes_umlauts, struct buf *out) {
+static int write_letters(struct str name, struct buf *out) {
     struct buf compatible = {0}, folded = {0}, decomposed = {0};
     int status = normal_write(name, NORMAL_COMPATIBLE, &compatible) ||
                  normal_write(buf_str(&compatible), NORMAL_FOLDED, &folded) ||
                  normal_write(buf_str(&folded), NORMAL_DECOMPOSED, &decomposed);
     for (struct str rest = buf_str(&decomposed); rest.len > 0 && status == 0;) {
         struct glyph glyph = glyph_next(rest);
-        status = write_letter(glyph, writes_umlauts, out);
+        status = write_letter(glyph, out);
         rest = (struct str){rest.ptr + glyph.len, rest.len - glyph.len};
     }
+    status = status || buf_append(out, "", 1);
     buf_free(&compatible);
     buf_free(&folded);
     buf_free(&decomposed);
     return status;
 }
 
-static bool has_same_letters(struct str one, struct str other, bool writes_umlauts) {
-    struct buf first = {0}, second = {0};
-    bool same = write_letters(one, writes_umlauts, &first) == 0 &&
-                write_letters(other, writes_umlauts, &second) == 0 && first.len > 0 &&
-                str_equal(buf_str(&first), buf_str(&second));
-    buf_free(&first);
-    buf_free(&second);
-    return same;
+static bool is_optional(char letter) {
+    return letter >= 'A' && letter <= 'Z';
+}
+
+// Returns true if the name can leave out its next letter, and does better that way.
+static bool skips(const char *name, const char *other) {
+    int letter = *name - 'A' + 'a';
+    return is_optional(*name) && (*other != letter || name[1] == letter);
+}
+
+static bool has_same_letters(const char *one, const char *other) {
+    while (*one != '\0' || *other != '\0') {
+        if (skips(one, other)) {
+            one++;
+        } else if (skips(other, one)) {
+            other++;
+        } else if (*one == *other || is_optional(*one) || is_optional(*other)) {
+            one++;
+            other++;
+        } else {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool same_name(struct str one, struct str other) {
     if (str_equal(one, other)) return true;
-    return one.len > 0 && other.len > 0 &&
-           (has_same_letters(one, other, false) || has_same_letters(one, other, true));
+    struct buf first = {0}, second = {0};
+    bool same = one.len > 0 && other.len > 0 && write_letters(one, &first) == 0 &&
+                write_letters(other, &second) == 0 && first.len > 1 &&
+                has_same_letters(first.data, second.data);
+    buf_free(&first);
+    buf_free(&second);
+    return same;
 }

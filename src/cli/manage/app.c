@@ -563,7 +563,7 @@ static const struct cli_row subcommands[] = {
      .options = "--now",
      .more =
          "The new key starts signing after two days. The old key is withdrawn 30 days later.\n" CHANGES_APP},
-    {"release", "LOGIN", 1, 1, "free the login or UUID of a renamed or deleted user",
+    {"release", "LOGIN | UUID", 1, 1, "free the login or UUID of a renamed or deleted user",
      .request = &(const struct action){"login_release", "DELETE", "/v1/reserved-logins/", "", BODY_NONE,
                                        show_released},
      .more = "Such a login is reserved because applications may identify the user by it.\n" CHANGES_APP,

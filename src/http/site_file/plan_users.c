@@ -189,6 +189,9 @@ static void warn_of_account(struct site_entry *entry, const struct account *befo
     else if (before->admin && !after->admin)
         site_warn(entry,
                   "any outgoing webhook that this admin has configured is paused; check herald webhook list");
+    if (after->disabled && !entry->posts && value_member(entry->body, "disabled") == NULL)
+        site_warn(entry, "stays disabled although the entry does not say so; write disabled: yes, or use "
+                         "herald user enable");
     if (after->admin && value_member(entry->body, "admin") == NULL)
         site_warn(entry, "stays an admin although the entry does not say so; write admin: yes or admin: no");
     if (!before->has_secret && value_member(entry->body, "password") != NULL)

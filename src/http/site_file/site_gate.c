@@ -87,16 +87,15 @@ static bool judge(struct site_entry *entry, const struct comparison *seen, const
     struct buf text = {0};
     const struct line_plan verdict =
         line_gate(&seen->plan, &seen->user, creation != NULL ? NULL : &seen->account, &options);
-    const char *why = NULL;
-    if (verdict.refusal == LINE_ADDRESS_TAKEN)
+    // A renamed user usually still has the entry's address, so the former login is the better explanation.
+    const char *why = creation != NULL ? import_guard_login(plan->store, creation, true, &text) : NULL;
+    if (why == NULL && verdict.refusal == LINE_ADDRESS_TAKEN)
         return SITE_REFUSE(entry, "email", "%s; %s, or change the other user's address in an earlier run",
                            entry->err.text, verdict.why);
-    if (verdict.action == LINE_REFUSE) {
+    if (why == NULL && verdict.action == LINE_REFUSE) {
         why = line_remedy(&verdict, &seen->user, &seen->account, READER_SITE_FILE, &text);
         if (why == NULL) why = verdict.why;
-    } else if (creation != NULL) {
-        why = import_guard_login(plan->store, creation, true, &text);
-    } else if (!plan->allow_self_registered) {
+    } else if (creation == NULL && !plan->allow_self_registered) {
         why = import_guard_account(plan->store, before, &verdict, NULL, &text);
     }
     bool passes = why == NULL || refuse(entry, after, why);

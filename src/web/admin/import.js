@@ -69,20 +69,20 @@ async function encodingOf(file) {
   }
 }
 
-// A refusal may have two lines: advice that several users share, and the details, which begin with the username.
+// A refusal may have several lines: a cause and advice that several users share, and last the details, which begin with the username.
 
 /** @param {Line[]} lines */
 function groupByAdvice(lines) {
   /** @type {Map<string, HTMLElement[]>} */
   const groups = new Map([["", []]]);
   for (const { line, login, why } of lines) {
-    const [first, details] = why.split("\n");
-    const advice = details ? first : "";
+    const end = why.lastIndexOf("\n");
+    const [advice, details] = end < 0 ? ["", ""] : [why.slice(0, end), why.slice(end + 1)];
     const words = details ? [name(details)] : [make("b", {}, name(login)), " ", name(why)];
     groups.set(advice, [...(groups.get(advice) ?? []), make("li", {}, `Line ${line}: `, ...words)]);
   }
   return [...groups].flatMap(([advice, items]) => [
-    ...(advice ? [make("p", "small", `Refused, because ${advice}:`)] : []),
+    ...(advice ? [make("p", {}, `Refused, because ${advice.replace(/\n(.)/g, (_, first) => `. ${first.toUpperCase()}`)}.`)] : []),
     ...(items.length ? [make("ul", "small", ...items)] : []),
   ]);
 }

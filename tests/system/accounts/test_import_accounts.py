@@ -91,7 +91,7 @@ def test_an_update_refuses_to_give_an_account_to_another_person(site):
     for flags in (["--update", "--dry-run"], ["--update"], ["--replace-groups", "--enable-listed"]):
         done = site.load(text, *flags)
         assert done.returncode == REFUSED and refused_lines(done) == {2, 3, 4}, done
-        assert f'{leaver}, "Ida Roth" to "Ivo Roth" with more access' in done.stderr and "--reassign" in done.stderr
+        assert f'{leaver}, "Ida Roth" to "Ivo Roth" with another address' in done.stderr and "--reassign" in done.stderr
         assert leaver not in done.stdout
         assert [site.user(login) for login in (leaver, visitor, disabled)] == before
 

@@ -85,9 +85,9 @@ def test_the_command_names_the_commands_for_an_unclear_line(server, home, disabl
     site.ask("POST", "/v1/identities", {"login": login, "name": "Ida", "disabled": disabled})
     (home / "a.csv").write_text(f"login,name,groups\n{login},Ivo,{'' if disabled else new_name()}\n")
     why = herald_run(home, "import", home / "a.csv", "--update", HERALD_SERVERS=url(server), HERALD_TOKEN=site.token).stderr
-    advice, line = why.splitlines()
-    assert "could mean another person; for the same person, run the command below" in advice
-    assert "herald user disable LOGIN;" in advice and advice.endswith("--reassign --enable-listed:")
+    cause, other, same, line = why.splitlines()
+    assert cause.endswith("could mean another person") and "for the same person, run the command below" in same
+    assert "herald user disable LOGIN;" in other and other.endswith("--reassign --enable-listed")
     assert line.endswith(f": herald user modify {login} --name Ivo") and ("for a disabled account" in line) == disabled
 
 

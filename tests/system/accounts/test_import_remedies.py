@@ -280,6 +280,14 @@ def test_a_line_that_disables_a_user_keeps_the_name(site):
     assert (site.user(login)["name"], site.user(login)["disabled"]) == ("Jon Lee", True)
 
 
+def test_a_file_of_logins_disables_the_missing_users_and_changes_no_group(start, home, tmp_path):
+    site = Importer("command", start(), home, tmp_path)
+    teacher, leaver = site.add(name="Tom Berg"), site.add()
+    run(site, "group", "add", "staff", teacher)
+    site.report(f"login\n{teacher}\n", "disable_missing", "yes")
+    assert site.user(leaver)["disabled"] and site.user(teacher)["groups"] == ["staff"] and "disabled" not in site.user(teacher)
+
+
 def test_another_name_alone_does_not_keep_an_admin_enabled(start, home, tmp_path):
     site = Importer("command", start(), home, tmp_path)
     login = site.add(name="Ada Min")

@@ -42,7 +42,7 @@ class Site:
         """Imports with options in the command's spelling, and returns the refusals as "line N: details; advice"."""
         if way == "command":
             done = self.command(text, *options)
-            advice = "".join(re.findall(r"(?m)^herald: refused, because (.*):$", done.stderr))
+            advice = "; ".join(re.findall(r"(?m)^herald: (?:refused, because|  ) ?(.*)", done.stderr))
             lines = [f"{line.removeprefix('herald: ')}; {advice}" for line in done.stderr.splitlines()
                      if line.startswith("herald: line ") and " disabled, and this import " not in line]
             assert done.returncode == (REFUSED if lines else DONE), done.stderr
@@ -51,7 +51,8 @@ class Site:
                  "--enable-listed": "enable_listed"}
         query = "".join(f"&{names[option]}=true" for option in options)
         result = self.ask("POST", f"/v1/import?file=a.csv{query}", text.encode())
-        return [f"line {one['line']}: {'; '.join(reversed(one['why'].splitlines()))}" for one in result["lines"]]
+        return [f"line {one['line']}: {'; '.join([parts[-1], *parts[:-1]])}"
+                for one in result["lines"] for parts in [one["why"].splitlines()]]
 
 
 @pytest.fixture

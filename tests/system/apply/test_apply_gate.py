@@ -1,5 +1,6 @@
 """A site file hands no account to another person, brings no leaver back, and warns alike in a dry run. All names are invented."""
 
+import re
 import shlex
 
 import pytest
@@ -20,7 +21,7 @@ def site(start, home):
 
 def run_remedies(site, report):
     """Runs the command at the end of each line that follows the advice."""
-    advice, *lines, _ = [line for line in report.splitlines() if "warning: " not in line]
+    advice, *lines, _ = [line for line in report.splitlines() if not line.startswith(("herald: warning: ", "herald:   "))]
     assert advice.startswith("herald: refused, because ") and all("standard input: line " in line for line in lines), report
     for line in lines:
         site.by_hand(*shlex.split(line.split(": herald ")[-1]))
@@ -50,11 +51,16 @@ def test_another_name_with_more_access_needs_the_printed_command(site, name, key
 
 
 def test_the_printed_commands_give_the_login_to_another_person(site):
-    pupil, file = site.user("mweber")["uuid"], {"users": {"mweber": {"name": "Markus Weber", "admin": True, "expires": "never"}}}
-    assert "herald user modify LOGIN --login NEW and then herald app release LOGIN" in site.refusal(file)
-    site.by_hand("user", "modify", "mweber", "--login", "mia")
-    site.by_hand("app", "release", "mweber")
-    assert site.converge(file) == ["user mweber: created"] and site.user("mia")["uuid"] == pupil
+    address = {"email": "mweber@example.org", "email-verified": True}
+    site.apply({"users": {"mweber": address}})
+    pupil, markus = site.user("mweber")["uuid"], {"name": "Markus Weber", "admin": True, "expires": "never"}
+    file = {"users": {"mweber": markus | address}}
+    commands = re.search("free the login with herald (.*) and then herald (.*)", site.refusal(file)).groups()
+    for command in commands:
+        site.by_hand(*shlex.split(command.replace("LOGIN", "mweber").replace("NEW", "mia")))
+    assert site.converge(file) == ["user mweber: created"] and (site.user("mia")["uuid"], site.user("mia")["disabled"]) == (pupil, True)
+    site.by_hand("user", "modify", "mweber", "--login", "markus")
+    assert "mweber, renamed to markus" in site.refusal(file)
 
 
 def test_a_corrected_spelling_and_a_name_alone_need_no_command(site):
@@ -133,10 +139,12 @@ def test_every_run_warns_once_about_the_key_that_enables(site):
         assert "user0, user1, " in warning and "user9 and 2 more;" in warning and "mweber" not in warning
 
 
-def test_an_admin_whose_entry_lacks_the_role_keeps_it_with_a_warning(site):
+def test_a_role_or_status_that_the_entry_lacks_stays_with_a_warning(site):
     assert warnings(site, {"users": {"ida": {"admin": True}}}) == ""
     assert "user ida: stays an admin although the entry does not say so" in warnings(site, {"users": {"ida": None}})
     assert site.user("ida")["admin"]
+    site.by_hand("user", "disable", "mweber")
+    assert "user mweber: stays disabled although the entry does not say so" in warnings(site, {"users": {"mweber": None}})
 
 
 def test_the_warnings_about_an_application_describe_the_server_after_the_run(site):

@@ -122,8 +122,8 @@ def test_a_visitor_who_registers_a_planned_login_during_the_run_gets_nothing(sta
     with halfway(start, site, file) as command:
         assert site.server.registers("ida", secret("visitor"))
     command.expect_exit(REFUSED)
-    assert "self-registered" in command.err[0] and "ida: it would become an admin" in command.err[1]
-    assert "applied only in part" in command.err[2]
+    assert "self-registered" in command.err[0] and "ida: it would become an admin" in command.err[2]
+    assert "applied only in part" in command.err[3]
     assert site.select("SELECT login FROM accounts WHERE admin") == []
 
 

@@ -103,7 +103,7 @@ def test_the_limit_on_applications_counts_the_existing_and_the_deleted_ones(site
 @pytest.mark.parametrize("command", ["delete tom", "modify tom --login thomas", "delete monitoring"])
 def test_no_account_is_created_with_a_reserved_login(site, command):
     site.by_hand("user", *command.split())
-    advice, error, _ = site.refusal(FILE).splitlines()
+    advice, *_, error, _ = site.refusal(FILE).splitlines()
     assert "the login is reserved" in advice
     site.by_hand(*error.split(": herald ")[-1].split())
     assert f"user {command.split()[1]}: created" in site.apply(FILE)
@@ -121,7 +121,7 @@ def test_a_self_registered_account_needs_the_option_only_to_gain_access(site, wa
     for file in ({"groups": {"family": {"members": ["EVE"]}}}, {"apps": {"wiki": WIKI | {"account": "eve"}}},
                  {"users": {"eve": {"disabled": False}}}, {"users": {"eve": {"expires": "never"}}},
                  {"users": {"eve": {"email": "eve@example.org", "email-verified": True}}}, {"users": {"eve": {"admin": True}}}):
-        assert re.search(r"is self-registered.* add --allow-self-registered.*\n.*: eve: ", site.refusal(file))
+        assert re.search(r"is self-registered.*\n.* add --allow-self-registered.*\n.*: eve: ", site.refusal(file))
         assert site.apply(file, "--allow-self-registered") and site.apply(file) == []
 
 

@@ -16,6 +16,13 @@ static void check(const char *const (*pairs)[2], size_t count, bool same) {
 static void accents_and_punctuation_do_not_count(void **state) {
     static const char *const pairs[][2] = {
         {"Rene Muller", "René Müller"},
+        {"Zoe Mueller", "Zoë Müller"},
+        {"Jorg Mueller", "Jörg Müller"},
+        {"Nöel", "Noël"},
+        {"Kaare Haaland", "Kåre Håland"},
+        {"Djuric", "Đurić"},
+        {"Sören", "Søren"},
+        {"Bo", "Bö"},
         {"René", "Rene\u0301"},
         {"Juergen Goetz", "Jürgen Götz"},
         {"Anna Lena Koch", "Anna-Lena Koch"},
@@ -47,6 +54,9 @@ static void other_letters_and_the_marks_of_other_scripts_count(void **state) {
         {"Jana Meier", "Meier Jana"},
         {"Jana Meier", "Jana M. Meier"},
         {"Samuel", "Samul"},
+        {"Zoë", "Zoee"},
+        {"Bö", "Boa"},
+        {"Bö", "B"},
         {"Kim 1", "Kim 2"},
         {"राम", "रमा"},
         {"カトウ", "ガトウ"},
