@@ -64,7 +64,7 @@ void advice_say(struct advice **list, const char *file) {
     for (struct advice *advice; (advice = *list) != NULL; free(advice)) {
         *list = advice->next;
         for (struct str rest = str_of(advice->text), line; text_line(&rest, &line);)
-            say("%s%.*s", line.ptr == advice->text ? "refused, because " : "  ", (int)line.len, line.ptr);
+            say("%s%.*s", line.ptr == advice->text ? "refused, because " : "- ", (int)line.len, line.ptr);
         for (struct refused_user *user; (user = advice->users) != NULL; free(user)) {
             advice->users = user->next;
             say("%s%sline %" PRIu64 ": %s", file != NULL ? file : "", file != NULL ? ": " : "", user->line,

@@ -117,7 +117,6 @@ bool site_gate_doubts_owner(const struct site_entry *entry, const struct account
                             const struct account *after) {
     struct comparison seen;
     compare(entry, before, after, &seen);
-    seen.plan.joins = true; // A later section may give the account a group.
     return line_gate(&seen.plan, &seen.user, &seen.account, &options).refusal == LINE_UNCLEAR_OWNER;
 }
 

@@ -42,7 +42,7 @@ class Site:
         """Imports with options in the command's spelling, and returns the refusals as "line N: details; advice"."""
         if way == "command":
             done = self.command(text, *options)
-            advice = "; ".join(re.findall(r"(?m)^herald: (?:refused, because|  ) ?(.*)", done.stderr))
+            advice = "; ".join(re.findall(r"(?m)^herald: (?:refused, because|-) ?(.*)", done.stderr))
             lines = [f"{line.removeprefix('herald: ')}; {advice}" for line in done.stderr.splitlines()
                      if line.startswith("herald: line ") and " disabled, and this import " not in line]
             assert done.returncode == (REFUSED if lines else DONE), done.stderr

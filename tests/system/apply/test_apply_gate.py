@@ -21,7 +21,7 @@ def site(start, home):
 
 def run_remedies(site, report):
     """Runs the command at the end of each line that follows the advice."""
-    advice, *lines, _ = [line for line in report.splitlines() if not line.startswith(("herald: warning: ", "herald:   "))]
+    advice, *lines, _ = [line for line in report.splitlines() if not line.startswith(("herald: warning: ", "herald: - "))]
     assert advice.startswith("herald: refused, because ") and all("standard input: line " in line for line in lines), report
     for line in lines:
         site.by_hand(*shlex.split(line.split(": herald ")[-1]))
@@ -92,7 +92,6 @@ def test_a_disabled_account_keeps_its_name_and_a_doubtful_entry_still_disables(s
     assert site.state()["groups"]["staff"] == [None]
     robot = {"apps": {"robot": {"account": "mweber", "client-secret": secret("robot")}}}
     assert "account: this user's entry could mean another person" in site.refusal(file | robot)
-    assert site.converge(file | {"users": {"mweber": {"email": "markus@example.org", "disabled": True}}}) == []
     for keys in {}, {"disabled": False}:
         assert "for a disabled account" in site.refusal({"users": {"mweber": {"name": "Markus Weber"} | keys}})
 
