@@ -4,6 +4,7 @@
 #include "render/activity_text.h"
 #include "render/mention.h"
 #include "store/messages/messages.h"
+#include "store/messages/participants.h"
 #include "store/messages/room_preferences.h"
 
 // Only the tags of a larger message are searched. A worker renders the root again for each reply, and 1 MiB of HTML would
@@ -22,21 +23,40 @@ struct finder {
     struct err *err;
 };
 
-static int add_user(const struct login *login, void *context) {
-    struct finder *finder = context;
+// Returns 1 if the list has the user afterwards or the user has blocked the author, 0 if the list is full, or -1.
+static int add_account(struct finder *finder, const struct uuid *account) {
     const struct reply_mention *known = (const void *)finder->found->data;
     size_t count = finder->found->len / sizeof *known;
-    struct account account;
     if (count == REPLY_MENTIONS_MAX) return 0;
-    int found = store_find(finder->store, login->fold, &account, NULL, finder->err);
-    if (found != 1) return found;
     for (size_t i = 0; i < count; i++)
-        if (uuid_equal(&known[i].account, &account.uuid)) return 1;
+        if (uuid_equal(&known[i].account, account)) return 1;
     // Apply checks only the reply's author, but a blocked user must not add anybody through a root either.
-    int blocks = store_blocks(finder->store, &account.uuid, finder->author, finder->err);
+    int blocks = store_blocks(finder->store, account, finder->author, finder->err);
     if (blocks != 0) return blocks;
-    const struct reply_mention mention = {account.uuid, finder->in_text};
+    const struct reply_mention mention = {*account, finder->in_text};
     return buf_append(finder->found, &mention, sizeof mention) == 0 ? 1 : -1;
+}
+
+static int add_user(const struct login *login, void *context) {
+    struct finder *finder = context;
+    struct account account;
+    if (finder->found->len == REPLY_MENTIONS_MAX * sizeof(struct reply_mention)) return 0;
+    int found = store_find(finder->store, login->fold, &account, NULL, finder->err);
+    return found == 1 ? add_account(finder, &account.uuid) : found;
+}
+
+// The participants of a conversation of several users count like tagged users, so every node of batch level 26 adds them.
+static int add_participants(struct finder *finder, const struct message_change *message) {
+    struct participants others;
+    struct room_view view;
+    int found =
+        message->room.direct ? 0 : store_whole_room(finder->store, &message->room.uuid, &view, finder->err);
+    if (found != 1) return found;
+    if (store_participants(finder->store, &message->author, &view, &others, finder->err) != 0) return -1;
+    finder->author = &message->author;
+    for (unsigned i = 0; i < others.count; i++)
+        if (add_account(finder, &others.accounts[i].uuid) < 0) return -1;
+    return 0;
 }
 
 // It replaces the last user if the list is full.
@@ -84,6 +104,7 @@ int reply_mentions_find(struct store *store, struct change *change, struct buf *
     search_message(&finder, change->value, &change->message.author);
     int found = store_message(store, STR(""), change->extension.thread, search_root, &finder, &why);
     if (finder.root != 0) found = store_message(store, STR(""), finder.root, search_root, &finder, &why);
+    if (found >= 0) found = add_participants(&finder, &change->message);
     parser_close(finder.parser);
     buf_free(&finder.reader.scratch);
     buf_free(&finder.text);

@@ -1,4 +1,5 @@
-// Finds the users that a reply and its root mention. They may then follow the thread (store/messages/follows.h).
+// Finds the users that a reply and its root mention, and the participants of a conversation of several users. They may
+// then follow the thread (store/messages/follows.h).
 //
 // The node that proposes the reply does this. If apply did, nodes with different parsers or Unicode tables would diverge.
 // In the list, room_general stands for `@all`, which puts the reply into the timeline and makes nobody follow.

@@ -3,8 +3,9 @@
 // A reply makes these users follow, if they can read it and have not blocked its author:
 //
 //   always                   its author, and the users that its text names
-//   unless they unfollowed   the root's author, users that the root mentions, tagged users, and the other side of a
-//                            direct conversation. Released clients tag every participant, which must not undo that choice.
+//   unless they unfollowed   the root's author, users that the root mentions, tagged users, and the others in a direct
+//                            conversation or a conversation of several users (participants.h). Released clients tag every
+//                            participant, which must not undo that choice.
 //
 // The mentions travel in the change (cluster/log/reply_mentions.h). FOLLOW and UNFOLLOW read .author, .room and .id of
 // change.message, and `credential`. They can end with CREDENTIAL, ABSENT (see store_find_thread) and FULL.

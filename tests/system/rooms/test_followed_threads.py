@@ -68,6 +68,26 @@ def test_only_a_reply_or_a_name_in_its_text_overrides_unfollowing(forum):
     assert [forum.unread(login) for login in ("ann", "cem", "dan")] == [{}, {root: 0}, {root: 1}]
 
 
+def test_the_participants_of_a_conversation_follow_unless_they_unfollowed_left_or_blocked_the_author(forum):
+    def followers(root):
+        return {login for login in ("ann", "bob", "cem") if root in forum.unread(login)}
+    for name, expected in ("plans", {"ann", "bob"}), ("ann-bob-cem-402917", {"ann", "bob", "cem"}):
+        room = UserRoom.create(forum, "ann", name, "bob", "cem", private=True)
+        root = forum.post("ann", "Shall we meet at 10?", room=room.to)
+        forum.post("bob", "The client moved it to 9", root, room.to)
+        assert followers(root) == expected
+    assert forum.unread("cem") == {root: 1} and forum.get("cem", "/v1/messages?mentions=true")["messages"] == []
+    forum.expect(204, "cem", "PUT", f"/v1/threads?{room.to}&thread={root}", {"following": False})
+    forum.post("bob", "Or to 8", root, room.to)
+    assert followers(root) == {"ann", "bob"}
+    forum.expect(204, "cem", "PUT", f"/v1/blocks/{forum['bob'].uuid}")
+    assert room.put("ann", "dan").status == 204
+    forum.expect(204, "dan", "DELETE", f"{room.path}/members/{forum['dan'].uuid}")
+    root = forum.post("ann", "Lunch?", room=room.to)
+    forum.post("bob", "Pizza", root, room.to)
+    assert followers(root) == {"ann", "bob"} and root not in forum.unread("dan")
+
+
 def test_following_starts_with_everything_read_and_can_precede_the_replies(forum):
     root = forum.post("ann", "root")
     forum.update("cem", root, following=True)
