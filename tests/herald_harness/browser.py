@@ -277,11 +277,11 @@ class Window:
         """On the keyboard, wherever the focus is: "Tab", "Shift+Tab", or a text."""
         steps = []
         for key in keys:
-            held, last = key.split("+") if key.startswith(("Shift+", "Control+", "Alt+")) else (None, key)
+            *held, last = key.split("+") if key.startswith(("Shift+", "Control+", "Alt+")) else (key,)
             letters = [KEYS[last]] if last in KEYS else list(last)
-            steps += [{"type": "keyDown", "value": KEYS[held]}] if held else []
+            steps += [{"type": "keyDown", "value": KEYS[one]} for one in held]
             steps += [{"type": kind, "value": letter} for letter in letters for kind in ("keyDown", "keyUp")]
-            steps += [{"type": "keyUp", "value": KEYS[held]}] if held else []
+            steps += [{"type": "keyUp", "value": KEYS[one]} for one in held]
         self.ask("POST", "/actions", {"actions": [{"type": "key", "id": "keyboard", "actions": steps}]})
 
     def picture(self, path):

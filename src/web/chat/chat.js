@@ -202,7 +202,7 @@ class ChatView {
     onReturn(this.#changed, { signal });
     addEventListener("close", this.#changed, { signal, capture: true });
     wide.addEventListener("change", () => this.#panel.kind === "search" || this.#panel.reset(), { signal });
-    fitsThread.addEventListener("change", () => this.#arrange(), { signal });
+    fitsThread.addEventListener("change", () => this.#resized(), { signal });
     hasDrawer.addEventListener("change", () => this.#showDrawer(false), { signal });
     this.#main.addEventListener("focusin", () => (this.#isInThread = false));
     // A link to the current address fires no hashchange, but must still close the drawer or scroll to its message.
@@ -334,16 +334,15 @@ class ChatView {
     return this.#open?.room.href ?? THREADS_HREF;
   }
 
-  // Opens a thread, so that Back closes it. From a search result, Back returns to the results.
+  // Opens a thread, so that Back closes it. If the thread of a search result covers its room, Back returns to the results.
+  // Beside a visible room, that would also bring the previous room back, and the user's next message would go there.
   /** @param {Room} room @param {number} root @param {number} id @returns {Conversation} */
   #openThread(room, root, id) {
     const address = room.address(root, id).replace("?", this.#list ? "?threads&" : "?"),
-      isResult = this.#panel.search?.isAtResult && location.hash === address;
-    if (history.state?.isThread || isResult) history.replaceState({ ...history.state, isThread: true }, "", address);
-    else {
-      history.replaceState({ ...history.state, search: undefined }, "", this.#mainAddress);
-      history.pushState({ isThread: true }, "", address);
-    }
+      isResult = !fitsThread.matches && this.#panel.search?.isAtResult && location.hash === address;
+    if (history.state?.isThread && !this.#uncoversResult) history.replaceState(history.state, "", address);
+    else if (isResult) history.replaceState({ ...history.state, isThread: true, isResult }, "", address);
+    else this.#pushThread(address);
     if (this.#thread?.conversation.key !== threadKey(room.key, root)) this.#closeThread();
     const panel = (this.#thread ??= new ThreadPanel(this.#state, this.#createConversation(room, root), () =>
       this.#leaveThread(),
@@ -360,6 +359,24 @@ class ChatView {
     panel.render();
     panel.focus();
     return panel.conversation;
+  }
+
+  // Gives the thread an entry in the history that follows the entry of what the middle shows.
+  /** @param {string} address */
+  #pushThread(address) {
+    const search = this.#panel.search?.returnMark;
+    history.replaceState({ ...history.state, search, isThread: false, isResult: false }, "", this.#mainAddress);
+    history.pushState({ isThread: true }, "", address);
+  }
+
+  // Whether the thread of a search result has covered its room, but the window has become wider since.
+  get #uncoversResult() {
+    return fitsThread.matches && history.state?.isResult;
+  }
+
+  #resized() {
+    if (this.#thread && this.#uncoversResult) this.#pushThread(location.hash);
+    this.#arrange();
   }
 
   #closeThread() {
@@ -408,6 +425,16 @@ class ChatView {
     return this.#panel.covers ? () => this.#panel.close() : undefined;
   }
 
+  // Goes to the previous or next entry of the sidebar.
+  /** @param {number} step @param {boolean} onlyUnread */
+  #step(step, onlyUnread) {
+    const open = this.#open?.room,
+      rooms = this.#sidebar.order.filter((room) => !onlyUnread || (room.unread > 0 && !room.isQuiet) || room === open),
+      stopsAtThreads = !open || (onlyUnread && this.#state.threads.badge > 0),
+      addresses = [...(stopsAtThreads ? [THREADS_HREF] : []), ...rooms.map(({ href }) => href)];
+    location.hash = addresses.at((addresses.indexOf(this.#mainAddress) + step) % addresses.length) ?? "";
+  }
+
   /** @param {KeyboardEvent} event */
   #pressed(event) {
     const { key, altKey, shiftKey } = event,
@@ -424,10 +451,8 @@ class ChatView {
     // The browser inserts the character into the field that has the focus after this event.
     if (isStrayTyping(event)) return this.#active?.composer?.focus();
     if (shortcutLetter(event) === "k" && this.#state.herald.me) findConversation(this.#state, false);
-    else if (step && altKey) {
-      const rooms = this.#sidebar.order.filter((room) => !shiftKey || (room.unread > 0 && !room.isQuiet) || room === open?.room);
-      location.hash = rooms.at(open ? (rooms.indexOf(open.room) + step) % rooms.length : Math.min(0, step))?.href ?? "";
-    } else if (key !== "Escape") return;
+    else if (step && altKey) this.#step(step, shiftKey);
+    else if (key !== "Escape") return;
     else if (this.#root.classList.contains("drawer-open")) this.#showDrawer(false);
     else if (this.#thread) event.repeat || this.#leaveThread();
     else if (this.#panel.showsLinks || this.#panel.covers) this.#panel.close();

@@ -64,6 +64,14 @@ export class FollowedThreads {
     return this.followed.filter(({ unread, isOld, room }) => unread > 0 && !isOld && room.level !== "none").length;
   }
 
+  // Returns the threads of a room that have unread replies, with the latest reply first.
+  /** @param {Room} room */
+  unreadIn(room) {
+    return [...this.#threads.values()]
+      .filter((thread) => thread.room === room && thread.unread > 0)
+      .sort((a, b) => b.last - a.last);
+  }
+
   /** @param {ChatMessage} reply */
   isUnread({ thread: root, id }) {
     const thread = this.find(root);
@@ -189,6 +197,7 @@ export class FollowedThreads {
     this.#needsList = this.#needsOpen = false;
     this.#isBusy = true;
     if (needsList) await this.#state.persist(() => this.#loadList());
+    if (needsList) await this.#state.persist(() => this.#state.mentions.searchReplies(this.followed));
     for (const thread of singles) await this.#state.persist(() => this.lookUp(thread));
     await pause(ROUND_MS);
     this.#isBusy = false;

@@ -1,4 +1,5 @@
-// Finds the unread mentions in the timelines of the user's rooms. A mention in a thread counts in "Threads" instead.
+// Finds the unread mentions in the user's rooms. The room's read marker decides about a mention in its timeline, and
+// the thread's marker about a mention in a reply.
 import { UNREAD_MAX } from "./chat_room.js";
 import { keptStorage, tabStorage } from "../session.js";
 
@@ -8,6 +9,7 @@ const SEEN_MAX = 500;
 export class UnreadMentions {
   /** @type {Set<Room>} The rooms whose history has been searched. Later mentions arrive with the subscription. */
   searched = new Set();
+  #hasSearchedReplies = false;
   #state;
   #changed;
 
@@ -53,12 +55,47 @@ export class UnreadMentions {
     }
   }
 
+  // Searches the unread replies once. A reply that names the user makes the user follow its thread, so no other thread has any.
+  /** @param {ChatThread[]} followed */
+  async searchReplies(followed) {
+    if (this.#hasSearchedReplies) return;
+    const unread = followed.filter(({ unread, room }) => unread > 0 && !room.isDirect && !room.isQuiet);
+    for (const room of new Set(unread.map((thread) => thread.room))) {
+      const threads = unread.filter((thread) => thread.room === room),
+        // The list of threads has the first unread reply of each.
+        read = Math.min(...threads.filter((thread) => thread.unread > 1).map((thread) => thread.read));
+      for (const { reply } of threads) if (reply) this.note(room, reply);
+      if (read === Infinity) continue;
+      const { messages } = await this.#state.pages.request(`${room.query}&after=${read}&limit=${UNREAD_MAX}&mentions=true`);
+      for (const { message } of messages) if (message.thread) this.note(room, message);
+    }
+    this.#hasSearchedReplies = true;
+  }
+
+  // Drops the mentions of a room, which the user may no longer be able to read. The next list of threads searches the replies again.
+  /** @param {Room} room */
+  forget(room) {
+    room.mentions.clear();
+    room.replyMentions.clear();
+    this.#hasSearchedReplies = false;
+  }
+
   /** @param {Room} room @param {ChatMessage} message */
   async note(room, message) {
-    const state = this.#state;
-    if (message.id <= room.read || !state.inTimeline(message) || !state.mentionsMe(message)) return;
+    const state = this.#state,
+      inTimeline = state.inTimeline(message);
+    if ((inTimeline && message.id <= room.read) || !state.mentionsMe(message)) return;
     if ((await state.blocks.probablyHas(message.author)) || state.deleted.has(message.key)) return;
-    room.mentions.add(message.id);
+    if (inTimeline) room.mentions.add(message.id);
+    else room.replyMentions.set(message.id, message);
     this.#changed();
+  }
+
+  // Returns the unread replies of a room that mention the user, oldest first.
+  /** @param {Room} room */
+  inReplies(room) {
+    return [...room.replyMentions.values()]
+      .filter((reply) => !room.mentions.has(reply.id) && this.#state.threads.isUnread(reply))
+      .sort((a, b) => a.id - b.id);
   }
 }

@@ -110,8 +110,10 @@ export class Room {
   read = 0;
   // Whether the room is new in the list, or has unread messages that are not stored. Devices could not agree on their count.
   hasActivity = false;
-  /** @type {Set<number>} The IDs of the messages that are known to mention the user. */
+  /** @type {Set<number>} The IDs of the timeline's messages that are known to mention the user. */
   mentions = new Set();
+  /** @type {Map<number, ChatMessage>} The replies outside the timeline that are known to mention the user, by ID. */
+  replyMentions = new Map();
   // The name of a user room that the user can see without being a member, or of a direct conversation that is loading.
   knownName = "";
   /** @type {Promise<void> | null} It is set while a direct conversation that the user has opened waits for its `info`. */
@@ -294,9 +296,15 @@ export class Room {
     const age = this.info?.max_age ?? "1d",
       before = Date.now() - parseInt(age) * UNIT_MS[age.replace(/\d+/, "")],
       expired = [...this.recent, ...this.recentReplies].filter(({ id, at }) => id && at < before);
-    if (this.info?.max_age) for (const { id } of expired) this.mentions.delete(id);
+    if (this.info?.max_age) for (const { id } of expired) this.forgetMention(id);
     if (expired.length > 0) this.forgetStored(before);
     return expired.length > 0;
+  }
+
+  /** @param {number} id */
+  forgetMention(id) {
+    this.mentions.delete(id);
+    this.replyMentions.delete(id);
   }
 
   get unreadMentions() {

@@ -138,6 +138,11 @@ export class Search {
     return this.#opened?.getAttribute("href") === location.hash;
   }
 
+  // While the opened result is shown, an entry of the history with this value as `search` leads back to the results.
+  get returnMark() {
+    return this.isAtResult ? this.#run : undefined;
+  }
+
   // Whether the user has just gone back from the opened result.
   get hasReturned() {
     return history.state?.search === this.#run && this.#opened !== null;

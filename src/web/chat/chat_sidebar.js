@@ -14,7 +14,6 @@ import { locale, t, tn } from "../language.js";
 // Older direct conversations without unread messages are reached through the dialog.
 const DIRECT_LISTED_MAX = 30;
 const CHOICES_MAX = 8;
-const NOTHING_NEW = { unread: 0, unreadMentions: 0, hasActivity: false };
 const byName = new Intl.Collator(locale, { numeric: true }).compare;
 
 // User rooms come last, so that no user can place a room among the official ones.
@@ -47,6 +46,9 @@ export const roomName = (title, info) =>
 
 /** @param {{archived?: boolean} | null} room */
 export const statusSymbol = (room) => (room?.archived ? labelledIcon("archive", t("Archived")) : null);
+
+export const mentionMark = () =>
+  make("span", "badge urgent", make("span", { "aria-hidden": "true" }, "@"), make("span", "unseen", t("mentions you")));
 
 /** @param {HTMLElement} badge @param {number} count */
 function drawBadge(badge, count) {
@@ -173,7 +175,7 @@ export class Sidebar {
   // These entries do not wait for the features, because they would push the rooms down.
   /** @param {boolean} showsThreads */
   #renderLists(showsThreads) {
-    const { rooms, herald, features, threads } = this.#state;
+    const { rooms, herald, features, threads, mentions } = this.#state;
     this.#threads.hidden = !herald.me || !herald.hasThreads;
     this.#threads.ariaCurrent = showsThreads ? "page" : null;
     drawBadge(this.#threadsCount, threads.badge);
@@ -182,7 +184,8 @@ export class Sidebar {
     drawBadge(
       this.#mentionsCount,
       [...rooms.values()].reduce(
-        (sum, room) => sum + (room.info && !room.isDirect && !room.isQuiet ? room.unreadMentions : 0),
+        (sum, room) =>
+          sum + (room.info && !room.isDirect && !room.isQuiet ? room.unreadMentions + mentions.inReplies(room).length : 0),
         0,
       ),
     );
@@ -217,7 +220,7 @@ export class Sidebar {
     const direct = listed
       .filter((room) => room.isPersonal)
       .sort((a, b) => recency(b) - recency(a))
-      .filter((room, index) => index < DIRECT_LISTED_MAX || room.unread > 0 || room === current);
+      .filter((room, index) => index < DIRECT_LISTED_MAX || this.#news(room).unread > 0 || room === current);
     /** @param {Room} room */
     const isInUse = (room) => !herald.about.private || room === current || room.recent.length > 0 || herald.hasPublicMessages;
     const stream = [this.#state.room(PUBLIC)].filter((room) => (this.#state.publicStream && isInUse(room)) || hasUnsent(room));
@@ -240,6 +243,23 @@ export class Sidebar {
     this.order = [...groups, ...quiet, ...direct, ...stream];
   }
 
+  // Returns what a room's entry shows as new. If only a thread has caused that, `href` leads to the thread.
+  /** @param {Room} room @returns {{unread: number, mentions: number, hasActivity: boolean, href?: string}} */
+  #news(room) {
+    if (room.isQuiet || !room.info) return { unread: 0, mentions: 0, hasActivity: !room.isQuiet && room.hasActivity };
+    const threads = room.isPersonal ? this.#state.threads.unreadIn(room) : [],
+      named = this.#state.mentions.inReplies(room),
+      // A reply that was also sent to the room is already in its count.
+      replies = threads.reduce((sum, { unread, reply }) => sum + (unread === 1 && reply?.inRoom ? 0 : unread), 0),
+      root = named[0]?.thread ?? (replies > 0 ? threads[0].id : 0);
+    return {
+      unread: room.unread + replies,
+      mentions: room.unreadMentions + named.length,
+      hasActivity: room.hasActivity,
+      href: root && room.unread === 0 ? room.address(root, 0) : undefined,
+    };
+  }
+
   /** @param {Room} room @param {boolean} current @param {boolean} unsent */
   #entry(room, current, unsent) {
     let entry = this.#entries.get(room);
@@ -248,9 +268,9 @@ export class Sidebar {
       this.#entries.set(room, (entry = { link, item: make("li", {}, link), look: "" }));
     }
     const { title, level } = room,
-      { unread, unreadMentions: mentions, hasActivity } = room.isQuiet ? NOTHING_NEW : room,
+      { unread, mentions, hasActivity, href: threadHref } = this.#news(room),
       // A room that the user has left shows no messages, so nothing else leads to the draft of a thread.
-      href = room.address(room.info ? 0 : (draftsIn(this.#state, room)[0] ?? 0), 0),
+      href = (!current && threadHref) || room.address(room.info ? 0 : (draftsIn(this.#state, room)[0] ?? 0), 0),
       look = JSON.stringify([
         href,
         title,
@@ -279,8 +299,7 @@ export class Sidebar {
       statusSymbol(room.info),
       unsent && make("span", { title: t("Draft") }, icon("edit"), make("span", "unseen", t("draft"))),
       levelMark(room),
-      mentions > 0 &&
-        make("span", "badge urgent", make("span", { "aria-hidden": "true" }, "@"), make("span", "unseen", t("mentions you"))),
+      mentions > 0 && mentionMark(),
       unread > 0 &&
         make("span", room.isPersonal && level === "all" ? "badge count urgent" : "badge count", ...unreadCount(unread)),
       !unread && hasActivity && make("span", "activity-dot", make("span", "unseen", t("new activity"))),

@@ -394,7 +394,7 @@ export class ChatState {
   }
 
   #reloadCountsAndMarks() {
-    for (const room of this.rooms.values()) room.mentions.clear();
+    for (const room of this.rooms.values()) this.mentions.forget(room);
     this.marks.distrust();
     this.replies.distrust();
     this.outbox.forgetSent();
@@ -440,7 +440,8 @@ export class ChatState {
   doubtPast(room) {
     if (!room.hidesPast) return;
     room.forgetStored();
-    room.mentions.clear();
+    if (room.replyMentions.size > 0) this.threads.reload();
+    this.mentions.forget(room);
     this.mentions.searched.delete(room);
     this.marks.distrust();
     this.refresh();
@@ -557,7 +558,8 @@ export class ChatState {
     room.revise((message) => (message.key === edit.key ? withEdit(message, edit) : message));
     this.pages.edit(edit);
     this.threads.edit(edit);
-    if (room.mentions.delete(edit.id) && edit.thread) edit.inRoom = true;
+    if (room.mentions.has(edit.id) && edit.thread) edit.inRoom = true;
+    room.forgetMention(edit.id);
     this.mentions.note(room, edit);
     this.#observer.edited(edit);
   }
@@ -571,7 +573,7 @@ export class ChatState {
     this.pages.forgetPrefetched();
     for (const room of this.rooms.values()) {
       room.revise((message) => (message.key === key ? null : message));
-      room.mentions.delete(id);
+      room.forgetMention(id);
       // The event does not name the room, so any count of the server may have included the message, even one that is still loading.
       const mayCount = room.info?.unread && (!id || (id > room.read && id <= room.info.last));
       if (key.split("/")[0].endsWith(".rooms") && (this.#list.isRefreshing || mayCount))

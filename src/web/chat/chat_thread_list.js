@@ -1,4 +1,5 @@
-// "Threads": the threads that the user follows, each with its root and its first unread reply, or else its latest.
+// "Threads": the threads that the user follows, each with its root and its first unread reply, or else its latest. An unread
+// mention takes the place of that reply.
 import { avatarOf } from "../avatar.js";
 import { draftOf } from "./chat_drafts.js";
 import { messageExcerpt } from "./chat_format.js";
@@ -6,6 +7,7 @@ import { shortTime } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
 import { THREADS_HREF, threadKey } from "./chat_room.js";
 import { arrange } from "./chat_rows.js";
+import { mentionMark } from "./chat_sidebar.js";
 import { newReplies, repliesLabel } from "./chat_threads.js";
 import { fill, icon, loadFailure, make, name } from "../dom.js";
 import { t, withNodes } from "../language.js";
@@ -13,6 +15,8 @@ import { t, withNodes } from "../language.js";
 export class ThreadList {
   /** @type {Map<number, {item: HTMLElement, link: HTMLElement, inputs: unknown[]}>} By the root's ID. */
   #entries = new Map();
+  /** @type {Map<number, number>} For each thread that has been unread in this list, its latest reply at that time. */
+  #ranks = new Map();
   /** @type {unknown} */
   #shownStatus;
   #state;
@@ -52,9 +56,17 @@ export class ThreadList {
     this.focus();
   }
 
+  // Unread threads come first, and keep their place after they were read, so that the user can work down the list.
+  #listed() {
+    const ranks = this.#ranks,
+      listed = this.#state.threads.followed.filter(({ count }) => count > 0);
+    for (const { id, unread, last } of listed) if (unread > 0 && !ranks.has(id)) ranks.set(id, last);
+    return listed.sort((a, b) => (ranks.get(b.id) ?? 0) - (ranks.get(a.id) ?? 0));
+  }
+
   render() {
     const { threads, herald } = this.#state,
-      listed = threads.followed.filter(({ count }) => count > 0),
+      listed = this.#listed(),
       focused = /** @type {HTMLElement | null} */ (this.#list.querySelector(":focus"));
     this.#entries = new Map(listed.map((thread) => [thread.id, this.#entry(thread)]));
     arrange(
@@ -80,12 +92,13 @@ export class ThreadList {
 
   /** @param {ChatThread} thread */
   #entry(thread) {
-    const { herald, people, threads } = this.#state,
+    const { herald, people, threads, mentions } = this.#state,
       { id, room, root, reply, count, last, unread } = thread,
       link = this.#entries.get(id)?.link ?? make("a", { href: threadKey(`${THREADS_HREF}&${room.key}`, id), "data-thread": id }),
       entry = this.#entries.get(id) ?? { link, item: make("li", {}, link), inputs: [] },
       hasDraft = thread !== threads.open && draftOf(herald, { key: threadKey(room.key, id) }).get() !== null,
-      inputs = [hasDraft, root, reply, count, last, unread, room.title, people.version, new Date().getDate()];
+      mention = mentions.inReplies(room).find((one) => one.thread === id),
+      inputs = [hasDraft, root, reply, mention, count, last, unread, room.title, people.version, new Date().getDate()];
     link.onclick = (event) => {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
       event.preventDefault();
@@ -93,13 +106,14 @@ export class ThreadList {
     };
     link.className = unread > 0 ? "unread" : "";
     link.ariaCurrent = thread === threads.open ? "true" : null;
-    if (inputs.some((input, index) => input !== entry.inputs[index])) fill(link, ...this.#content(thread, hasDraft));
+    if (inputs.some((input, index) => input !== entry.inputs[index])) fill(link, ...this.#content(thread, hasDraft, mention));
     return { ...entry, inputs };
   }
 
-  /** @param {ChatThread} thread @param {boolean} hasDraft */
-  #content({ room, root, reply, count, last, unread }, hasDraft) {
+  /** @param {ChatThread} thread @param {boolean} hasDraft @param {ChatMessage | undefined} mention */
+  #content({ room, root, reply: latest, count, last, unread }, hasDraft, mention) {
     const state = this.#state,
+      reply = mention ?? latest,
       { people } = state,
       author = root && people.authorOf(root),
       names = { author: name(author ? displayName(author) : ""), room: name(room.title), name: name(room.title) };
@@ -117,7 +131,9 @@ export class ThreadList {
         "thread-reply cut-short",
         ...(reply ? [make("b", {}, ...writer, " "), name(messageExcerpt(reply, people))] : []),
       ),
-      unread > 0 ? newReplies(unread) : make("span", "thread-count", repliesLabel(count)),
+      unread > 0
+        ? make("span", "thread-news", mention && mentionMark(), newReplies(unread))
+        : make("span", "thread-count", repliesLabel(count)),
     ];
   }
 }

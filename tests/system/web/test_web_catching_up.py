@@ -126,3 +126,82 @@ def test_the_mentions_work_by_keyboard_and_on_a_phone(team, chat):
     chat.wait("document.activeElement.matches('.search-results a')")
     chat.keys("Escape")
     chat.wait("document.activeElement.matches('.chat-menu')")
+
+
+def entry_has(chat, room, *badges):
+    chat.wait("Array.from(document.querySelectorAll(`.sidebar a[href*='${a[0]}'] .badge`), (one) => one.textContent).join() === a[1]",
+              chat.team.key(room), ",".join(badges))
+
+
+def mention_count_is(chat, count):
+    chat.wait("(parseInt(document.querySelector('.sidebar-mentions .badge')?.textContent) || 0) === a[0]", count)
+
+
+def thread_order_is(chat, *roots):
+    chat.wait("Array.from(document.querySelectorAll('.thread-list a'), (one) => +one.dataset.thread).join() === a[0].join()", roots)
+
+
+@pytest.mark.parametrize("level", ["none", pytest.param("mentions", marks=pytest.mark.long)])
+def test_after_a_day_off_a_mention_and_a_direct_reply_are_one_click_away(team, chat, level):
+    roots = [team.post("ann", "7b", f"Task {number}")["id"] for number in range(15)]
+    budget = team.post("ann", "bob", "The budget")["id"]
+    team.post("bob", "ann", "The client is waiting", thread=budget)
+    team.post("bob", "7b", "They sent a new version", "@ann we need your signature", "Thanks", thread=roots[0])
+    for root in roots[1:]:
+        team.post("bob", "7b", "Done", thread=root)
+    for room in "7b", "bob":
+        team.request("ann", "PUT", f"/v1/notify?{team.query(room)}", {"notify": level if room == "7b" or level == "none" else "all"})
+    mention_count_is(chat.visit("ann", "10a"), 1)
+    entry_has(chat, "7b", "@mentions you")
+    entry_has(chat, "bob", "1 unread")
+    for room, text in ("7b", "we need your signature"), ("bob", "The client is waiting"):
+        chat.click(f".sidebar a[href*='{team.key(room)}']")
+        chat.wait("document.querySelector('.thread-panel')?.innerText.includes(a[0])", text)
+        entry_has(chat, room)
+    mention_count_is(chat, 0)
+
+
+@pytest.mark.long
+def test_a_mention_in_a_thread_follows_edits_deletions_and_other_devices(team, chat):
+    root = team.post("bob", "7b", "Lunch?")["id"]
+    team.post("bob", "7b", "@ann Pizza?", thread=root)
+    mention_count_is(chat.visit("ann", "10a"), 1)
+    second, third = (team.post("bob", "7b", text, thread=root)["id"] for text in ("@ann Or soup?", "Or salad?"))
+    mention_count_is(chat, 2)
+    team.request("bob", "PUT", f"/v1/activities/log.rooms/{third}", {"content": "Or salad, @ann?"})
+    mention_count_is(chat, 3)
+    team.request("bob", "DELETE", f"/v1/activities/log.rooms/{second}")
+    mention_count_is(chat, 2)
+    team.request("bob", "PUT", f"/v1/activities/log.rooms/{third}", {"content": "Or salad?"})
+    mention_count_is(chat, 1)
+    team.request("ann", "PUT", f"/v1/threads?to=7b&thread={root}", {"read": third})
+    mention_count_is(chat, 0)
+    team.post("bob", "7b", "@ann Well?", thread=root, in_room=True)
+    entry_has(chat, "7b", "@mentions you", "2 unread")
+    mention_count_is(chat, 1)
+
+
+@pytest.mark.long
+def test_unread_threads_come_first_keep_their_place_and_are_reached_by_the_shortcut(team, chat):
+    named, plain, *read = (team.post("ann", "7b", f"Task {number}")["id"] for number in range(4))
+    team.post("bob", "7b", "They sent a new version", "@ann we need your signature by noon", thread=named)
+    team.post("bob", "7b", "Done", thread=plain)
+    for root in read:
+        team.post("ann", "7b", "Done", thread=root)
+    mention_count_is(chat.visit("ann", "10a"), 1)
+    chat.keys("Alt+Shift+Down")
+    order = plain, named, read[1], read[0]
+    thread_order_is(chat, *order)
+    chat.wait("/we need your signature.*mentions you/s.test(document.querySelector(`[data-thread='${a[0]}']`).textContent)", named)
+    chat.check_screen("threads-with-mention", ((360, 740), (1440, 900)))
+    chat.click(f"[data-thread='{named}']")
+    chat.type(".thread-panel textarea", "Signed\n")
+    chat.wait("document.querySelector(`[data-thread='${a[0]}']:not(.unread)`)?.innerText.includes('Signed')", named)
+    thread_order_is(chat, *order)
+    chat.enter("10a")
+    chat.click(".sidebar-threads")
+    thread_order_is(chat, plain, named, read[1], read[0])
+    chat.press("Mark all as read")
+    chat.enter("10a")
+    chat.click(".sidebar-threads")
+    thread_order_is(chat, named, read[1], read[0], plain)
