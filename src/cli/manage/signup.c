@@ -63,11 +63,13 @@ static enum exits add(struct api *api) {
     if (outcome == EXIT_DONE) outcome = exchange_write_json(api, "POST", SIGNUPS, &json, &link);
     buf_free(&body);
     if (outcome != EXIT_DONE) return outcome;
+    unsigned uses = (unsigned)uses_of(args);
     if (!args->json)
-        say("anyone with this link can %s; it is not shown again",
+        say("anyone with this link can %s; it works for %u user%s (--uses) and is not shown again",
             value_is_true(value_member(link, "needs_approval"))
                 ? "request an account (see herald signup requests)"
-                : "create an account");
+                : "create an account",
+            uses, uses == 1 ? "" : "s");
     return output_field(args, api->parser, link, "", "url");
 }
 

@@ -260,8 +260,9 @@ def test_the_command_manages_links_and_requests(site, home):
     kept, deleted = site.add_group(), site.add_group()
     link = Link(site)
     printed = herald(site, home, "signup", "add", "--group", kept["name"], "--group", deleted["name"], "--uses", "4",
-                     "--expires", "2h", "--approve", "yes").stdout
-    address, link.secret = printed.strip().split("/#signup=")
+                     "--expires", "2h", "--approve", "yes")
+    assert "it works for 4 users (--uses)" in printed.stderr
+    address, link.secret = printed.stdout.strip().split("/#signup=")
     assert address == url(site.server)
     taken, approved, rejected = (link.use(name="Ann Lee").json for _ in range(3))
     site.add_user(taken["login"])
