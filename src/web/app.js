@@ -18,7 +18,7 @@ import {
   siteName,
   toast,
 } from "./dom.js";
-import { admitsGuests, gate, signInAgain } from "./account/signin.js";
+import { admitsGuests, gate, noAdminHint, signInAgain } from "./account/signin.js";
 import { keptStorage, SessionClient } from "./session.js";
 import { ownStamp, reloadOnce, serverStamp } from "./version.js";
 import { known, t } from "./language.js";
@@ -295,9 +295,12 @@ function stay(about, isFresh) {
   };
   // The chat's subscription notices an outage behind every tab. The chat has its own notice.
   const offline = make("p", { className: "page-notice offline", role: "status" });
+  const noAdmin = make("p", { className: "page-notice no-admin small", role: "status" }, ...noAdminHint());
   const drawStatus = () => {
     if (left.signal.aborted) return;
     drawTabs();
+    if (about.has_admin || herald.me?.admin) noAdmin.remove();
+    else if (!noAdmin.isConnected) offline.after(noAdmin);
     const notice = herald.offline && current !== tabs[0] ? t("Reconnecting… This page may be out of date.") : "";
     if (offline.textContent !== notice) offline.textContent = notice;
     const view = `${status.unread && `(${status.unread}) `}${(current === tabs[0] && status.room) || current.title}`;
@@ -428,6 +431,8 @@ async function start() {
     const isFirstAdmin = link !== "" && !about.has_admin;
     const signsIn = !herald.me;
     if (signsIn) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login, undefined, prompt);
+    // Somebody may have become the admin while the form was open.
+    if (signsIn && !about.has_admin) herald.loadAbout().catch(() => {});
     if (signsIn && !verification && about.mail && /** @type {Me | null} */ (herald.me)?.from_signup)
       await (await loadVerification())?.offerVerification(herald);
     prompt = undefined;

@@ -190,12 +190,19 @@ const hasSuspendedPasskey = (herald) =>
 export function showGate(about, title, words, content, more) {
   const flag = icon("flag");
   flag.classList.add("flag");
-  content.prepend(logoOf(about), flag, make("div", {}, make("h1", {}, title), make("p", "soft", words), more));
+  content.prepend(logoOf(about), flag, make("div", {}, make("h1", {}, title), words && make("p", "soft", words), more));
   // The menu reloads the page, which would lose the result of a finished step.
   if (content.querySelector("input")) content.append(languageMenu());
   byId("page").replaceChildren(make("main", "gate", content));
   (content.querySelector("input") || content.querySelector("button"))?.focus();
 }
+
+/** @param {string} sentence */
+const withCommands = (sentence) =>
+  withNodes(sentence, { command: make("code", {}, "herald admin link"), script: make("code", {}, "./scripts/run") });
+
+export const noAdminHint = () =>
+  withCommands(t("This server has no admin yet. To become one, run {command} on the server and open the link that it prints."));
 
 /**
  * Shows the sign-in screen. Resolves when the user has signed in or continues as a guest.
@@ -212,19 +219,16 @@ export function gate(page, secret, owner, app, prompt) {
   return new Promise((done) => {
     /** @param {string} title @param {string} words @param {HTMLFormElement} content */
     const show = (title, words, content) => {
-      if (!about.has_admin && !secret && !app) {
-        content.append(
-          make(
-            "p",
-            "soft small",
-            ...withNodes(
-              t("This server has no admin yet. To become one, run {command} on the server and open the link that it prints."),
-              { command: make("code", {}, "herald admin link") },
-            ),
-          ),
-        );
+      if (about.has_admin || secret || app) showGate(about, title, words, content, app?.destination);
+      else {
+        // The form stays, because a server without an admin can have users.
+        content.prepend(make("div", "second-part", make("h2", {}, title), make("p", "soft", words)));
+        const steps = [
+          t("To become its admin, run {command} on the server and open the link that it prints."),
+          t("If you started the server with {script}, its terminal already shows the link or the full command."),
+        ].map((sentence) => make("p", {}, ...withCommands(sentence)));
+        showGate(about, t("This server has no admin yet"), "", content, make("div", "first-admin", ...steps));
       }
-      showGate(about, title, words, content, app?.destination);
       if (content.querySelector("[minlength]")) serverOptions(herald);
     };
     const ways = () => [

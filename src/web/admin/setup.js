@@ -30,26 +30,43 @@ const MISSED_PER_DAY = "200";
 /** @param {string} href @param {string} text */
 const go = (href, text) => make("a", { href }, text);
 
-/** @param {AppPage} page @param {boolean} hasUsers @param {() => Promise<void>} next @returns {Promise<SetupStep>} */
-async function nameStep({ herald, about: { site_name: saved = "" } }, hasUsers, next) {
+/** @param {SessionClient} herald @param {Person} me */
+function fullNameField(herald, { uuid, login, name: saved }) {
+  const input = make("input", { name: "full_name", value: saved, autocomplete: "name", autocapitalize: "words" }),
+    hint = make("small", {}, "Optional. Other users see it instead of your username, ", name(login), ".");
+  const save = async () => {
+    if (input.value === saved) return;
+    await herald.request("PATCH", `/v1/identities/${uuid}`, { name: input.value.trim() }).catch((why) => {
+      // In this form, the field `name` is the site's name.
+      throw why.field === "name" ? Object.assign(why, { field: input.name }) : why;
+    });
+    herald.check();
+  };
+  return { whole: make("label", {}, "Your full name", input, hint), save };
+}
+
+/** @param {AppPage} page @param {Person} me @param {boolean} hasUsers @param {() => Promise<void>} next @returns {Promise<SetupStep>} */
+async function nameStep({ herald, about: { site_name: saved = "" } }, me, hasUsers, next) {
   // English needs no setting, so only an admin with another language has a choice left, until the setup is finished.
   const keepsEnglish = language === "en" || (await readText(herald, SETUP)).split(" ").includes(FINISHED),
     chosen = (await readText(herald, LANGUAGE)) || (keepsEnglish ? "en" : ""),
     done = Boolean(saved && chosen),
     general = !done && (await readLevel(herald, GENERAL));
   const ask = (/** @type {HTMLElement | null} */ skip) => {
-    const field = siteNameField(saved),
+    const fullName = fullNameField(herald, me),
+      field = siteNameField(saved),
       menu = siteLanguageField(chosen || language),
       // A new site makes its announcements in General. A site whose admin has added users keeps its level.
       level = general && levelChoice(hasUsers ? general.default : "all", "In the room General, notify members of");
     Object.assign(field.input, { required: true, pattern: ".*\\S.*" });
     const save = async () => {
+      await fullName.save();
       if (level) await writeLevel(herald, GENERAL, level.input.value);
       await writeText(herald, LANGUAGE, menu.input.value);
       await writeText(herald, "herald.name", field.input.value.trim());
       await next();
     };
-    return form([field.whole, menu.whole, ...(level ? [level.whole] : [])], "Save", save, skip);
+    return form([fullName.whole, field.whole, menu.whole, ...(level ? [level.whole] : [])], "Save", save, skip);
   };
   const result = () =>
     make(
@@ -61,7 +78,7 @@ async function nameStep({ herald, about: { site_name: saved = "" } }, hasUsers, 
     );
   return {
     id: "name",
-    title: "Choose a name and a language",
+    title: "Name yourself and your site",
     done,
     inputs: [saved, chosen],
     content: (skip) => [done ? result() : ask(skip)],
@@ -135,12 +152,12 @@ const linkStep = (id, title, done, text, ...links) => ({
   content: (skip) => [make("p", "soft", text), make("div", "row step-links", ...links, skip)],
 });
 
-/** @param {AppPage} page */
-const addressStep = async ({ herald }) =>
+/** @param {Person} me */
+const addressStep = (me) =>
   linkStep(
     "address",
     "Verify your e-mail address",
-    Boolean((await herald.request("GET", `/v1/identities/${herald.me?.uuid}`)).email_verified),
+    Boolean(me.email_verified),
     "Admins with a verified address get e-mails about sign-up requests and problems.",
     go("#account", "Go to your address"),
   );
@@ -148,16 +165,17 @@ const addressStep = async ({ herald }) =>
 /** @param {AppPage} page @param {() => Promise<void>} next @returns {Promise<SetupStep[]>} */
 async function loadSteps(page, next) {
   const { herald } = page;
-  /** @type {[Privacy, {apps: App[]}, {credentials: {kind: string}[]}, unknown]} */
-  const [privacy, { apps }, { credentials }] = await Promise.all([
+  /** @type {[Privacy, {apps: App[]}, {credentials: {kind: string}[]}, Person, unknown]} */
+  const [privacy, { apps }, { credentials }, me] = await Promise.all([
     loadPrivacy(herald),
     herald.request("GET", "/v1/apps"),
     herald.request("GET", `/v1/identities/${herald.me?.uuid}/credentials`),
+    herald.request("GET", `/v1/identities/${herald.me?.uuid}`),
     herald.loadAbout(),
   ]);
   const hasUsers = await hasAddedUsers(herald, herald.me, privacy);
   return [
-    await nameStep(page, hasUsers, next),
+    await nameStep(page, me, hasUsers, next),
     accessStep(page, privacy, next),
     linkStep(
       "users",
@@ -168,7 +186,7 @@ async function loadSteps(page, next) {
       go("#people", "Go to Users"),
       go("#import", "Import a list"),
     ),
-    ...(page.about.mail ? [await addressStep(page)] : []),
+    ...(page.about.mail ? [addressStep(me)] : []),
     ...(page.about.mail && (await herald.supports("notifications")) ? [await missedStep(page, next)] : []),
     linkStep(
       "application",

@@ -1,5 +1,6 @@
 // The dialogs that create a sign-up link, and show it for copying and printing.
 import { box, closer, form, inRow, make, name, siteName } from "../dom.js";
+import { people } from "../list.js";
 import { checkbox, lockDialog } from "../panel.js";
 import { qrCode } from "../qr_code.js";
 import { createGroup } from "./groups.js";
@@ -8,6 +9,8 @@ import { dropDown } from "./room_options.js";
 import { copyButton } from "./user.js";
 import { allGroups } from "./users.js";
 
+// The form starts with a team's size. The API and the CLI keep their default of one use.
+const TEAM_SIZE = 25;
 /** @type {Choice[]} */
 const LIFETIMES = [
   ["1h", "1 hour"],
@@ -41,6 +44,7 @@ function showLink({ about }, link, { t, language, locale }) {
       link.needs_approval
         ? "Anyone who has this link can request an account, which an admin must approve."
         : "Anyone who has this link can create an account.",
+      ` The link works for ${link.uses > 1 ? "up to" : "only"} ${people(link.uses)}, and expires on ${expiry(link)}.`,
     ),
     qrCode(link.qr_code),
     address(),
@@ -127,11 +131,11 @@ export async function createLink(page, changed) {
         {
           name: "uses",
           label: "Maximum number of users",
-          hint: "Raise it if several users will share the link.",
+          hint: "The link stops working after this many sign-ups.",
           type: "number",
           min: 1,
           max: 10_000,
-          value: 1,
+          value: TEAM_SIZE,
         },
         groups.whole,
         expires.whole,

@@ -150,7 +150,7 @@ def test_a_new_server_explains_how_to_become_its_first_admin(start, home):
     words = shlex.split(server.wait_log(msg="this server has no admin yet").fields["cure"].split(": herald ")[1])
     with Driver() as driver:
         window = driver.open(f"http://127.0.0.1:{server.http_port}/")
-        window.reads("This server has no admin yet. To become one, run herald admin link")
+        window.reads("To become its admin, run herald admin link")
         window.go("about:blank")
         window.go(re.search(r"http\S+#link=\S+", herald_run(home, *words).stdout)[0])
         window.type("[name=password]", "1234567")

@@ -68,17 +68,29 @@ def test_the_first_admin_names_the_site_and_makes_it_private_by_keyboard(window,
     assert register(server, "office") == 201
     use_admin_link(window, server)
     steps(window, "open open open open open")
-    window.wait("document.activeElement.name === 'name'")
-    window.keys("Harbour School", "Enter")
+    window.wait("document.activeElement.name === 'full_name'")
+    window.keys("Mara Keller", "Tab", "Harbour School", "Enter")
     window.wait("document.activeElement.textContent === 'Choose private or open'")
     window.keys("Tab", "Enter")
     steps(window, "done done open open open")
     window.reads("Self-registered accounts (1)")
+    window.wait("document.querySelector('#me').innerText.includes('Mara Keller')")
     assert window.run("return document.title") == "Setup · Harbour School"
     assert ask(server, "GET", GENERAL_LEVEL)["default"] == "all"
     assert register(server, "stranger") in (401, 403)
     window.press("office")
     window.reads("1 user matching “office”")
+
+
+@pytest.mark.long
+def test_a_refused_full_name_is_marked_and_saves_nothing(window, start):
+    server = start()
+    use_admin_link(window, server)
+    window.find("[name=full_name]:focus")
+    window.paste("long " * 100)
+    window.keys("Tab", "Harbour School", "Enter")
+    window.find("[name=full_name][aria-invalid]:focus")
+    assert "site_name" not in ask(server, "GET", "/v1/about")
 
 
 @pytest.mark.long
