@@ -16,8 +16,9 @@ from .run_script import Checkout, press_ctrl_c, read_until
 
 PAGE = (ROOT / "docs" / "tutorial.md").read_text()
 
-# Finds the visible control with the label a[0]. An open dialog covers the rest of the page.
-CONTROL = """[...(document.querySelector('dialog[open]') ?? document).querySelectorAll('a, button, input, label, summary')].find(
+# Finds the visible control with the label a[0]. The last open dialog covers the rest of the page.
+CONTROL = """[...([...document.querySelectorAll('dialog[open]')].at(-1) ?? document)
+    .querySelectorAll('a, button, input, label, summary')].find(
     (one) => one.checkVisibility() && (one.placeholder ?? one.innerText).split('\\n').some((line) => line.trim() === a[0]))"""
 
 Camera = Callable[[Window, str], None]
@@ -50,56 +51,47 @@ class Reader:
         self.choose(window, label)
         window.paste(text)
 
-    def create_admin(self, command: str) -> Window:
-        admin: Window = self.driver.open(read_until(self.checkout.terminal(command), "#link=")[-1])
+    def create_admin(self, link: str) -> Window:
+        admin: Window = self.driver.open(link)
         self.enter(admin, "Password", "harbour lights")
         self.choose(admin, "Sign in")
+        self.enter(admin, "Your full name", from_page("Ada Anchor"))
         self.enter(admin, "Site name", from_page("Harbour School"))
         self.choose(admin, "Save")
         admin.reads("1 of 5 steps")
         self.camera(admin, "setup")
         self.choose(admin, "Private", "Save choice")
         admin.reads("This server is private.")
-        self.choose(admin, "Finish setup")
-        admin.find(".chat")
         return admin
 
-    def add_user(self, admin: Window) -> str:
-        """Returns the generated password."""
-        self.choose(admin, "Users", "Add user")
-        self.enter(admin, "Username", from_page("bob"))
-        self.choose(admin, "Create user", "Password", "Continue")
-        password: str = admin.wait("document.querySelector('dialog code').textContent")
+    def invite(self, admin: Window) -> str:
+        """Returns the sign-up link."""
+        self.choose(admin, "Create a sign-up link", "New group…")
+        self.enter(admin, "Name", from_page("7b"))
+        self.choose(admin, "Create group")
+        admin.find("[name=groups]:checked")
+        self.choose(admin, "Create link")
+        admin.reads(re.findall(r"up to \d+ users", PAGE)[0])
         admin.tell("Browser.grantPermissions", permissions=["clipboardReadWrite", "clipboardSanitizedWrite"])
         self.choose(admin, "Copy")
         admin.reads("Copied")
         self.choose(admin, "Done")
-        return password
-
-    def create_room(self, admin: Window) -> None:
-        self.choose(admin, "Groups", "New group")
-        self.enter(admin, "Name", from_page("7b"))
-        self.choose(admin, "Create group")
-        self.enter(admin, "Add member…", "bob")
-        self.choose(admin, "Add")
-        admin.reads("2 users")
+        return str(admin.run("return navigator.clipboard.readText()"))
 
     def send(self, window: Window, text: str) -> None:
-        self.choose(window, "7b")
         window.wait("document.querySelector('.chat-title').innerText.includes('7b')")
         window.type(".composer textarea", from_page(text))
         window.keys("Enter")
 
-    def chat(self, admin: Window, password: str) -> Window:
-        self.choose(admin, "Chat")
-        admin.find(".chat")  # Until then, the tab Groups still shows its own "7b".
-        self.send(admin, "Welcome, Bob!")
-        bob: Window = self.driver.open(from_page("http://127.0.0.1:3781"))
-        self.enter(bob, "Username", "bob")
-        self.enter(bob, "Password", password)
-        self.choose(bob, "Sign in")
+    def chat(self, admin: Window, link: str) -> Window:
+        self.choose(admin, "Chat", "7b")
+        self.send(admin, "Welcome to 7b!")
+        bob: Window = self.driver.open(link)
+        self.enter(bob, "Username", from_page("bob"))
+        self.enter(bob, "Password", "sailing boats")
+        self.choose(bob, "Create account")
         self.send(bob, "Thank you!")
-        bob.reads("Welcome, Bob!")
+        bob.reads("Welcome to 7b!")
         admin.reads("Thank you!")
         self.camera(bob, "chat")
         return bob
@@ -126,13 +118,11 @@ class Reader:
             bob.reads(line)
 
     def follow(self) -> None:
-        server = self.checkout.terminal(self.blocks.pop(0))
-        output = read_until(server, "admin link")
+        server = self.checkout.terminal(self.blocks.pop(0), tty=True)
+        output = read_until(server, "#link=")
         assert len(output) < 15 and seen(f"…\n{self.blocks.pop(0)}", output), output
-        admin = self.create_admin(output[-1])
-        password = self.add_user(admin)
-        self.create_room(admin)
-        self.use_application(admin, self.chat(admin, password))
+        admin = self.create_admin(output[-1].strip())
+        self.use_application(admin, self.chat(admin, self.invite(admin)))
         assert not self.labels and not self.blocks, "the tutorial has further steps"
         press_ctrl_c(server)
 
