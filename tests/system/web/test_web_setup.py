@@ -75,6 +75,9 @@ def test_the_first_admin_names_the_site_and_makes_it_private_by_keyboard(window,
     steps(window, "done done open open open")
     window.reads("Self-registered accounts (1)")
     window.wait("document.querySelector('#me').innerText.includes('Mara Keller')")
+    window.look(800)
+    assert window.run("return document.getElementById('place').clientWidth") > 0
+    window.look(1440)
     assert window.run("return document.title") == "Setup · Harbour School"
     assert ask(server, "GET", GENERAL_LEVEL)["default"] == "all"
     assert register(server, "stranger") in (401, 403)
