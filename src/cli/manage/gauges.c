@@ -149,6 +149,9 @@ static void write_stream(struct page *page) {
     put_rate(page, "activities ", before->activities, now->activities);
     put_rate(page, "  deliveries ", before->deliveries, now->deliveries);
     put_spread(page, "  ", &before->fanout, &now->fanout);
+    // This counter is in the database, so a lower value is not a reset to zero.
+    double stored = now->room_messages - before->room_messages;
+    put_rate(page, "\nrooms     messages ", 0, stored > 0 ? stored : 0);
     put(page, "\nclients   ");
     put_number(page, now->listeners);
     put(page, " subscribed  ");

@@ -28,6 +28,7 @@
     X(listeners, "herald_stream_listeners")                                                                  \
     X(links, "herald_stream_links")                                                                          \
     X(activities, "herald_stream_activities_total")                                                          \
+    X(room_messages, "herald_history_stored_total")                                                          \
     X(deliveries, "herald_stream_deliveries_total")                                                          \
     X(behind, "herald_stream_behind")                                                                        \
     X(behind_bytes, "herald_stream_behind_bytes")                                                            \

@@ -13,6 +13,7 @@ static const char before[] = "# TYPE process_start_time_seconds gauge\n"
                              "process_start_time_seconds 1700000000.250\n"
                              "process_cpu_seconds_total 10.500\n"
                              "herald_stream_activities_total 100\n"
+                             "herald_history_stored_total 700\n"
                              "herald_proposals_total{outcome=\"done\"} 5\n"
                              "herald_http_requests_total{operation=\"a\",status=\"200\"} 7\n"
                              "herald_apply_seconds_bucket{le=\"0.001\"} 50\n"
@@ -31,6 +32,7 @@ static const char now[] = "process_start_time_seconds 1700000000.250\n"
                           "herald_stream_listeners 10\n"
                           "herald_stream_links 1\n"
                           "herald_stream_activities_total 10100\n"
+                          "herald_history_stored_total 720\n"
                           "herald_stream_deliveries_total 6\n"
                           "herald_stream_behind 2\n"
                           "herald_stream_behind_bytes 1048576\n"
@@ -63,6 +65,7 @@ static void it_shows_what_happened_in_between(void **state) {
     assert_true(gauges_read(str_of(now), 5000, &later));
     assert_shown(&earlier, &later,
                  "stream    activities 2,500/s  deliveries 1.5/s\n"
+                 "rooms     messages 5/s\n"
                  "clients   10 subscribed  12 connections  1 linked server\n"
                  "slowest   1.0 MiB behind, 25% of the limit  2 clients stalled  total dropped 3\n"
                  "accounts  1,000,000  changes 5/s  failed 1/s  disk commit 99% within 10 ms\n"
@@ -86,6 +89,16 @@ static void what_is_slower_than_all_bounds_is_told_as_that(void **state) {
     buf_free(&out);
 }
 
+static void a_restored_database_shows_no_room_messages(void **state) {
+    (void)state;
+    struct gauges earlier = {.room_messages = 900}, later = {.room_messages = 700, .at_ms = 1000};
+    struct buf out = {0};
+    assert_int_equal(gauges_write(&earlier, &later, &out), 0);
+    assert_int_equal(buf_append(&out, "", 1), 0);
+    assert_non_null(strstr(out.data, "rooms     messages 0/s\n"));
+    buf_free(&out);
+}
+
 static void what_is_no_metrics_of_herald_is_refused(void **state) {
     (void)state;
     struct gauges gauges;
@@ -98,6 +111,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_shows_what_happened_in_between),
         cmocka_unit_test(what_is_slower_than_all_bounds_is_told_as_that),
+        cmocka_unit_test(a_restored_database_shows_no_room_messages),
         cmocka_unit_test(what_is_no_metrics_of_herald_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
