@@ -28,7 +28,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, and `participants` that field of a room."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -93,7 +93,7 @@ paths:
       tags: [identities]
       summary: List or search users
       description: >-
-        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without`, `disabled` or `order`, a page can be short or empty although `next` is not null. These parameters and `activity` need the feature `account_history`. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
+        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without`, `disabled`, `admin` or `order`, a page can be short or empty although `next` is not null. These parameters and `activity` need the feature `account_history`. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
       security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}, {scopedToken: [act-as]}]
       parameters:
         - name: app
@@ -124,6 +124,10 @@ paths:
           in: query
           schema: {type: boolean}
           description: "Return only the disabled users, or with `false` only the enabled users. A node that is too old responds with 400. Admins only."
+        - name: admin
+          in: query
+          schema: {type: boolean}
+          description: "Return only the admins, or with `false` only the other users. A node that is too old responds with 400. Admins only."
         - name: begins
           in: query
           schema: {type: string}
@@ -547,7 +551,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, and `participants` that field of a room."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -609,7 +613,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, and `participants` that field of a room."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -742,7 +746,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, and `participants` that field of a room."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -2040,6 +2044,10 @@ paths:
           in: query
           schema: {type: string}
           description: "Return only data after this position: the `id` of the last event received or, for the load history, the time of the last step."
+        - name: Prefer
+          in: header
+          schema: {type: string}
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4675,7 +4683,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, and `participants` that field of a room."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -7601,7 +7609,7 @@ paths:
       tags: [identities]
       summary: List admin tokens
       description: >-
-        Returns the admin tokens without their secrets, oldest first. Only `herald admin` on the server creates and revokes them.
+        Returns the admin tokens without their secrets, oldest first. Only `herald admin` on the server creates them.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: limit
@@ -7632,6 +7640,53 @@ paths:
         "401":
           $ref: '#/components/responses/Problem'
         "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/admin-tokens/{id}:
+    delete:
+      operationId: revokeAdminToken
+      tags: [identities]
+      summary: Revoke an admin token
+      description: >-
+        Has the same effects as `herald admin token revoke`. Only an admin user may send it, so every token gets 403. A session must be at most ten minutes old. It ignores `Idempotency-Key`.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The `id` of the admin token."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
           $ref: '#/components/responses/Problem'
         "429":
           $ref: '#/components/responses/Problem'
@@ -8152,10 +8207,12 @@ components:
           maxItems: 360
           description: >-
             Samples, oldest first. `at` is the end of the interval in Unix milliseconds.
-            Totals for the interval: `activities` (messages), `sign_ins` (successful logins),
+            Totals for the interval: `activities` (public messages), `sign_ins` (successful logins),
             `wrong` (failed logins) and `cpu_ms` (CPU time). Values at its end: `listeners`
             (subscribers), `connections`, `sent_us` (p99 fan-out latency in microseconds),
             `disk_free` (bytes) and `away` (offline cluster nodes).
+            `Prefer: room-messages` appends the total `room_messages` (stored room
+            and direct messages).
           items: {type: array, items: {type: integer, format: int64}}
     JoinToken:
       type: object
@@ -9597,6 +9654,7 @@ components:
             - activity_absent
             - file_absent
             - app_absent
+            - token_absent
             - webhook_absent
             - signup_absent
             - signup_request_absent

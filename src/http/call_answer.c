@@ -365,6 +365,7 @@ static enum problem absent(const struct call *call, enum change_kind kind) {
     struct group group;
     if (kind == CHANGE_SETTING_PUT || kind == CHANGE_SETTING_DELETE) return PROBLEM_NO_SETTING;
     if (kind == CHANGE_SESSION_END) return PROBLEM_NO_SESSION;
+    if (kind == CHANGE_TOKEN_REVOKE) return PROBLEM_NO_TOKEN;
     if (!change_is_of_group(kind)) return PROBLEM_NO_IDENTITY;
     bool member = kind == CHANGE_MEMBER_ADD || kind == CHANGE_MEMBER_REMOVE;
     bool there = member && (room_is_general(&call->target) ||

@@ -65,6 +65,9 @@ const struct openapi_parameter core_parameters[] = {
     {"disabled", "query", "{type: boolean}",
      "Return only the disabled users, or with `false` only the enabled users. A node that is too old "
      "responds with 400. Admins only."},
+    {"admin", "query", "{type: boolean}",
+     "Return only the admins, or with `false` only the other users. A node that is too old responds with "
+     "400. Admins only."},
     {"inactive", "query", "{type: string, pattern: '^[0-9]{1,5}d$'}",
      "Return only users with no recorded activity today or in this many days before, such as `90d`. "
      "Admins only."},
@@ -106,7 +109,7 @@ const struct openapi_parameter core_parameters[] = {
      "and does not apply the change again."},
     {"Prefer", "header", "{type: string}",
      "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, "
-     "and `participants` that field of a room."},
+     "`participants` that field of a room, and `room-messages` that number in the load history."},
     {"Last-Event-ID", "header", "{type: string}",
      "The same as `since`, and takes precedence over it. Browsers send it when they reconnect."},
     {"Herald-Clock", "header", "{type: string}",

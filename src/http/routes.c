@@ -63,12 +63,13 @@ static const struct route routes[] = {
      .body = "NewIdentity", .gives = "201 Identity,202 SignupReceipt,409,422"},
     {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
      .room = ROOM_NOT_NEEDED, .scopes = TOKEN_SCOPE_ACT_AS,
-     .query = "app group inactive without order activity disabled "
+     .query = "app group inactive without order activity disabled admin "
               "begins email groups has_password login limit after secrets",
      .headers = "If-None-Match", .operation = "listIdentities", .tag = "identities",
      .summary = "List or search users",
      .about = "Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, "
-              "`without`, `disabled` or `order`, a page can be short or empty although `next` is not null. "
+              "`without`, `disabled`, `admin` or `order`, a page can be short or empty although `next` is "
+              "not null. "
               "These parameters and `activity` need the feature `account_history`. "
               "With `login`, returns that one user instead of a page. A token with the scope `act-as` can "
               "only look up its own users with `login`.",
@@ -270,7 +271,7 @@ static const struct route routes[] = {
               "the offline nodes of its cluster.",
      .gives = "200 Servers"},
     {METHOD_GET, "/v1/load", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = load_get, .query = "since",
-     .operation = "getLoad", .tag = "health", .summary = "Get the load history",
+     .headers = "Prefer", .operation = "getLoad", .tag = "health", .summary = "Get the load history",
      .about = "Returns this server's load during the last hour, with one sample (a step) every ten seconds.",
      .gives = "200 Load"},
 

@@ -188,6 +188,7 @@ VALUES: dict[str, Callable[[Objects], Any]] = {
     "room-names/{name}": lambda o: o.former("/v1/rooms", o.room, "name"),
     "webhooks/{name}": lambda o: o.webhook(url=o.site.receiver.url())["name"],
     "hooks/{secret}": lambda o: o.webhook(**{"as": o.bot})["url"].rpartition("/")[2],
+    "admin-tokens/{id}": lambda o: o.site.control("token_add", label=o.unused_name())["id"],
     "signups/{id}": lambda o: o.signup.id,
     "signup-requests/{id}": lambda o: o.signup.use().json["id"],
     "unix/{uuid}": lambda o: o.once("POST", "/v1/unix", {"user": o.peer["login"]}, "admin's session")["uuid"],

@@ -92,6 +92,13 @@ static bool read_disabled(struct call *call, struct str value, struct identity_q
            call_refuse(call, PROBLEM_PARAMETER, "disabled must be true or false", "disabled");
 }
 
+static bool read_admin(struct call *call, struct str value, struct identity_query *query) {
+    bool admin = str_equal_text(value, "true");
+    query->filter.role = admin ? ROLE_ADMIN : ROLE_NOT_ADMIN;
+    return admin || str_equal_text(value, "false") ||
+           call_refuse(call, PROBLEM_PARAMETER, "admin must be true or false", "admin");
+}
+
 static bool read_inactive(struct call *call, struct str value, struct identity_query *query) {
     uint64_t days;
     if (value.len == 0 || value.ptr[value.len - 1] != 'd' ||
@@ -142,7 +149,7 @@ static const struct {
                   {"email", true, true, read_email},        {"app", true, false, read_app},
                   {"inactive", true, false, read_inactive}, {"without", true, false, read_without},
                   {"group", true, false, read_group},       {"disabled", true, false, read_disabled},
-                  {"begins", false, true, read_begins}};
+                  {"admin", true, false, read_admin},       {"begins", false, true, read_begins}};
 
 bool identity_query_read(struct call *call, struct identity_query *query) {
     *query = (struct identity_query){0};

@@ -162,7 +162,7 @@ static int fill_page(struct store *store, struct page *page, struct err *err) {
     const struct account_filter *filter = &query->filter;
     if (query->ordered || filter->app != NULL || filter->group != 0 || filter->inactive ||
         filter->without_password || filter->without_second_factor || filter->state != ACCOUNTS_ANY ||
-        (filter->email != NULL && filter->begins != NULL))
+        filter->role != ROLE_ANY || (filter->email != NULL && filter->begins != NULL))
         return store_list_accounts(store, filter, &query->cursor, query->limit, add_to_page, page, err);
     if (filter->email != NULL)
         return store_email(store, filter->email, UINT_MAX, add_with_address, page, err);

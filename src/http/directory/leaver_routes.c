@@ -1,10 +1,13 @@
 // Tells admins which access outlives a user. The responses hold no secret, and an admin finds the same facts in a backup.
+// Admin users can also revoke admin tokens.
 #include "http/directory/leaver_routes.h"
 
 #include "base/clock.h"
 #include "http/call_answer.h"
+#include "http/directory/edit.h"
 #include "http/list_page.h"
 #include "http/server_private.h"
+#include "http/signin/credentials.h"
 #include "store/signin/remaining_access.h"
 #include "wire/token_scopes.h"
 
@@ -130,6 +133,27 @@ static void list_tokens(struct call *call) {
     list_page_finish(call, &page, store_tokens(store, page.last, page.limit, put_token, &page, &err), &err);
 }
 
+// A leaked token must not be able to revoke the tokens of backups and monitoring. Neither may an unattended
+// browser, because only a command on the server can replace a token.
+static bool prepare_revocation(struct call *call) {
+    struct uuid id;
+    if (call->asker != ASKER_ACCOUNT)
+        return call_refuse(call, PROBLEM_FORBIDDEN,
+                           "a token cannot revoke admin tokens; sign in as an admin, or run on the server: "
+                           "herald admin token revoke ID",
+                           "Authorization");
+    if (!permit_recent(call)) return false;
+    if (!uuid_parse(call->conn->params[0], &id))
+        return call_refuse(call, PROBLEM_NO_TOKEN,
+                           "the ID in the path is not a valid UUID; use an id from GET /v1/admin-tokens",
+                           NULL);
+    if (!edit_new(call, CHANGE_TOKEN_REVOKE)) return false;
+    call->edit->proposal.change.uuid = id;
+    // Ignores Idempotency-Key, so that the result of an earlier request can never stand in for a revocation.
+    call->edit->proposal.change.request.key[0] = '\0';
+    return true;
+}
+
 // --- the description ---------------------------------------------------------------------------------------
 
 static const struct route routes[] = {
@@ -143,8 +167,19 @@ static const struct route routes[] = {
      .query = "limit after", .operation = "listAdminTokens", .tag = "identities",
      .summary = "List admin tokens",
      .about = "Returns the admin tokens without their secrets, oldest first. Only `herald admin` on the "
-              "server creates and revokes them.",
+              "server creates them.",
      .gives = "200 AdminTokens"},
+    {METHOD_DELETE, "/v1/admin-tokens/{id}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
+     .prepare = prepare_revocation, .steps = authenticated_write_steps, .operation = "revokeAdminToken",
+     .tag = "identities", .summary = "Revoke an admin token",
+     .about = "Has the same effects as `herald admin token revoke`. Only an admin user may send it, so every "
+              "token gets 403. A session must be at most ten minutes old. It ignores `Idempotency-Key`.",
+     .gives = "204,404"},
+};
+
+static const struct openapi_parameter parameters[] = {
+    {"id", "path", "{$ref: '#/components/schemas/Uuid'}", "The `id` of the admin token."},
+    {NULL, NULL, NULL, NULL},
 };
 
 #define KIND_LINE(kind) "            - " #kind,
@@ -202,4 +237,5 @@ static const struct openapi_example examples[] = {
     {0},
 };
 
-const struct api_section leavers_api = {routes, sizeof routes / sizeof *routes, NULL, schemas, examples};
+const struct api_section leavers_api = {routes, sizeof routes / sizeof *routes, parameters, schemas,
+                                        examples};

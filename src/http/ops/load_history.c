@@ -8,6 +8,7 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/handlers.h"
+#include "http/ops/problem_monitor.h"
 #include "http/server_private.h"
 #include "serve/conn_limits.h"
 #include "store/disk.h"
@@ -23,7 +24,7 @@
 #define STEPS   360u
 
 // The metrics in each load sample. Each entry has a name and a flag for cumulative counters. For a counter, a
-// sample stores the increase.
+// sample stores the increase. A response has room_messages only on request, so that entry comes last.
 #define LOAD_NUMBERS(X)                                                                                      \
     X(activities, true)                                                                                      \
     X(sign_ins, true)                                                                                        \
@@ -33,7 +34,8 @@
     X(connections, false)                                                                                    \
     X(sent_us, false)                                                                                        \
     X(disk_free, false)                                                                                      \
-    X(away, false)
+    X(away, false)                                                                                           \
+    X(room_messages, true)
 
 enum {
 #define LOAD_ENUM(name, counted) LOAD_##name,
@@ -104,6 +106,7 @@ static void look(struct load *load, uint64_t now[LOAD_COUNT]) {
     now[LOAD_sent_us] = sent_within(load, &stream.fanout);
     now[LOAD_disk_free] = disk.free;
     now[LOAD_away] = count_away(load);
+    now[LOAD_room_messages] = problem_monitor_room_messages(load->server->monitor);
 }
 
 static void on_step(void *context) {
@@ -151,7 +154,7 @@ void load_close(struct load *load) {
     free(load);
 }
 
-static int put_steps(struct load *load, struct buf *out, int64_t since_ms) {
+static int put_steps(struct load *load, struct buf *out, int64_t since_ms, unsigned count) {
     uint64_t first = load->count > STEPS ? load->count - STEPS : 0;
     bool begun = false;
     int rc = 0;
@@ -159,7 +162,7 @@ static int put_steps(struct load *load, struct buf *out, int64_t since_ms) {
         const struct load_step *one = &load->steps[i % STEPS];
         if (one->at_ms <= since_ms) continue;
         rc |= buf_printf(out, "%s[%" PRId64, begun ? "," : "", one->at_ms);
-        for (unsigned n = 0; n < LOAD_COUNT; n++) rc |= buf_printf(out, ",%" PRIu64, one->numbers[n]);
+        for (unsigned n = 0; n < count; n++) rc |= buf_printf(out, ",%" PRIu64, one->numbers[n]);
         rc |= buf_append_text(out, "]");
         begun = true;
     }
@@ -167,6 +170,12 @@ static int put_steps(struct load *load, struct buf *out, int64_t since_ms) {
 }
 
 void load_get(struct call *call) {
+    static const char *const names[LOAD_COUNT] = {
+#define LOAD_NAME(name, counted) #name,
+        LOAD_NUMBERS(LOAD_NAME)
+#undef LOAD_NAME
+    };
+    unsigned count = call_prefers(call, "room-messages") ? LOAD_COUNT : LOAD_room_messages;
     struct load *load = call->worker->server->load;
     struct buf *out = &call->worker->body;
     struct str value;
@@ -180,12 +189,10 @@ void load_get(struct call *call) {
     }
     call_fresh(call);
     int rc = buf_printf(out, "{\"cores\":%d,\"numbers\":[\"at\"", get_nprocs());
-#define LOAD_NAME(name, counted) rc |= buf_append_text(out, ",\"" #name "\"");
-    LOAD_NUMBERS(LOAD_NAME)
-#undef LOAD_NAME
+    for (unsigned n = 0; n < count; n++) rc |= buf_printf(out, ",\"%s\"", names[n]);
     rc |= buf_append_text(out, "],\"steps\":[");
     pthread_mutex_lock(&load->lock);
-    rc |= put_steps(load, out, (int64_t)since);
+    rc |= put_steps(load, out, (int64_t)since, count);
     pthread_mutex_unlock(&load->lock);
     if ((rc | buf_append_text(out, "]}")) != 0) call->conn->doomed = true;
     call_json(call, 200);

@@ -1,4 +1,4 @@
-// Records this server's load for GET /v1/load: one sample every ten seconds for the last hour, in 30 KiB. The
+// Records this server's load for GET /v1/load: one sample every ten seconds for the last hour, in 31 KiB. The
 // main thread takes the samples, and any thread may read them.
 #pragma once
 

@@ -8,7 +8,9 @@
 #include "http/server_private.h"
 #include "http/signup/signup_summary.h"
 #include "net/thread.h"
+#include "store/messages/messages.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 
 #define CHECK_MS 1000
@@ -23,6 +25,9 @@ struct problem_monitor {
     struct problem_mail *mail;
     struct signup_summary *summary;
     struct member_view *view; // NULL on a single server
+    uint64_t stored;          // history_state.stored at the last successful read, or UINT64_MAX
+
+    atomic_uint_fast64_t room_messages;
 
     pthread_mutex_t lock; // protects the remaining fields
     pthread_cond_t changed;
@@ -30,6 +35,14 @@ struct problem_monitor {
     char home[HTTP_HOME_SIZE];
     bool stopping;
 };
+
+// The database's counter outlasts a restart, and goes back if a node installs a snapshot with fewer messages.
+static void count_room_messages(struct problem_monitor *monitor) {
+    struct history_state state;
+    if (store_history_state(monitor->checks.store, &state, NULL) != 0) return;
+    if (state.stored > monitor->stored) monitor->room_messages += state.stored - monitor->stored;
+    monitor->stored = state.stored;
+}
 
 static void *run(void *context) {
     struct problem_monitor *monitor = context;
@@ -40,6 +53,7 @@ static void *run(void *context) {
         (void)str_copy(str_of(monitor->home), home, sizeof home);
         pthread_mutex_unlock(&monitor->lock);
         if (monitor->view != NULL) member_look(monitor->server->member, monitor->view);
+        count_room_messages(monitor);
         problem_checks_run(&monitor->checks);
         // An outdated e-mail is withdrawn at once, and replaced before the check of the mail queue can see the gap.
         struct roster_mail report = problem_mail_run(monitor->mail, &sender, monitor->view);
@@ -67,6 +81,8 @@ static int start(struct problem_monitor *monitor, struct err *err) {
         (server->member != NULL && monitor->view == NULL))
         return err_set(err, ERR_MEMORY, "out of memory");
     problem_monitor_reload(monitor);
+    monitor->stored = UINT64_MAX;
+    count_room_messages(monitor);
     int failure = thread_start(&monitor->thread, "problems", run, monitor);
     monitor->started = failure == 0;
     return failure == 0 ? 0 : err_system(err, failure, "cannot start the thread that looks for problems");
@@ -94,6 +110,10 @@ void problem_monitor_reload(struct problem_monitor *monitor) {
     http_server_home(monitor->server, monitor->home);
     if (settings->web != WEB_YES) monitor->home[0] = '\0'; // The summary then names a command.
     pthread_mutex_unlock(&monitor->lock);
+}
+
+uint64_t problem_monitor_room_messages(const struct problem_monitor *monitor) {
+    return monitor->room_messages;
 }
 
 void problem_monitor_close(struct problem_monitor *monitor) {

@@ -27,6 +27,7 @@
     X(NO_ACTIVITY, "activity_absent", 404, "Message not found")                                              \
     X(NO_FILE, "file_absent", 404, "File not found")                                                         \
     X(NO_APP, "app_absent", 404, "Application not found")                                                    \
+    X(NO_TOKEN, "token_absent", 404, "Admin token not found")                                                \
     X(NO_WEBHOOK, "webhook_absent", 404, "Webhook not found")                                                \
     X(NO_SIGNUP, "signup_absent", 404, "Sign-up link not found")                                             \
     X(NO_SIGNUP_REQUEST, "signup_request_absent", 404, "Sign-up request not found")                          \

@@ -146,6 +146,14 @@ static void add_state(struct query *query) {
     if (disabled) add_condition(query, " AND disabled_id NOT NULL");
 }
 
+static void add_role(struct query *query) {
+    enum account_role role = query->filter->role;
+    if (role == ROLE_ANY) return;
+    query->cost++;
+    add_condition(query, role == ROLE_ADMIN ? " AND +created IN" : " AND +created NOT IN");
+    add_condition(query, " (SELECT created FROM accounts INDEXED BY accounts_admin WHERE admin)");
+}
+
 static int add_filters(struct query *query) {
     const struct account_filter *filter = query->filter;
     query->cost += (unsigned)(filter->without_password + filter->inactive + (filter->group != 0));
@@ -169,6 +177,7 @@ static int add_filters(struct query *query) {
     }
     if (filter->app != NULL && add_app(query, filter->app) != 0) return -1;
     add_state(query);
+    add_role(query);
     return 0;
 }
 

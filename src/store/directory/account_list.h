@@ -8,6 +8,7 @@
 #define ACCOUNT_LIST_EXAMINED_MAX 3000u
 
 enum account_state { ACCOUNTS_ANY, ACCOUNTS_ENABLED, ACCOUNTS_DISABLED };
+enum account_role { ROLE_ANY, ROLE_ADMIN, ROLE_NOT_ADMIN };
 
 // An account must meet every condition that is set.
 struct account_filter {
@@ -16,6 +17,7 @@ struct account_filter {
     const struct app *app;    // It admits the account, which also meets its requirement. May be NULL.
     uint64_t group;           // `created` of a group that the account is in, or 0
     enum account_state state;
+    enum account_role role;
     bool without_password, without_second_factor;
     bool inactive;          // No activity is recorded on `inactive_since` or later.
     int64_t inactive_since; // days since 1970

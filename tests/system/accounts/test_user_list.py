@@ -63,11 +63,20 @@ def test_only_admins_use_the_filters_the_order_and_the_activity(site):
                {"token": site.control("scoped_token_add", label="backend", scopes=["act-as"],
                                       act_for=site.add_group(user)["name"])["token"]}]
     for suffix in (f"?app={app.name}", "?app=unknown", "?inactive=1d", "?without=password", "?order=login", "?activity=true",
-                   f"?group={site.add_group(user)['uuid']}", "?disabled=true", "?disabled=false",
+                   f"?group={site.add_group(user)['uuid']}", "?disabled=true", "?disabled=false", "?admin=true", "?admin=false",
                    f"?login={user.login}&activity=true", f"/{user.uuid}?activity=true", f"/{user.uuid}/apps?all=true"):
         statuses = [site.request("GET", f"/v1/identities{suffix}", **credentials).status
                     for credentials in ({"Cookie": session}, {}, *refused)]
         assert statuses == [404 if "unknown" in suffix else 200, 401] + [403] * len(refused), suffix
+
+
+def test_the_admin_filter_selects_the_admins_or_leaves_them_out(site):
+    user, first, second = site.add_user("ann"), site.add_admin(), site.add_admin()
+    group = site.add_group(user, second)["uuid"]
+    assert logins(site, admin="true", limit=1) == [first.login, second.login]
+    assert logins(site, admin="true", order="login") == sorted([first.login, second.login])
+    assert logins(site, admin="true", group=group, disabled="false") == [second.login]
+    assert (logins(site, admin="false"), logins(site, admin="true", begins="ann")) == (["ann"], [])
 
 
 def test_invalid_values_and_combinations_name_their_parameter(site):
@@ -76,6 +85,7 @@ def test_invalid_values_and_combinations_name_their_parameter(site):
     invalid = {"inactive": ["", "90", "d", "12h", "-1d", "1.5d", "36501d", "9" * 30 + "d"], "order": ["", "name"],
                "without": ["", "email", "password,", ",password", "password&without=activity"], "activity": ["yes"],
                "group": ["", "staff"], "disabled": ["", "yes", "true&disabled=false", "true&login=ann"],
+               "admin": ["", "yes", "true&admin=false", "true&login=ann"],
                "after": [by_login, f"{by_creation}&order=login", "k00&order=login", f"k{'61' * 900}&order=login"]}
     queries = [f"{name}={value}" for name, values in invalid.items() for value in values]
     queries += [f"{query}&login=ann" for query in ("app=a", "group=a", "inactive=1d", "without=password", "order=login")]
