@@ -85,7 +85,7 @@ interface Privacy {
 }
 
 // The search and the filters of the Users page, as parameters of the API. `inactive` can also be "never".
-type UserCriteria = Record<"begins" | "group" | "disabled" | "app" | "inactive" | "without", string>;
+type UserCriteria = Record<"begins" | "group" | "status" | "app" | "inactive" | "without", string>;
 
 // A user who gets a password or an invitation link. `tag` is the ETag with which the account was read.
 interface Recipient extends Person {

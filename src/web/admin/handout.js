@@ -6,6 +6,7 @@ import { byName, people, sheet } from "../list.js";
 import { checkbox, lockDialog } from "../panel.js";
 import { copyButton, newPassword } from "./user.js";
 import { loadCatalog, SITE_CATALOG, translator } from "../language.js";
+import { SEE_OPTIONS } from "./manual.js";
 
 /** @typedef {"passwords" | "links" | "emails"} Kind */
 
@@ -44,7 +45,7 @@ export const addressWarning = (page) =>
   make(
     "p",
     "note small",
-    `Users will get the address ${siteAddress(page)}, which works only on the server’s machine. To change it, set the server option “address”.`,
+    `Users will get the address ${siteAddress(page)}, which works only on the server’s machine. To change it, set the server option “address”. ${SEE_OPTIONS}`,
   );
 
 /** @param {Person} user */

@@ -1,6 +1,7 @@
 // The Health admin page: the server's problems, charts of its last hour, its backups and its e-mail.
-import { draw, fill, hour, make } from "../dom.js";
+import { draw, fill, hour, make, name } from "../dom.js";
 import { mailStatus } from "./mail_status.js";
+import { seeManual } from "./manual.js";
 import { differs, moment, problemItem } from "./problems.js";
 import { watch } from "./watch.js";
 
@@ -15,7 +16,8 @@ const round = (value) => value.toLocaleString(undefined, { maximumSignificantDig
 /** @typedef {[string, string | ((step: Step) => string), (step: Step) => number]} What */
 /** @type {What[]} */
 const CHARTS = [
-  ["Messages", "per second", ({ activities }) => activities / 10],
+  // A node of an earlier release does not report room messages.
+  ["Messages", "per minute", ({ activities, room_messages: inRooms = 0 }) => (activities + inRooms) * 6],
   ["Subscribers", "connected", ({ listeners }) => listeners],
   ["Delivery latency", "ms (p99)", ({ sent_us }) => sent_us / 1000],
   ["Sign-ins", ({ wrong }) => `per minute, ${wrong * 6} failed`, ({ sign_ins }) => sign_ins * 6],
@@ -97,7 +99,25 @@ const backupFacts = (backup) =>
           make("span", "soft small line", "Directory: ", make("code", { translate: false }, backup.directory)),
         ),
       ]
-    : [make("p", "soft", "Scheduled backups are off. Set the server option “backup_dir” to turn them on.")];
+    : [make("p", "soft", "Scheduled backups are off.")];
+
+// The server does not list this notice, because backups may well be made in a way that it cannot see.
+/** @param {string} node */
+const backupNotice = (node) =>
+  make(
+    "li",
+    { className: "problem notice", "data-problem": "no_backups" },
+    make(
+      "div",
+      "grow",
+      make("p", {}, make("b", {}, "No backup is scheduled on ", name(node), ".")),
+      make(
+        "p",
+        {},
+        `Set the server option “backup_dir”, unless another node or a job of your own makes backups. ${seeManual("admin/backup.md")}`,
+      ),
+    ),
+  );
 
 /** @type {Tab} */
 export const open = (root, { herald, about }) => {
@@ -131,14 +151,16 @@ export const open = (root, { herald, about }) => {
         const count = listed.filter(({ severity }) => severity !== "notice").length;
         if (differs(first, count))
           fill(first, count ? `${count} ${count === 1 ? "problem needs" : "problems need"} attention.` : "No problems detected.");
-        if (differs(problems, listed))
+        if (differs(problems, [listed, !backup]))
           fill(
             problems,
             ...listed.map((one) => problemItem(one, true, make("span", "soft small", `Since ${moment(one.since)}`))),
+            !backup && backupNotice(about.name),
           );
-        problems.hidden = listed.length === 0;
+        problems.hidden = !problems.firstChild;
         if (differs(backups, backup ?? null)) fill(backups, ...backupFacts(backup));
-        const { cores, numbers, steps: more } = await herald.request("GET", `/v1/load?since=${steps[steps.length - 1]?.at || 0}`);
+        const path = `/v1/load?since=${steps[steps.length - 1]?.at || 0}`;
+        const { cores, numbers, steps: more } = await herald.request("GET", path, undefined, { Prefer: "room-messages" });
         steps.push(
           ...more.map((/** @type {number[]} */ one) =>
             Object.fromEntries([["cores", cores], ...one.map((value, i) => [numbers[i], value])]),

@@ -3,6 +3,7 @@
 import { box, button, closer, fill, form, inRow, make, name, toast } from "../dom.js";
 import { moment } from "./problems.js";
 import { writeText } from "./settings.js";
+import { seeManual } from "./manual.js";
 
 /** @param {Herald} herald */
 function sendTest(herald) {
@@ -132,7 +133,11 @@ export function mailStatus(herald) {
     fill(
       facts,
       !enabled &&
-        make("p", "soft", "E-mail is off. Set the server options “smtp” and “mail_from” for password resets and invitations."),
+        make(
+          "p",
+          "soft",
+          `E-mail is off. Set the server options “smtp” and “mail_from” for password resets and invitations. ${seeManual("admin/mail.md")}`,
+        ),
       enabled &&
         make(
           "p",

@@ -5,6 +5,7 @@ import { address } from "../list.js";
 import { confirmAction } from "../panel.js";
 import { perhaps } from "./server_status.js";
 import { writeText } from "./settings.js";
+import { SEE_OPTIONS } from "./manual.js";
 
 export const PRIVATE_MEANS =
   "Only admins add or invite users. Visitors see nothing but the sign-in page. Users cannot change their own name or e-mail address, except for an unverified address after a sign-up.";
@@ -12,7 +13,7 @@ export const OPEN_MEANS =
   "Unless the server’s options forbid it, anyone who can reach the server can create an account, list all users and send them messages.";
 const PAST_EXPOSED =
   "Guests can then read the public stream’s recent messages, and new accounts can read General’s whole history. That includes messages that were written while the server was private.";
-export const FORCED = "The server option “private” keeps this server private. Only the server’s configuration can change that.";
+export const FORCED = `The server option “private” keeps this server private. Only the server’s configuration can change that. ${SEE_OPTIONS}`;
 
 /** @param {Herald} herald @returns {Promise<Privacy>} */
 export const loadPrivacy = (herald) => herald.request("GET", "/v1/privacy");

@@ -3,6 +3,7 @@
 // the first entry that applies to the current page.
 import { byId, day, fill, hour, make, name } from "../dom.js";
 import { Herald, Refused } from "../herald.js";
+import { seeManual } from "./manual.js";
 
 // The words in this setting record the progress of the setup guide, so that every device offers an unfinished guide.
 export const SETUP = "herald.setup";
@@ -17,7 +18,12 @@ const REMEDIES = [
   ["settings set herald.files.size 0", "Free or add space on that disk, delete files, or turn uploads off.", ...SETTINGS],
   ["settings set herald.files.size", "Delete files, raise their size limit, or set an age limit.", ...SETTINGS],
   ["user modify ADMIN --email", "Add your e-mail address, and verify it.", "#account", "Go to Account settings"],
-  ["mail test", "Check the mail server and the option smtp, and then send a test e-mail.", "#health", "Go to Health"],
+  [
+    "mail test",
+    `Check the mail server and the option smtp, and then send a test e-mail. ${seeManual("admin/mail.md")}`,
+    "#health",
+    "Go to Health",
+  ],
   [
     "cluster remove NODE",
     "Start the node. If it is lost for good, add its replacement before you remove it.",

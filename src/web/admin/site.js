@@ -12,6 +12,7 @@ import { perhaps } from "./server_status.js";
 import { loadSessionSettings, SESSION_KEYS, sessionSettings } from "./session_settings.js";
 import { readText, writeText } from "./settings.js";
 import { languageChoices } from "../language_menu.js";
+import { SEE_OPTIONS } from "./manual.js";
 
 const KEYS = {
   name: "herald.name",
@@ -113,6 +114,7 @@ function serverOptions(about) {
       about.private
         ? "A private server overrides the options “registration” and “anonymous”. Change other options in the server’s configuration."
         : "Change these in the server’s configuration.",
+      ` ${SEE_OPTIONS}`,
     ),
     make(
       "ul",
@@ -177,7 +179,7 @@ function settingsForm(saved, status, logo, save) {
     "Who can create rooms",
     CREATORS,
     saved.rooms,
-    "By default every user can, unless direct messages are restricted or the site was upgraded from a release without user rooms. With the option “directory = admin”, only admins can, whatever you choose.",
+    `By default every user can, unless direct messages are restricted or the site was upgraded from a release without user rooms. With the option “directory = admin”, only admins can, whatever you choose. ${SEE_OPTIONS}`,
   );
   const age = dropDown(
     "age",

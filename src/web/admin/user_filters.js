@@ -6,11 +6,11 @@ import { utcDay } from "./user_overview.js";
 /** @typedef {import("./user_query.js").UserQuery} UserQuery */
 /** @typedef {keyof typeof NO_FILTERS} FilterName */
 
-export const NO_FILTERS = { group: "", disabled: "", app: "", inactive: "", without: "" };
+export const NO_FILTERS = { group: "", status: "", app: "", inactive: "", without: "" };
 export const FILTER_NAMES = /** @type {FilterName[]} */ (Object.keys(NO_FILTERS));
 const LABELS = {
   group: "Group",
-  disabled: "Status",
+  status: "Status",
   app: "Application access",
   inactive: "Last active",
   without: "Sign-in methods",
@@ -34,9 +34,10 @@ export class UserFilters {
   /** @type {Record<FilterName, Choice[]>} */
   #choices = {
     group: [],
-    disabled: [
-      ["false", "Enabled"],
-      ["true", "Disabled"],
+    status: [
+      ["enabled", "Enabled"],
+      ["disabled", "Disabled"],
+      ["admins", "Admins"],
     ],
     app: [],
     inactive: [

@@ -23,6 +23,15 @@ export async function recordsActivity(herald) {
 const queryOf = (values) =>
   new URLSearchParams(Object.entries(values).flatMap(([key, value]) => (value ? [[key, `${value}`]] : [])));
 
+/** @param {string} status @returns {Record<string, string>} */
+function statusParameters(status) {
+  if (status === "admins") return { admin: "true" };
+  if (status === "enabled" || status === "disabled") return { disabled: `${status === "disabled"}` };
+  // Ignoring a mistyped address would list all users, and an action would then affect them.
+  if (status) throw new Error("This status is unknown. Clear the filters.");
+  return {};
+}
+
 // Returns the moderators and the muted members of a group by their UUIDs.
 /** @param {Herald} herald @param {string} group */
 async function flaggedMembers(herald, group) {
@@ -70,8 +79,8 @@ export class UserQuery {
   }
 
   get isFiltered() {
-    const { group, disabled, app, inactive, without } = this.criteria;
-    return !!(group || disabled || app || inactive || without);
+    const { group, status, app, inactive, without } = this.criteria;
+    return !!(group || status || app || inactive || without);
   }
 
   // Makes every load() end after its current request, with an incomplete result.
@@ -90,10 +99,10 @@ export class UserQuery {
 
   async #prepare() {
     const { herald } = this,
-      { group, disabled, app, inactive, without } = this.criteria;
+      { group, status, app, inactive, without } = this.criteria;
     this.hasActivity = await recordsActivity(herald);
     // An older node could ignore the filters, and an action would then affect all users.
-    if (!this.hasActivity && (disabled || app || inactive || without))
+    if (!this.hasActivity && (status || app || inactive || without))
       throw new Error("These filters work once every node of the cluster is upgraded. Until then, clear the filters.");
     if (group) this.#flags = await flaggedMembers(herald, group);
     if (group && !this.hasActivity) this.#groupName = (await herald.request("GET", `/v1/groups/${group}`)).name;
@@ -107,14 +116,14 @@ export class UserQuery {
 
   /** @param {number} limit */
   async #loadPage(limit) {
-    const { begins, group, disabled, app, inactive, without } = this.criteria,
+    const { begins, group, status, app, inactive, without } = this.criteria,
       after = this.#next,
       never = inactive === "never";
     if (!after) await this.#prepare();
     const { identities, next } = await this.#get({
       ...(this.hasActivity && { order: "login", group }),
       begins,
-      disabled,
+      ...statusParameters(status),
       app,
       inactive: !never && inactive,
       without: [without, never && "activity"].filter(Boolean).join(),

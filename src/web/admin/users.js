@@ -147,9 +147,13 @@ export const open = (root, page) => {
       make("span", {}, called(one.login), ...marks(one), make("span", "full-name soft small", name(one.name))),
     );
     link.dataset.uuid = one.uuid;
+    // The link serves the keyboard. A drag that selects text also ends with a click.
+    const onclick = (/** @type {MouseEvent} */ { target }) => {
+      if (!(/** @type {Element} */ (target).closest("a, .pick")) && !getSelection()?.toString()) link.click();
+    };
     return make(
       "tr",
-      {},
+      { onclick },
       make("td", "pick", make("label", {}, selection.checkbox(one))),
       make("td", "who", link),
       make("td", "full-name", name(one.name)),
@@ -163,7 +167,7 @@ export const open = (root, page) => {
     const where = ours() ? [" in ", name(ours()?.name || "")] : [];
     const whose = text ? [" matching “", name(text), "”"] : [];
     // A user who is not found may still exist, so creating one is not offered.
-    if (at.disabled || at.app || at.inactive || at.without) return [!count && "No users match these filters."];
+    if (at.status || at.app || at.inactive || at.without) return [!count && "No users match these filters."];
     if (count) return [make("span", {}, count === 1 ? "1 user" : `All ${count} users`, ...where, ...whose)];
     // If the search matches a group name, offer that group instead of offering to create a user with that
     // name.
@@ -272,6 +276,8 @@ export const open = (root, page) => {
   return {
     shown: async (query) => {
       const before = { ...at };
+      // A bookmark from an earlier release has disabled=true or disabled=false.
+      if (query.has("disabled")) query.set("status", query.get("disabled") === "true" ? "disabled" : "enabled");
       Object.assign(at, Object.fromEntries(Object.keys(at).map((key) => [key, query.get(key) || ""])));
       const filtered = FILTER_NAMES.some((key) => at[key] !== before[key]),
         searched = at.begins !== before.begins,
