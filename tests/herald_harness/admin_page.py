@@ -93,6 +93,22 @@ def signs_in(server, login, password):
         return http.request("POST", "/v1/sessions", {"login": login, "password": password}).status == 201
 
 
+def member_menu(login):
+    return f"[data-member][aria-label='Actions: {login}']"
+
+
+def act_on_member(window, login, action):
+    """Chooses an action in the menu of a member's row."""
+    window.click(member_menu(login))
+    window.click_found("Array.from(document.querySelectorAll('.menu:popover-open button'))"
+                       ".find((one) => one.textContent === a[0])", action)
+
+
+def member_is(window, login, mark):
+    window.wait("Array.from(document.querySelector(a[0]).parentElement.querySelectorAll('.mark'))"
+                ".some((one) => one.textContent === a[1])", member_menu(login), mark)
+
+
 def tick(window, label):
     """Toggles the checkbox with this label by keyboard."""
     window.wait("""Array.from(document.querySelectorAll('.tick')).some((one) => {

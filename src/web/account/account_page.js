@@ -69,7 +69,7 @@ export const open = (root, page) => {
   root.append(
     make(
       "main",
-      "single",
+      "single account-settings",
       make(
         "div",
         "head",

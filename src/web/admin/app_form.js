@@ -205,14 +205,18 @@ const makeControls = (claims) => ({
  */
 export function appForm(about, groups, app, send, ...more) {
   let type = app ? typeOf(app) : "web";
+  const typeHint = make("p", "soft small");
   const types = /** @type {AppType[]} */ (Object.keys(TYPES)).map(
     (one) =>
-      checkbox(...TYPES[one], {
+      checkbox(TYPES[one][0], "", {
         type: "radio",
         name: "type",
+        "aria-description": TYPES[one][1],
         checked: one === type,
         onchange: () => {
           type = one;
+          // These types usually send messages, and a bot always does.
+          if (one === "public" || one === "bot") messagingFold?.setAttribute("open", "");
           showFields();
         },
       }).whole,
@@ -239,14 +243,20 @@ export function appForm(about, groups, app, send, ...more) {
     ),
   ];
   const messaging = make("div", { onchange: () => showFields() }, element("stream"), element("rooms"));
+  // The form for a new application shows only what it cannot do without, and folds the rest away.
+  const optional = app ? null : folded("Display name and more", ["display_name", "url", "backchannel_logout_uri"]),
+    messagingFold = app ? null : folded("Messaging", [], [messaging]).whole;
+  if (optional) sections.unshift(optional);
 
   // A setting that was made with the herald command stays visible, even if this type does not usually have it.
   const showFields = () => {
     for (const [field, [{ whole }, offered]] of Object.entries(controls))
       whole.hidden = !offered.includes(type) && !hasValue(field);
+    typeHint.textContent = TYPES[type][1];
     const isNewBot = type === "bot" && !app;
     element("stream").hidden ||= isNewBot;
     messaging.hidden = !isNewBot && element("stream").hidden;
+    messagingFold?.toggleAttribute("hidden", messaging.hidden);
     element("rooms").hidden = messaging.hidden || !(isNewBot || controls.stream[0].read() || (app && controls.rooms[0].read()));
     for (const field of ["redirect_uris", "forward", "account"])
       element(field)
@@ -273,15 +283,24 @@ export function appForm(about, groups, app, send, ...more) {
     else controls[field][0].show(value);
     showFields();
   };
+  const folds = sections.map((section) => section.whole);
   const whole = form(
-    [
-      ...(app ? [] : [nameField, make("fieldset", {}, make("legend", {}, "Type"), ...types)]),
-      ...["redirect_uris", "backchannel_logout_uri", "forward", "account"].map(element),
-      admitted.whole,
-      ...["display_name", "url"].map(element),
-      messaging,
-      ...sections.map((section) => section.whole),
-    ],
+    messagingFold
+      ? [
+          nameField,
+          make("fieldset", "app-types", make("legend", {}, "Type"), ...types, typeHint),
+          ...["redirect_uris", "forward", "account"].map(element),
+          admitted.whole,
+          messagingFold,
+          ...folds,
+        ]
+      : [
+          ...["redirect_uris", "backchannel_logout_uri", "forward", "account"].map(element),
+          admitted.whole,
+          ...["display_name", "url"].map(element),
+          messaging,
+          ...folds,
+        ],
     app ? "Save" : "Add application",
     (values) => {
       const fields = { ...read(), ...(!app && { name: values.name.trim(), ...IMPLIED[type] }) };

@@ -1,5 +1,5 @@
 // The Groups admin page: manages groups, their members and moderators, and the options of their rooms.
-import { box, button, closer, destructive, form, inRow, make, name, toast, when } from "../dom.js";
+import { box, button, closer, destructive, form, icon, inRow, make, name, toast, when } from "../dom.js";
 import { address, byLogin, list, people, search } from "../list.js";
 import { checkbox, columns, Edits, Entry, panel } from "../panel.js";
 import {
@@ -17,6 +17,7 @@ import { unixSection } from "./unix.js";
 import { allGroups, marks } from "./users.js";
 import { handOut } from "./handout.js";
 import { avatarOf, called } from "../avatar.js";
+import { Menu } from "../chat/chat_menu.js";
 import { memberPage } from "../chat/chat_people.js";
 import { isMember } from "../chat/chat_user_search.js";
 
@@ -34,6 +35,32 @@ const line = ({ uuid, login, name: real, avatar, muted, moderator, disabled }, c
     make("span", "grow", called, ...marks({ muted, moderator, disabled }), make("span", "soft small line", name(real))),
     ...tools,
   );
+
+// Returns the empty menu of a member's row, and its elements.
+/** @param {string} login @param {string} uuid */
+function rowMenu(login, uuid) {
+  const label = `Actions: ${login}`,
+    opener = make(
+      "button",
+      { type: "button", title: label, "aria-label": label, "data-member": uuid },
+      "Actions",
+      icon("expand"),
+    ),
+    menu = new Menu(opener);
+  // Escape would otherwise close the panel too.
+  for (const element of [opener, menu.element])
+    element.addEventListener("keydown", (event) => {
+      if (/** @type {KeyboardEvent} */ (event).key === "Escape" && menu.element.matches(":popover-open")) event.stopPropagation();
+    });
+  // The menu scrolls with the page, and opens upwards in the lower half of the window.
+  opener.addEventListener("click", () => {
+    const { top, bottom, right } = opener.getBoundingClientRect(),
+      upwards = top > innerHeight / 2;
+    menu.element.style.inset = `${scrollY + (upwards ? top : bottom)}px auto auto ${scrollX + right}px`;
+    menu.element.style.translate = `-100% ${upwards ? "-100%" : "0"}`;
+  });
+  return { menu, whole: [opener, menu.element] };
+}
 
 // Returns all members of a group.
 /** @param {Herald} herald @param {string} uuid @returns {Promise<Person[]>} */
@@ -103,32 +130,22 @@ export function membersOf(
         await changed();
         toast(make("span", {}, name(login), isGroup ? " was removed from the group." : " was removed from the room."));
       };
-      // Reloading the list replaces the pressed button, so its successor gets the focus.
-      /** @param {string} text @param {string} action @param {() => Promise<unknown>} act */
-      const control = (text, action, act) =>
-        button(
-          text,
-          async () => {
-            await act();
-            const next = /** @type {HTMLElement | null} */ (
-              inside.querySelector(`[data-action="${action} ${who}"]`) || inside.querySelector("a")
-            );
-            // After a cancelled action, the pressed button is still there, and is disabled until this function returns.
-            next?.removeAttribute("disabled");
-            next?.focus();
-          },
-          { "aria-label": `${text}: ${login}`, "data-action": `${action} ${who}` },
-        );
+      const { menu, whole } = rowMenu(login, who);
+      // Reloading the list replaces the row, so the button of its successor gets the focus.
+      /** @param {string} text @param {() => Promise<unknown>} act */
+      const offer = (text, act) =>
+        menu.add(text, async () => {
+          await act();
+          const next = inside.querySelector(`[data-member="${who}"]`) || inside.querySelector("a") || add.input;
+          /** @type {HTMLElement} */ (next).focus();
+        });
+      offer(moderator ? "Remove moderator" : "Make moderator", () => setFlags({ moderator: !moderator }));
+      offer(muted ? "Unmute" : "Mute", () => setFlags({ muted: !muted }));
+      if (!general) offer("Remove…", out);
       return line(
         one,
         make("a", { href: address("people", { group: isGroup && !general ? uuid : "", open: who }) }, called(login)),
-        make(
-          "span",
-          "actions",
-          control(moderator ? "Remove moderator" : "Make moderator", "moderate", () => setFlags({ moderator: !moderator })),
-          control(muted ? "Unmute" : "Mute", "mute", () => setFlags({ muted: !muted })),
-          !general && control("Remove", "remove", out),
-        ),
+        ...whole,
       );
     },
     (count) => [count ? "" : general ? "No moderators yet." : "No members yet."],
@@ -241,17 +258,17 @@ async function generalRoom({ herald }, close) {
         : [];
     whole.append(
       make("p", {}, "Every user is in this room and can read its whole history. Its retention is set in ", settings, "."),
-      make(
-        "section",
-        {},
-        make("h3", {}, "Moderators and muted users"),
-        membersOf(herald, entry.path, () => {}),
-        moderatorHint(),
-      ),
       all
         ? make("section", "form", speakersChoice(entry, all, "Everyone who can post here can notify all users with @all."), level)
         : "",
       inRow(clearButton(herald, GENERAL, () => "General")),
+      make(
+        "section",
+        {},
+        make("h3", {}, "Moderators and muted users"),
+        moderatorHint(),
+        membersOf(herald, entry.path, () => {}),
+      ),
     );
   }
   return whole;
@@ -318,16 +335,6 @@ async function group(page, uuid, on) {
     unix?.whole ?? "",
     make(
       "section",
-      {},
-      make("div", "row spread", make("h3", {}, "Members"), make("button", { onclick: logins }, "Passwords or invitation links…")),
-      membersOf(herald, path, () => {
-        on.changed();
-        unix?.load();
-      }),
-      moderatorHint(),
-    ),
-    make(
-      "section",
       "form",
       make("h3", {}, "Room"),
       speakersChoice(entry, all, "Only members see the room in Chat, even among admins."),
@@ -339,6 +346,17 @@ async function group(page, uuid, on) {
       "row spread",
       clearButton(herald, uuid, () => entry.now.name),
       make("button", { className: "alarm", onclick: remove }, "Delete group…"),
+    ),
+    // The list can be very long, so it comes last.
+    make(
+      "section",
+      {},
+      make("div", "row spread", make("h3", {}, "Members"), make("button", { onclick: logins }, "Passwords or invitation links…")),
+      moderatorHint(),
+      membersOf(herald, path, () => {
+        on.changed();
+        unix?.load();
+      }),
     ),
   );
   return whole;

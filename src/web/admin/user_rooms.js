@@ -81,13 +81,6 @@ async function roomPanel(herald, uuid, on) {
     level && make("section", "form", level),
     make(
       "section",
-      {},
-      make("h3", {}, "Members"),
-      membersOf(herald, entry.path, on.changed, (login) => confirmRemoval(herald, login, room)),
-      make("p", "soft small", "Only members can read the room. Your changes are recorded in the audit log."),
-    ),
-    make(
-      "section",
       "row spread",
       make("a", { href: `#stream?room=${uuid}` }, "Open in Chat"),
       make(
@@ -95,6 +88,13 @@ async function roomPanel(herald, uuid, on) {
         { className: "alarm", onclick: () => entry.remove(room.name, [make("p", {}, warning)], on.close) },
         "Delete room…",
       ),
+    ),
+    make(
+      "section",
+      {},
+      make("h3", {}, "Members"),
+      make("p", "soft small", "Only members can read the room. Your changes are recorded in the audit log."),
+      membersOf(herald, entry.path, on.changed, (login) => confirmRemoval(herald, login, room)),
     ),
   );
   return whole;

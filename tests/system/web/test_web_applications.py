@@ -256,6 +256,7 @@ def test_a_site_behind_a_proxy_gets_configurations_and_no_secret(window, server)
     submit(window)
     window.reads("Enter the origin of the site.")
     window.paste("https://tv.example.net")
+    activate(window, "dialog details:has([name=display_name]) summary")
     retype(window, "dialog [name=display_name]", "Television")
     look(window, "app-forward-add")
     submit(window)
@@ -459,7 +460,9 @@ def test_a_logout_url_is_checked_saved_and_removed(window, server):
     name, field, url = new_name("wiki"), "backchannel_logout_uri", "https://wiki.example.org/logout"
     begin_adding(window, name)
     tick(window, "Everyone with an account")
+    activate(window, f"dialog details:has([name={field}]) summary")
     window.type(f"dialog [name={field}]", "http://wiki.example.org/logout")
+    activate(window, "dialog details[open] summary")  # A mistake opens the section again.
     submit(window)
     window.reads("Back-channel logout needs a redirect URI.")
     window.type("dialog [name=redirect_uris]", "https://wiki.example.org/cb")

@@ -4,7 +4,7 @@ from contextlib import closing
 
 import pytest
 from herald_harness import eventually, new_name, new_secret
-from herald_harness.admin_page import ADMIN, ask, fits, look, open_account_menu, show, sign_in, signed_in, with_admin
+from herald_harness.admin_page import ADMIN, ask, fits, look, member_menu, open_account_menu, show, sign_in, signed_in, with_admin
 from herald_harness.browser import Driver
 from herald_harness.factors import Authenticator, Site
 from herald_harness.mail_requests import add_user
@@ -154,7 +154,7 @@ def test_an_admin_joins_a_new_group_and_chooses_who_reads_its_history(driver, st
     look(window, "new-group")
     fits(window)
     window.press("Create group")
-    window.find(f"[aria-label='Remove: {ADMIN[0]}']")
+    window.find(member_menu(ADMIN[0]))
     assert ask(server, "GET", f"/v1/groups?name={name}")["past"] == "all"
     window.press("Chat")
     window.wait("document.querySelector('.sidebar').innerText.includes(a[0])", name)

@@ -1,7 +1,7 @@
 """A room's member list and the profiles of users, in Chromium."""
 
 import pytest
-from herald_harness.admin_page import look
+from herald_harness.admin_page import act_on_member, look, member_menu
 from herald_harness.browser import Driver
 from herald_harness.chat_page import Chat, Team
 from herald_harness.http import basic
@@ -132,13 +132,13 @@ def test_muting_in_an_outdated_list_does_not_add_a_removed_member_again(team, ch
         chat.find(".profile")
     else:
         chat.go(f"{team.address}#groups?open={team.groups['7b']}")
-        chat.find("[aria-label='Mute: bob']")
+        chat.find(member_menu("bob"))
     team.ask("DELETE", membership(team, "7b", "bob"))
     if page == "chat":
         chat.press("Mute")
     else:
-        chat.click("[aria-label='Mute: bob']")
+        act_on_member(chat, "bob", "Mute")
     chat.reads("is no longer a member")
     look(chat, f"member-removed-{page}")
-    chat.wait("!document.querySelector(a[0])", "[data-control='user bob']" if page == "chat" else "[aria-label='Mute: bob']")
+    chat.wait("!document.querySelector(a[0])", "[data-control='user bob']" if page == "chat" else member_menu("bob"))
     assert "bob" not in [one["login"] for one in team.ask("GET", f"/v1/groups/{team.groups['7b']}/members")["members"]]

@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from herald_harness import Http, admin, control, eventually
+from herald_harness.admin_page import act_on_member, member_is
 from herald_harness.browser import KEYS, Driver
 
 ADMIN = ("mara", "harbour")
@@ -313,15 +314,15 @@ def test_a_group_is_made_filled_and_deleted(window, roll):
     window.reads("Saved.")
     write(window, "aside [type=search]", "carla")
     window.click("[aria-label='Add: carla.m']")
-    window.click("[aria-label='Mute: carla.m']")
-    window.find("[aria-label='Unmute: carla.m']")
+    act_on_member(window, "carla.m", "Mute")
+    member_is(window, "carla.m", "muted")
     assert members() == [("carla.m", True)]
-    window.click("[aria-label='Remove: carla.m']")
+    act_on_member(window, "carla.m", "Remove…")
     window.reads("does not restore their access to earlier messages")
     window.keys("Enter")  # Cancel has the focus.
-    window.wait("document.activeElement.ariaLabel === 'Remove: carla.m'")
+    window.wait("document.activeElement.ariaLabel === 'Actions: carla.m'")
     assert members() == [("carla.m", True)]
-    window.keys("Enter")
+    window.keys("Enter", "Up", "Enter")
     window.press("Remove from group")
     window.reads("No members yet.")
     assert members() == []
@@ -344,7 +345,7 @@ def test_a_whole_class_gets_new_passwords(window, roll):
         roll.ask("PUT", f"/v1/groups/{uuid}/members/{roll.uuid(login)}", {})
     roll.ask("PATCH", f"/v1/identities/{roll.uuid('carol')}", {"password": "her own"})
     window.show(f"groups?open={uuid}")
-    window.find(".members a")  # they push the button down
+    window.find(".members a")
     window.press("Passwords or invitation links…")
     window.reads("Create 1 password")
     window.click("dialog .picklist + .tick input")

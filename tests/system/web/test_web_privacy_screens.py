@@ -4,7 +4,7 @@ The tests share a server and a page, in which the admin root stays signed in."""
 
 import pytest
 from herald_harness import control, new_name
-from herald_harness.admin_page import signs_in
+from herald_harness.admin_page import act_on_member, member_menu, signs_in
 from herald_harness.chat_files import window
 from herald_harness.chat_page import RECORD_NOTIFICATIONS, ROW
 from herald_harness.openid import Provider
@@ -97,9 +97,9 @@ def test_the_public_setup_progress_does_not_reveal_a_skipped_second_factor(team,
 def test_muting_does_not_bring_back_a_removed_member(team, page, group):
     login, _, membership = add_member(team, group)
     show(page, f"groups?open={group}")
-    page.find(f"[aria-label='Mute: {login}']")
+    page.find(member_menu(login))
     team.ask("DELETE", membership)
-    page.click(f"[aria-label='Mute: {login}']")
+    act_on_member(page, login, "Mute")
     page.reads("is no longer a member")
     assert team.ask("GET", f"/v1/groups/{group}/members")["members"] == []
 
@@ -129,7 +129,7 @@ def test_an_admin_verifies_only_the_address_that_the_form_showed(team, page, gro
 def test_a_handout_does_not_replace_a_password_that_was_just_chosen(team, page, group):
     login, path, _ = add_member(team, group)
     show(page, f"groups?open={group}")
-    page.find(f"[aria-label='Mute: {login}']")
+    page.find(member_menu(login))
     page.press("Passwords or invitation links…")
     page.reads("Create 1 password")
     team.ask("PATCH", path, {"password": "my own choice"})

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 from herald_harness import Http, Server, eventually, new_name
-from herald_harness.admin_page import ask, fits, load, look, show, signed_in, tick, user, with_admin
+from herald_harness.admin_page import act_on_member, ask, fits, load, look, member_is, show, signed_in, tick, user, with_admin
 from herald_harness.browser import Driver
 from herald_harness.released import RELEASED
 
@@ -60,8 +60,8 @@ def test_a_moderator_posts_in_a_read_only_room_without_a_helper_group(window, se
     uuid, teacher, pupil = room
     groups = len(ask(server, "GET", "/v1/groups")["groups"])
     show(window, f"groups?open={uuid}")
-    window.click(f"[aria-label='Make moderator: {teacher}']")
-    window.wait("document.activeElement.ariaLabel === a[0]", f"Remove moderator: {teacher}")
+    act_on_member(window, teacher, "Make moderator")
+    member_is(window, teacher, "moderator")
     choose(window, "Who can post", "Only moderators (read-only room)")
     window.reads("Saved.")
     assert (post(server, teacher, uuid), post(server, pupil, uuid)) == (202, 403)
@@ -188,12 +188,12 @@ def test_general_gets_a_moderator(window, server, room):
     window.click("aside [type=search]")
     window.paste(teacher)
     window.click(f"[aria-label='Add: {teacher}']")
-    window.find(f"[aria-label='Remove moderator: {teacher}']")
+    member_is(window, teacher, "moderator")
     members = ask(server, "GET", f"/v1/groups/{GENERAL}/members")["members"]
     assert [one["uuid"] for one in members if one.get("moderator")] == [user(server, teacher)["uuid"]]
     look(window, "general")
     fits(window)
-    window.click(f"[aria-label='Remove moderator: {teacher}']")
+    act_on_member(window, teacher, "Remove moderator")
     window.reads("No moderators yet.")
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 from herald_harness import eventually
+from herald_harness.admin_page import act_on_member, member_is
 from herald_harness.user_room_page import ADD_MENU, chat, driver, team
 
 __all__ = ["chat", "driver", "team"]
@@ -49,10 +50,10 @@ def test_an_admin_manages_a_room_without_being_a_member(team, chat):
         chat.find("dialog input:focus")
         chat.keys(text, "Enter")
         chat.wait("document.querySelector('.admin aside').innerText.includes(a[0])", text)
-    chat.click("[aria-label='Mute: bob']")
-    chat.find("[aria-label='Unmute: bob']")
+    act_on_member(chat, "bob", "Mute")
+    member_is(chat, "bob", "muted")
     chat.check_screen("admin-room")
-    chat.click("[aria-label='Remove: bob']")
+    act_on_member(chat, "bob", "Remove…")
     chat.reads("They can return only if an admin adds them.")
     chat.confirm()
     chat.reads("was removed from the room")
