@@ -627,6 +627,7 @@ def test_who_was_renamed_since_an_export_is_not_made_twice(run, shared, tmp_path
     done = run("import", path)
     assert done.returncode == REFUSED and "an account with another login has this uuid; it may have been renamed" in done.stderr, done
     run("delete", new)
+    assert run("import", path).returncode == REFUSED and run("app", "release", new).returncode == DONE
     assert run("import", path).returncode == DONE
     assert json.loads(run("lookup", login, "--json").stdout) == json.loads(path.read_text())
 

@@ -52,7 +52,8 @@ def test_the_commands_name_what_remains_for_this_user(firm):
     firm.run("unix add ivo --id 23456")
     cookie, before = firm.sign_in(ivo), firm.access(ivo)
     done = firm.run("user disable ivo")
-    assert not firm.is_signed_in(cookie) and done.stderr == ""
+    reminder = "herald: if a site file or a list for imports has this user, change it too, or its next run can restore access\n"
+    assert not firm.is_signed_in(cookie) and done.stderr == reminder
     assert before == firm.access(ivo) == {
         "sessions": [], "protected_sites": ["graphs"], "apps_without_logout": ["wiki"], "apps_with_logout": ["cloud"],
         "ldap_apps": ["mail"], "linux_hosts": ["fleet"], "processes": ["23456"]}
@@ -63,13 +64,13 @@ def test_the_commands_name_what_remains_for_this_user(firm):
         assert re.search(f"phone or desktop apps .*: {app}\n +Disable the user in each application", remains), app
     assert firm.run("user disable ivo").stdout == done.stdout and firm.run("user show ivo").stderr == advice
     assert firm.run("user enable ivo").stdout == "enabled ivo\n" and firm.sign_in(ivo)
-    for line, output, error in (("modify ivo --disabled yes", f"modified ivo: {ivo.uuid}\n", advice),
+    for line, output, error in (("modify ivo --disabled yes", f"modified ivo: {ivo.uuid}\n", advice + reminder),
                                 ("modify ivo --disabled no", f"modified ivo: {ivo.uuid}\n", ""),
-                                ("delete ivo", "deleted ivo\n", advice)):
+                                ("delete ivo", "deleted ivo\n", advice + reminder)):
         done = firm.run(f"user {line}")
         assert (done.stdout, done.stderr) == (output, error)
     assert firm.access(ann) == {"sessions": []} and "cannot end" not in firm.run("user disable ann").stdout
-    assert firm.run("user delete ann").stderr == ""
+    assert firm.run("user delete ann").stderr == reminder
 
 
 def test_access_that_the_user_lost_earlier_is_still_named(firm):

@@ -217,6 +217,7 @@ def test_the_history_can_be_limited_to_one_author(site, home):
     assert site.bob.request("GET", f"/v1/messages?by={dan.login}").json["code"] == "identity_absent"
     past = "2020-01-01T00:00:00.000Z"
     record = {"uuid": dan.uuid, "login": dan.login, "created_at": past, "modified_at": past, "created_from": ""}
+    site.admin("DELETE", f"/v1/reserved-logins/{dan.login}")
     site.admin("POST", "/v1/import?file=users.jsonl", json.dumps(record).encode(), 200)
     assert site.bob.history(f"by={dan.login}&{room}") == ["the agenda"]
 
