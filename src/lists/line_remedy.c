@@ -116,7 +116,7 @@ const char *line_remedy_deleted(struct str login, const char *release, struct bu
 
 const char *line_remedy_self_registered(const char *login, const char *gain, struct buf *out) {
     const char *advice =
-        "the account is self-registered and would get more access\nif it belongs to the right "
-        "person, add --allow-self-registered, or else delete it";
+        "the account is self-registered, or its user has chosen this login, and it would get more access\n"
+        "if it belongs to the right person, add --allow-self-registered, or else rename or delete it";
     return finish(out, begin(out, advice, str_of(login)) || buf_printf(out, ": %s", gain));
 }

@@ -3,6 +3,8 @@
 
 #include "base/glyph.h"
 
+#include <string.h>
+
 #define DIAERESIS  0x308
 #define RING_ABOVE 0x30a
 
@@ -58,10 +60,10 @@ static bool is_optional(char letter) {
     return letter >= 'A' && letter <= 'Z';
 }
 
-// Returns true if the name can leave out its next letter, and does better that way.
+// Returns true if the name must leave out its next letter, because the other name has no more of that letter.
 static bool skips(const char *name, const char *other) {
-    int letter = *name - 'A' + 'a';
-    return is_optional(*name) && (*other != letter || name[1] == letter);
+    const char letter[] = {(char)(*name - 'A' + 'a'), '\0'};
+    return is_optional(*name) && strspn(other, letter) <= strspn(name + 1, letter);
 }
 
 static bool has_same_letters(const char *one, const char *other) {

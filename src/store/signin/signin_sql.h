@@ -137,9 +137,11 @@
     X(TOKEN_SCOPE_DROP, false, "DELETE FROM token_scopes WHERE token = ?1")                                  \
     X(FORMER_LOGIN, true, "SELECT login, uuid, reserved IS NOT 0 FROM former_logins WHERE fold = ?1")        \
     X(FORMER_LOGIN_ANY, false, "SELECT 1 FROM former_logins LIMIT 1")                                        \
-    X(FORMER_LOGIN_ADD, false, /* ?7 limits the rows of the account, unless it is NULL. */                   \
-      "INSERT OR REPLACE INTO former_logins SELECT ?1, ?2, ?3, ?4, ?5, ?6 "                                  \
-      "WHERE ?7 IS NULL OR (SELECT count(*) FROM former_logins WHERE uuid = ?4) < ?7")                       \
+    /* Unless ?7 is NULL, it limits the rows of the account, and the row of another account stays. */        \
+    X(FORMER_LOGIN_ADD, false,                                                                               \
+      "INSERT OR REPLACE INTO former_logins SELECT ?1, ?2, ?3, ?4, ?5, ?6 WHERE ?7 IS NULL OR "              \
+      "((SELECT count(*) FROM former_logins WHERE uuid = ?4) < ?7 "                                          \
+      "AND NOT EXISTS (SELECT 1 FROM former_logins WHERE fold = ?2))")                                       \
     X(FORMER_LOGINS_ERASE, false, "DELETE FROM former_logins WHERE uuid = ?1 AND reserved = 0")              \
     X(DELETED_ACCOUNT, true,                                                                                 \
       "SELECT ifnull(login, '') FROM deleted_accounts d LEFT JOIN former_logins USING (freed) WHERE d.uuid " \

@@ -75,6 +75,9 @@ static void a_rename_by_the_user_keeps_the_record_of_another_account(void **stat
     expect(store, remembered(change_of(CHANGE_DELETE, BOB)), DONE);
     expect(store, own(store, change_renaming(ANN, "bob"), ANN), DONE);
     assert_string_equal(state_of(store, "bob"), "recorded");
+    expect(store, own(store, remembered(change_renaming(ANN, "anna")), ANN), DONE);
+    expect(store, own(store, remembered(change_renaming(ANN, "bob")), ANN), DONE);
+    assert_string_equal(to_release(store, BOB), "bob");
 }
 
 static void only_the_last_login_releases_the_uuid(void **state) {
