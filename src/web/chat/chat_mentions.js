@@ -9,7 +9,8 @@ const SEEN_MAX = 500;
 export class UnreadMentions {
   /** @type {Set<Room>} The rooms whose history has been searched. Later mentions arrive with the subscription. */
   searched = new Set();
-  #hasSearchedReplies = false;
+  /** @type {Set<Room>} The same for the replies in threads. */
+  #searchedReplies = new Set();
   #state;
   #changed;
 
@@ -55,29 +56,44 @@ export class UnreadMentions {
     }
   }
 
-  // Searches the unread replies once. A reply that names the user makes the user follow its thread, so no other thread has any.
+  // Searches the unread replies of each room once. A new reply that names the user makes the user follow its thread.
   /** @param {ChatThread[]} followed */
   async searchReplies(followed) {
-    if (this.#hasSearchedReplies) return;
-    const unread = followed.filter(({ unread, room }) => unread > 0 && !room.isDirect && !room.isQuiet);
-    for (const room of new Set(unread.map((thread) => thread.room))) {
-      const threads = unread.filter((thread) => thread.room === room),
-        // The list of threads has the first unread reply of each.
-        read = Math.min(...threads.filter((thread) => thread.unread > 1).map((thread) => thread.read));
-      for (const { reply } of threads) if (reply) this.note(room, reply);
-      if (read === Infinity) continue;
-      const { messages } = await this.#state.pages.request(`${room.query}&after=${read}&limit=${UNREAD_MAX}&mentions=true`);
-      for (const { message } of messages) if (message.thread) this.note(room, message);
+    const unread = followed.filter(({ unread }) => unread > 0);
+    for (const room of [...this.#state.rooms.values()]) {
+      if (room.isDirect || room.isQuiet || this.#searchedReplies.has(room)) continue;
+      this.#searchedReplies.add(room);
+      await this.#searchThreads(
+        room,
+        unread.filter((thread) => thread.room === room),
+      ).catch((why) => {
+        this.#searchedReplies.delete(room);
+        throw why;
+      });
     }
-    this.#hasSearchedReplies = true;
   }
 
-  // Drops the mentions of a room, which the user may no longer be able to read. The next list of threads searches the replies again.
+  // The list of threads has the first unread reply of each, so only further replies need a request.
+  /** @param {Room} room @param {ChatThread[]} threads */
+  async #searchThreads(room, threads) {
+    for (const { reply } of threads) if (reply) this.note(room, reply);
+    if (!threads.some(({ unread }) => unread > 1)) return;
+    const { messages } = await this.#state.pages.request(`${room.query}&limit=${UNREAD_MAX}&mentions=true`);
+    for (const { message } of messages) if (this.#state.threads.isUnread(message)) this.note(room, message);
+  }
+
+  // The next list of threads searches the room's replies again.
+  /** @param {Room} room */
+  forgetReplies(room) {
+    room.replyMentions.clear();
+    this.#searchedReplies.delete(room);
+  }
+
+  // Drops the mentions of a room, which the user may no longer be able to read.
   /** @param {Room} room */
   forget(room) {
     room.mentions.clear();
-    room.replyMentions.clear();
-    this.#hasSearchedReplies = false;
+    this.forgetReplies(room);
   }
 
   /** @param {Room} room @param {ChatMessage} message */

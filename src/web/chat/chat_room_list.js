@@ -58,7 +58,11 @@ export class RoomList {
     if (this.isRefreshing || state.herald.offline) return;
     for (const [room, id] of this.#readable) {
       const check = async () => (await state.pages.find(room, id)) ?? state.doubtPast(room);
-      if (room.info && room.info.last !== id && (isShown(room) || room.unreadMentions > 0))
+      if (
+        room.info &&
+        room.info.last !== id &&
+        (isShown(room) || room.unreadMentions > 0 || state.mentions.inReplies(room).length > 0)
+      )
         state.delays.soon(`past ${id}`, () => state.persist(check));
     }
     this.#readable.clear();

@@ -247,10 +247,14 @@ export class Sidebar {
   /** @param {Room} room @returns {{unread: number, mentions: number, hasActivity: boolean, href?: string}} */
   #news(room) {
     if (room.isQuiet || !room.info) return { unread: 0, mentions: 0, hasActivity: !room.isQuiet && room.hasActivity };
-    const threads = room.isPersonal ? this.#state.threads.unreadIn(room) : [],
-      named = this.#state.mentions.inReplies(room),
+    const state = this.#state,
+      threads = room.isPersonal ? state.threads.unreadIn(room) : [],
+      named = state.mentions.inReplies(room),
       // A reply that was also sent to the room is already in its count.
-      replies = threads.reduce((sum, { unread, reply }) => sum + (unread === 1 && reply?.inRoom ? 0 : unread), 0),
+      inRoom = [...(threads.length > 0 ? room.recent : []), ...threads.flatMap(({ reply }) => reply ?? [])].filter(
+        (one) => one.inRoom && !state.isOwn(one) && state.threads.isUnread(one),
+      ),
+      replies = Math.max(0, threads.reduce((sum, { unread }) => sum + unread, 0) - new Set(inRoom.map(({ id }) => id)).size),
       root = named[0]?.thread ?? (replies > 0 ? threads[0].id : 0);
     return {
       unread: room.unread + replies,

@@ -404,6 +404,7 @@ export class ChatState {
 
   #reloadSettings() {
     // A block changes which replies count.
+    for (const room of this.rooms.values()) if (room.replyMentions.size > 0) this.mentions.forgetReplies(room);
     if (this.threads.followed.length > 0) this.threads.reload();
     this.refresh();
     // The chat says who can read a room, which changes when the server becomes private or open.

@@ -176,7 +176,12 @@ def test_a_mention_in_a_thread_follows_edits_deletions_and_other_devices(team, c
     mention_count_is(chat, 1)
     team.request("ann", "PUT", f"/v1/threads?to=7b&thread={root}", {"read": third})
     mention_count_is(chat, 0)
-    team.post("bob", "7b", "@ann Well?", thread=root, in_room=True)
+    team.post("bob", "7b", "@ann Hello?", thread=root)
+    team.post("mara", "7b", "Soup", thread=root)
+    mention_count_is(chat, 1)
+    team.request("ann", "PUT", f"/v1/blocks/{team['bob'].uuid}")
+    mention_count_is(chat, 0)
+    team.post("mara", "7b", "@ann Well?", thread=root, in_room=True)
     entry_has(chat, "7b", "@mentions you", "2 unread")
     mention_count_is(chat, 1)
 
