@@ -702,6 +702,11 @@ export type Listener = {
      */
     websocket?: boolean | undefined;
     /**
+     * Adds the field `json` to each public message that arrives over SSE. It has the whole message as the
+     * server sent it, so large numbers keep their digits.
+     */
+    withJson?: boolean | undefined;
+    /**
      * Asks for a sign of life after this many seconds (1 to 60), and reconnects if two are missing.
      */
     heartbeat?: number | undefined;

@@ -110,6 +110,8 @@
  * @property {string} [with] Subscribes only to the direct messages with this user.
  * @property {number} [last] The number of earlier messages to start with if there is no cursor. The default is 50.
  * @property {boolean} [websocket] Uses a WebSocket instead of SSE. The client then also publishes over it, which is much faster.
+ * @property {boolean} [withJson] Adds the field `json` to each public message that arrives over SSE. It has the whole message as the
+ *   server sent it, so large numbers keep their digits.
  * @property {number} [heartbeat] Asks for a sign of life after this many seconds (1 to 60), and reconnects if two are missing.
  * @property {(message: RoomMessage) => void} [edited] A room message has new content.
  * @property {(name: [string, number], reply?: {thread: number}) => void} [deleted] The message with this ID was deleted. Only a
@@ -849,8 +851,9 @@ class CodeFlow {
 /**
  * Parses Server-Sent Events. EventSource is not used because it hides error responses and dead connections.
  * @param {ReadableStream<Uint8Array>} body @param {() => void} alive Called when data arrives.
+ * @param {boolean} [withJson] See Listener.
  */
-async function* serverSentEvents(body, alive) {
+async function* serverSentEvents(body, alive, withJson) {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   for (let text = ""; ;) {
     const { done, value } = await reader.read().catch((why) => Promise.reject(networkError(why)));
@@ -865,7 +868,8 @@ async function* serverSentEvents(body, alive) {
         const [, name, rest] = /^(event|id|data|thread): ?(.*)$/s.exec(line) || [];
         if (name) event[/** @type {"id"} */ (name)] += rest;
       }
-      yield { ...event, data: event.data ? JSON.parse(event.data) : null };
+      const data = event.data ? JSON.parse(event.data) : null;
+      yield { ...event, data: withJson && data && !event.event ? { ...data, json: event.data } : data };
     }
   }
 }
@@ -1175,7 +1179,7 @@ class Stream {
     if (!response.body || !isEventStream(response)) {
       throw new Error("The response is not a stream of events. Check the server's address, and any proxy in between.");
     }
-    return { events: serverSentEvents(response.body, alive), response, session, uplink: null, warnings };
+    return { events: serverSentEvents(response.body, alive, this.#on.withJson), response, session, uplink: null, warnings };
   }
 
   /**

@@ -14,7 +14,7 @@ import { RoomHeader } from "./chat_header.js";
 import { iconButton } from "./chat_message.js";
 import { SidePanel, wide } from "./chat_panel.js";
 import { displayName } from "./chat_people.js";
-import { GENERAL, threadKey, threadOf, THREADS_HREF } from "./chat_room.js";
+import { GENERAL, PUBLIC, threadKey, threadOf, THREADS_HREF } from "./chat_room.js";
 import { loadLevels, roomMenuItems } from "./chat_room_menu.js";
 import { arrange } from "./chat_rows.js";
 import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
@@ -137,12 +137,14 @@ class ChatView {
         }
       },
     });
+    this.#state.room(PUBLIC).showsJson = Boolean(tabStorage(page.herald, "JSON").get());
     this.#notifier = new Notifier(this.#state, this.#changed, this.#closed.signal);
     page.herald.on("change", () => page.herald.state === "ended" && this.#notifier.close(), this.#closed.signal);
     this.#sidebar = new Sidebar(this.#state, this.#notifier.button);
     this.#sidebar.mentions.onclick = () => this.#panel.startSearch("");
     this.#panel = new SidePanel(this.#state, {
       changed: () => (this.#back.update(), this.#changed()),
+      switchFormat: () => this.#switchFormat(),
       makeRoom: () => (this.#showDrawer(false), this.#dropThread()),
       // The button of the mentions is out of sight while the sidebar is a drawer.
       focusOpener: (kind) =>
@@ -449,7 +451,7 @@ class ChatView {
     )
       return;
     // The browser inserts the character into the field that has the focus after this event.
-    if (isStrayTyping(event)) return this.#active?.composer?.focus();
+    if (isStrayTyping(event)) return this.#active?.field?.focus();
     if (shortcutLetter(event) === "k" && this.#state.herald.me) findConversation(this.#state, false);
     else if (step && altKey) this.#step(step, shiftKey);
     else if (key !== "Escape") return;
@@ -460,7 +462,7 @@ class ChatView {
     // A key that was held to close something else must not also mark the room as read.
     else if (open?.available && !event.repeat) {
       open.timeline.markAllRead();
-      open.composer?.focus();
+      open.field?.focus();
     }
     event.preventDefault();
   }
@@ -491,6 +493,15 @@ class ChatView {
     state.attachments?.render();
     this.#renderCounts();
     this.#renderDelay = Math.min(RENDER_MAX_MS, Math.max(RENDER_MIN_MS, (performance.now() - began) / RENDER_SHARE));
+  }
+
+  // Switches the public stream between text and JSON.
+  #switchFormat() {
+    const room = this.#state.room(PUBLIC);
+    room.showsJson = !room.showsJson;
+    tabStorage(this.#state.herald, "JSON").set(room.showsJson || null);
+    this.#reopen();
+    this.#changed();
   }
 
   // The user has joined or left the open room, or the public stream was turned on or off.

@@ -216,6 +216,7 @@ export class SharedConnection {
     /** @type {import("../herald.js").Listener} */
     const listener = {
       ...rooms,
+      withJson: true,
       get heartbeat() {
         return chooseHeartbeat();
       },

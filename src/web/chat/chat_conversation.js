@@ -2,6 +2,7 @@
 import { UUID } from "./chat_address.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
 import { mentionsEveryone } from "./chat_format.js";
+import { JsonComposer } from "./chat_json.js";
 import { Members } from "./chat_members.js";
 import { NO_ROOM, threadKey, threadOf } from "./chat_room.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
@@ -40,6 +41,8 @@ export class Conversation {
   linked = 0;
   /** @type {Composer | undefined} */
   composer;
+  /** @type {Composer | JsonComposer | undefined} The field on the screen. Behind a JsonComposer, `composer` keeps the draft. */
+  field;
   #closed = new AbortController();
   #notice;
   #state;
@@ -74,12 +77,14 @@ export class Conversation {
         address: (activity) => thread && this.#address(activity),
         sent: () => this.timeline.posted(),
       });
+    this.field =
+      this.composer && room.showsJson ? new JsonComposer(state.herald, () => this.timeline.jumpToLatest()) : this.composer;
     this.element = make(
       "div",
       "chat-body",
       this.available ? this.timeline.element : this.#notice,
       this.timeline.receipt.element,
-      this.composer?.element,
+      this.field?.element,
       !state.herald.me &&
         make(
           "div",
@@ -104,7 +109,7 @@ export class Conversation {
 
   // Focuses a visible message, or else the field. On a touch screen, their toolbar or the keyboard would cover other messages.
   focus(id = 0) {
-    if (!hasTouchKeyboard() && !(id && this.timeline.focus(id))) this.composer?.focus();
+    if (!hasTouchKeyboard() && !(id && this.timeline.focus(id))) this.field?.focus();
   }
 
   /** @param {ChatMessage} message @param {boolean} isNews */

@@ -1,6 +1,7 @@
 // Renders one message, and the separators between messages.
 import { avatarOf, called } from "../avatar.js";
 import { format, isEveryone } from "./chat_format.js";
+import { activityJson } from "./chat_json_text.js";
 import { displayName } from "./chat_people.js";
 import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
 import { storedId } from "./chat_room.js";
@@ -83,7 +84,8 @@ export const offersThreads = ({ state, room, thread }) => !thread && state.featu
 
 /** @param {ChatMessage} message @param {MessageContext} context */
 function body(message, { state, room, actions, expanded }) {
-  const { caption: text, kind, key, mentioning } = message,
+  const { kind, key, mentioning } = message,
+    text = room.showsJson ? activityJson(message) : message.caption,
     content = make("div", "message-text");
   /** @param {string} login */
   const mention = (login) => {
@@ -115,8 +117,11 @@ function body(message, { state, room, actions, expanded }) {
   const draw = () => {
     const collapsed = isLong && !expanded.has(key);
     content.classList.toggle("collapsed", collapsed);
-    const blocks = format(text, mention, collapsed ? DRAWN_LENGTH : Infinity);
-    const label = kind && make("span", "message-kind", name(kind));
+    const length = collapsed ? DRAWN_LENGTH : Infinity,
+      blocks = room.showsJson
+        ? [make("pre", { dir: "ltr" }, make("code", { translate: false }, text.slice(0, length)))]
+        : format(text, mention, length);
+    const label = kind && !room.showsJson && make("span", "message-kind", name(kind));
     if (label && blocks[0]?.localName === "p") blocks[0].prepend(label);
     fill(content, label && !label.parentNode && label, ...blocks);
     toggle.textContent = collapsed ? t("Show more") : t("Show less");
@@ -179,8 +184,8 @@ function toolbar(message, context) {
       ? [...QUICK_EMOJI.map(quick), iconButton("smile", t("Add reaction"), (event) => openPicker(state, room, message, event))]
       : []),
     stored && open && offersThreads(context) && iconButton("stream", t("Reply in thread"), () => actions.replyInThread(message)),
-    (room.isPublic ? me : open) && iconButton("quote", t("Quote"), () => actions.quote(message)),
-    iconButton("copy", t("Copy"), () => copy(message.text, t("The text was copied."))),
+    (room.isPublic ? me && !room.showsJson : open) && iconButton("quote", t("Quote"), () => actions.quote(message)),
+    iconButton("copy", t("Copy"), () => copy(room.showsJson ? activityJson(message) : message.text, t("The text was copied."))),
     stored && iconButton("link", t("Copy link"), () => copy(addressOf(message, context), t("The link was copied."))),
     reacts && open && iconButton("pin", pinned ? t("Unpin") : t("Pin"), () => setPinned(state, message, !pinned)),
     own && stored && open && !message.kind && iconButton("edit", t("Edit"), () => actions.edit(message)),

@@ -19,6 +19,7 @@ export const wide = matchMedia("(min-width: 68rem)");
 /**
  * @typedef {object} PanelHost
  * @property {() => void} changed
+ * @property {() => void} switchFormat Switches the public stream between text and JSON.
  * @property {() => void} makeRoom Closes whatever would hide the panel.
  * @property {(kind: "pins" | "mentions") => void} focusOpener
  */
@@ -51,8 +52,17 @@ export class SidePanel {
     className: "bare",
     onclick: () => (this.#open?.timeline.paused ? this.#open.timeline.jumpToLatest() : this.#open?.timeline.pause()),
   });
+  #json = make(
+    "button",
+    {
+      className: "bare json-switch",
+      title: t("Show and send activity objects as JSON"),
+      onclick: () => this.#host.switchFormat(),
+    },
+    "JSON",
+  );
   #membersButton = iconButton("people", t("Members"), () => this.showMembers(this.kind !== "members" || this.#yields));
-  tools = [this.#searchForm, this.#pause, this.#membersButton];
+  tools = [this.#searchForm, this.#json, this.#pause, this.#membersButton];
   element = make("aside", { className: "chat-panel", hidden: true });
 
   /** @param {ChatState} state @param {PanelHost} host */
@@ -166,11 +176,12 @@ export class SidePanel {
   #renderTools(room, paused) {
     const { info, isDirect } = room,
       isPublic = room.isPublic && this.#state.publicStream;
-    const look = JSON.stringify([room.key, !info, isPublic, paused]);
+    const look = JSON.stringify([room.key, !info, isPublic, paused, room.showsJson]);
     if (look === this.#toolsLook) return;
     this.#toolsLook = look;
     fill(this.#pause, icon(paused ? "down" : "pause"), make("span", "pause-label", paused ? t("Resume") : t("Pause")));
-    this.#pause.hidden = !isPublic;
+    this.#pause.hidden = this.#json.hidden = !isPublic;
+    this.#json.ariaPressed = `${room.showsJson}`;
     this.#membersButton.hidden = isDirect || !(info || isPublic);
     this.#searchForm.hidden = room.isPublic && !isPublic;
     this.#searchField.placeholder = isPublic ? t("Filter") : t("Search");

@@ -64,6 +64,7 @@ export function toMessage(wire) {
     author,
     login,
     activity,
+    json: wire.json,
     text,
     caption: text,
     kind,
@@ -120,6 +121,8 @@ export class Room {
   loading = null;
   // Whether the page knows too few of the members to rule out that two have the same name.
   showsUsernames = false;
+  // Whether the user has switched the public stream to JSON.
+  showsJson = false;
   // Whether `info` must be loaded again when the room is shown.
   isOutdated = false;
   /** @type {Map<string, {value: unknown, at: number}>} The fields of `info` that events have set, with the time of each event. */
@@ -297,6 +300,7 @@ export class Room {
       before = Date.now() - parseInt(age) * UNIT_MS[age.replace(/\d+/, "")],
       expired = [...this.recent, ...this.recentReplies].filter(({ id, at }) => id && at < before);
     if (this.info?.max_age) for (const { id } of expired) this.forgetMention(id);
+    if (this.info?.max_age) for (const { id, at } of this.replyMentions.values()) if (at < before) this.forgetMention(id);
     if (expired.length > 0) this.forgetStored(before);
     return expired.length > 0;
   }

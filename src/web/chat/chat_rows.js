@@ -86,7 +86,7 @@ export class Rows {
         continue;
       const members = groups.at(-1) ?? [],
         [head] = members;
-      if (kind && room.isPublic && head?.kind === kind && sameSender(head, message)) members.unshift(message);
+      if (kind && room.isPublic && !room.showsJson && head?.kind === kind && sameSender(head, message)) members.unshift(message);
       else groups.push([message]);
     }
     return groups;

@@ -69,6 +69,8 @@ type UserRoom = import("../herald.js").UserRoom;
 
 // A message as the API returns it. Only stored messages have an `id`, and only room messages have an `author`.
 interface WireMessage extends RoomFields {
+  /** The text of a public message, as the server sent it. */
+  json?: string;
   activity: Activity;
   name: [string, number];
   at?: number;
@@ -115,6 +117,8 @@ interface PushData {
 type WorkerNews = PushData & { type: "shown" | "clicked" | "stopped" };
 
 interface ChatMessage {
+  /** See WireMessage. */
+  json?: string;
   // The message's name as a path, such as "log.rooms/1796000704364021".
   key: string;
   // The ID of a stored message, or 0.

@@ -1,0 +1,88 @@
+// The field of the public stream that sends an activity object exactly as it was typed.
+import { hasTouchKeyboard } from "./chat_composer.js";
+import { isComposing, make } from "../dom.js";
+import { t } from "../language.js";
+import { tabStorage } from "../session.js";
+
+// Returns why a text is no activity object, or an empty string.
+/** @param {string} text */
+function findMistake(text) {
+  try {
+    JSON.parse(text);
+  } catch (why) {
+    return t("This is not valid JSON: {reason}", { reason: /** @type {Error} */ (why).message });
+  }
+  return text.trim().startsWith("{") ? "" : t("An activity is a JSON object, so it needs braces around its fields.");
+}
+
+// The object has no ID by which an outbox could recognize it, so its text stays in the field until the server has accepted it.
+export class JsonComposer {
+  #herald;
+  #draft;
+  #sent;
+  #isSending = false;
+  // Sending the same text again after a lost response must not publish it twice.
+  #attempt = { text: "", key: "" };
+  #field = make("textarea", {
+    rows: 1,
+    dir: "ltr",
+    spellcheck: false,
+    autocapitalize: "none",
+    placeholder: '{"type":"Like","object":"notes/1"}',
+    ariaLabel: t("Activity object as JSON"),
+  });
+  #problem = make("p", { className: "wrong small", role: "alert" });
+  #form = make("form", {}, make("div", "composer-field", this.#field, make("button", "main", t("Send"))));
+  element = make("div", "composer json", this.#problem, this.#form);
+
+  /** @param {SessionClient} herald @param {() => void} sent */
+  constructor(herald, sent) {
+    this.#herald = herald;
+    this.#sent = sent;
+    this.#draft = tabStorage(herald, "JSON draft");
+    this.#field.value = this.#draft.get() ?? "";
+    this.#field.oninput = () => this.#typed();
+    this.#field.onkeydown = (event) => {
+      if (event.key !== "Enter" || event.shiftKey || event.altKey || isComposing(event) || hasTouchKeyboard()) return;
+      event.preventDefault();
+      this.#send();
+    };
+    this.#form.onsubmit = (event) => {
+      event.preventDefault();
+      this.#send();
+    };
+  }
+
+  focus() {
+    this.#field.focus();
+  }
+
+  #typed() {
+    this.#draft.set(this.#field.value || null);
+    this.#problem.textContent = "";
+  }
+
+  async #send() {
+    const text = this.#field.value;
+    if (this.#isSending || !text.trim()) return;
+    this.#problem.textContent = findMistake(text);
+    if (this.#problem.textContent) return;
+    if (text !== this.#attempt.text) this.#attempt = { text, key: crypto.getRandomValues(new Uint32Array(4)).join("-") };
+    this.#isSending = true;
+    try {
+      await this.#herald.attempt("POST", "/v1/activities", new Blob([text], { type: "application/json" }), {
+        "Idempotency-Key": this.#attempt.key,
+        "Herald-Account": this.#herald.me?.uuid ?? "",
+      });
+      this.#attempt = { text: "", key: "" };
+      // The user may have typed on meanwhile.
+      if (this.#field.value.startsWith(text)) this.#field.value = this.#field.value.slice(text.length);
+      this.#typed();
+      this.#sent();
+    } catch (why) {
+      this.#problem.textContent = t("Not sent: {reason}", { reason: /** @type {Error} */ (why).message });
+    } finally {
+      this.#isSending = false;
+    }
+  }
+}
