@@ -15,6 +15,8 @@ from herald_harness.signups import Link
 UNUSED_URL = "http://127.0.0.1:1/unused"
 ADMIN_KINDS = {"sessions": [], "admin_links": [], "admin_knowledge": []}
 
+REMINDER = "herald: if a site file or a list for imports has this user, change it too, or its next run can restore access\n"
+
 
 class Firm(Site):
     def __init__(self, server, home):
@@ -52,8 +54,7 @@ def test_the_commands_name_what_remains_for_this_user(firm):
     firm.run("unix add ivo --id 23456")
     cookie, before = firm.sign_in(ivo), firm.access(ivo)
     done = firm.run("user disable ivo")
-    reminder = "herald: if a site file or a list for imports has this user, change it too, or its next run can restore access\n"
-    assert not firm.is_signed_in(cookie) and done.stderr == reminder
+    assert not firm.is_signed_in(cookie) and done.stderr == REMINDER
     assert before == firm.access(ivo) == {
         "sessions": [], "protected_sites": ["graphs"], "apps_without_logout": ["wiki"], "apps_with_logout": ["cloud"],
         "ldap_apps": ["mail"], "linux_hosts": ["fleet"], "processes": ["23456"]}
@@ -64,13 +65,13 @@ def test_the_commands_name_what_remains_for_this_user(firm):
         assert re.search(f"phone or desktop apps .*: {app}\n +Disable the user in each application", remains), app
     assert firm.run("user disable ivo").stdout == done.stdout and firm.run("user show ivo").stderr == advice
     assert firm.run("user enable ivo").stdout == "enabled ivo\n" and firm.sign_in(ivo)
-    for line, output, error in (("modify ivo --disabled yes", f"modified ivo: {ivo.uuid}\n", advice + reminder),
+    for line, output, error in (("modify ivo --disabled yes", f"modified ivo: {ivo.uuid}\n", advice + REMINDER),
                                 ("modify ivo --disabled no", f"modified ivo: {ivo.uuid}\n", ""),
-                                ("delete ivo", "deleted ivo\n", advice + reminder)):
+                                ("delete ivo", "deleted ivo\n", advice + REMINDER)):
         done = firm.run(f"user {line}")
         assert (done.stdout, done.stderr) == (output, error)
     assert firm.access(ann) == {"sessions": []} and "cannot end" not in firm.run("user disable ann").stdout
-    assert firm.run("user delete ann").stderr == reminder
+    assert firm.run("user delete ann").stderr == REMINDER
 
 
 def test_access_that_the_user_lost_earlier_is_still_named(firm):
@@ -208,7 +209,7 @@ def test_a_released_server_gets_general_advice(start, home, monkeypatch):
     ann, remote = firm.add_user("ann"), {"HERALD_SERVERS": url(firm.server), "HERALD_TOKEN": firm.admin}
     advice = firm.run("user disable ann", **remote).stdout.removeprefix("disabled ann\n")
     assert "pkill -KILL -U NUMBER" in advice and firm.disabled() == ["ann"]
-    assert firm.run("user modify ann --disabled yes", **remote).stderr == advice
+    assert firm.run("user modify ann --disabled yes", **remote).stderr == advice + REMINDER
     done = firm.run("user disable ann --json", **remote)
-    assert (json.loads(done.stdout), done.stderr) == ({"disabled": "ann", "uuid": ann.uuid}, advice)
+    assert (json.loads(done.stdout), done.stderr) == ({"disabled": "ann", "uuid": ann.uuid}, advice + REMINDER)
     assert firm.run("user enable ann", **remote).stdout == "enabled ann\n" and firm.disabled() == []

@@ -15,10 +15,10 @@ pytestmark = [needs_etcd, pytest.mark.long]
 def remove_users(importer):
     """Renames, deletes, erases and releases accounts. Returns a list with the deleted account and the erased one."""
     renamed, deleted, erased, released = (importer.user(importer.add()) for _ in range(4))
-    importer.modify(renamed["login"], login=new_name())
+    importer.ask("PATCH", f"/v1/identities/{renamed['uuid']}", {"login": new_name()})
     site = Site(importer.server, importer.home)
     for user in deleted, released:
-        importer.ask("DELETE", f"/v1/identities/{user['uuid']}")
+        site.by_hand("user", "delete", user["login"])
     site.by_hand("user", "erase", erased["login"], "--yes")
     for name in released["login"], released["uuid"]:
         site.run("app", "release", name)

@@ -18,8 +18,10 @@ pytestmark = pytest.mark.long
 
 # The window is so high that everything is on the screen.
 HEIGHT = 2400
+# A list of threads that has stayed open keeps the places of the threads that were unread, so their order is left out.
 SCREEN = """const texts = (selector) => Array.from(document.querySelectorAll(selector), (one) => one.textContent);
-    return [".sidebar-threads", ".sidebar .count", ".message-text, .replies", ".thread-list li"].map(texts);"""
+    return [".sidebar-threads", ".sidebar .count", ".message-text, .replies"].map(texts)
+        .concat([texts(".thread-list li").sort()]);"""
 ROWS = """return Array.from(document.querySelectorAll(`${arguments[0]} [data-key]`), (row) => [
     +row.dataset.key.split('/')[1], /text \\d+/.exec(row.querySelector('.message-text').textContent)?.[0] ?? null,
     +(row.querySelector('.replies')?.dataset.count ?? 0)])"""

@@ -361,7 +361,7 @@ def test_the_screens_of_threads_fit_and_pass_axe(team, chat):
     chat.click(".sidebar-threads")
     chat.reads("Bob Stone to you")
     chat.check_screen("threads", SCREENS)
-    chat.click(".thread-list a")
+    chat.click(f"[data-thread='{root}']")
     chat.reads("Also sent to the room")
     chat.check_screen("threads-with-thread", SCREENS[1:])
 
