@@ -14,6 +14,9 @@ FIELD = ".composer textarea"
 TEXTS = "Array.from(document.querySelectorAll('.message:not(.pending) .message-text'), (one) => one.innerText)"
 ROW = """Array.from(document.querySelectorAll('.message'))
     .find((one) => one.querySelector('.message-text').innerText.includes(a[0]))"""
+# The button's own handler fills the menu without opening it.
+ACTIONS = """(row) => (row.querySelector('.message-actions > [popovertarget]').onclick(), Array.from(
+    row.querySelectorAll('.message-actions button:not(.quick, [popovertarget])'), (one) => one.title || one.textContent))"""
 COUNTS = """Object.fromEntries(Array.from(document.querySelectorAll('.sidebar li'), (one) =>
     [one.querySelector('.room-name').textContent, parseInt(one.querySelector('.count')?.textContent ?? 0)]))"""
 SET_HIDDEN = """Object.defineProperty(document, 'hidden', { value: arguments[0], configurable: true });
@@ -180,12 +183,21 @@ class Chat:
         self.wait(f"Object.keys({{...a[0], ...{COUNTS}}}).every((name) => {COUNTS}[name] === (a[0][name] ?? 0))", wanted)
 
     def actions(self, text):
-        """Returns the titles of a message's buttons, without the quick reactions."""
-        return self.wait(f"[Array.from({ROW}.querySelectorAll('.message-actions > :not(.quick)'), (one) => one.title)]", text)[0]
+        """Returns the labels of a message's buttons and of the items in its menu, without the quick reactions."""
+        return self.wait(f"({ACTIONS})({ROW})", text)
 
     def act(self, text, action):
-        self.wait(f"!{ROW}.focus() && {ROW}.querySelector(`[title=${{a[1]}}]`)", text, action)
-        self.click(f".message:focus-within [title={action}]")
+        """`action` is the label of a button or of an item in the menu, and may be in single quotes."""
+        label = action.strip("'")
+        self.wait(f"!{ROW}.focus() && (Array.from({ROW}.querySelectorAll('.quick'), (one) => one.title).includes(a[1])"
+                  f" || ({ACTIONS})({ROW}).includes(a[1]))", text, label)
+        button = f".message:focus-within .message-actions > [title='{label}']"
+        if self.run("return Boolean(document.querySelector(arguments[0]))", button):
+            self.click(button)
+            return
+        self.click(".message:focus-within .message-actions > [popovertarget]")
+        self.click_found("[...document.querySelectorAll('.menu:popover-open button')].find((one) => one.textContent === a[0])",
+                         label)
 
     def hide(self, hidden=True):
         self.run(SET_HIDDEN, hidden)

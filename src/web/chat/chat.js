@@ -20,7 +20,7 @@ import { arrange } from "./chat_rows.js";
 import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
 import { ThreadList } from "./chat_thread_list.js";
-import { ThreadPanel } from "./chat_thread_panel.js";
+import { offlineNotice, ThreadPanel } from "./chat_thread_panel.js";
 import { hasThreads } from "./chat_threads.js";
 import { isWatched } from "./chat_timeline.js";
 import { isComposing, isStrayTyping, make, name, shortcutLetter, toast } from "../dom.js";
@@ -71,11 +71,7 @@ class ChatView {
   #menu = iconButton("menu", t("Conversations"), () => this.#showDrawer(!this.#root.classList.contains("drawer-open")), {
     className: "icon-button chat-menu",
   });
-  #offline = make(
-    "p",
-    { className: "chat-notice warning", role: "status", hidden: true },
-    t("Reconnecting… Your messages will be sent when the connection is back."),
-  );
+  #offline = offlineNotice();
   #main = make(
     "main",
     "chat-main",

@@ -16,6 +16,9 @@ export class Menu {
     });
     opener.setAttribute("popovertarget", this.element.id);
     opener.addEventListener("click", () => {
+      const { top } = opener.getBoundingClientRect();
+      this.element.classList.toggle("upward", top > innerHeight / 2);
+      this.element.style.setProperty("--bottom", `${innerHeight - top}px`);
       this.element.style.setProperty("--left", `${opener.getBoundingClientRect().left}px`);
       this.element.style.setProperty("--top", `${(opener.closest("header") ?? opener).getBoundingClientRect().bottom}px`);
     });

@@ -2,6 +2,7 @@
 import { avatarOf, called } from "../avatar.js";
 import { format, isEveryone } from "./chat_format.js";
 import { activityJson } from "./chat_json_text.js";
+import { Menu } from "./chat_menu.js";
 import { displayName } from "./chat_people.js";
 import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
 import { storedId } from "./chat_room.js";
@@ -164,36 +165,55 @@ const copy = (text, confirmation) =>
     );
 
 /** @param {ChatMessage} message @param {MessageContext} context */
-function toolbar(message, context) {
+const isOwn = (message, { state }) => state.people.authorOf(message).uuid === state.herald.me?.uuid;
+
+/** @param {ChatMessage} message @param {MessageContext} context */
+function mayDelete(message, context) {
+  const { state, room } = context,
+    moderates = room.isPublic ? state.herald.me?.admin : room.isModerator;
+  return Boolean((isOwn(message, context) || moderates) && (message.id > 0 || room.isPublic));
+}
+
+/** @param {Menu} menu @param {ChatMessage} message @param {MessageContext} context */
+function fillMenu(menu, message, context) {
   const { state, room, actions } = context,
-    { me } = state.herald,
-    own = state.people.authorOf(message).uuid === me?.uuid,
     stored = message.id > 0,
-    open = Boolean(room.info?.can_post);
-  const moderates = room.isPublic ? me?.admin : room.isModerator;
-  const reacts = mayReact(state, room, message),
+    open = Boolean(room.info?.can_post),
     pinned = state.marks.isPinned(message.id);
+  menu.element.replaceChildren();
+  if (room.isPublic ? state.herald.me && !room.showsJson : open) menu.add(t("Quote"), () => actions.quote(message));
+  menu.add(t("Copy"), () => copy(room.showsJson ? activityJson(message) : message.text, t("The text was copied.")));
+  if (stored) menu.add(t("Copy link"), () => copy(addressOf(message, context), t("The link was copied.")));
+  if (mayReact(state, room, message) && open) menu.add(pinned ? t("Unpin") : t("Pin"), () => setPinned(state, message, !pinned));
+  if (isOwn(message, context) && stored && open && !message.kind) menu.add(t("Edit"), () => actions.edit(message));
+  if (mayDelete(message, context)) menu.add(t("Delete"), () => actions.remove(message)).ariaKeyShortcuts = "Delete";
+}
+
+/** @param {ChatMessage} message @param {MessageContext} context */
+function toolbar(message, context) {
+  const { state, room, actions } = context;
   /** @param {string} emoji */
   const quick = (emoji) => {
     const title = t("React with {emoji}", { emoji }),
       onclick = () => toggleReaction(state, message, emoji);
     return make("button", { className: "icon-button quick", title, ariaLabel: title, tabIndex: -1, onclick }, emoji);
   };
-  const buttons = [
-    ...(reacts
+  // Most menus are never opened, so each gets its items only then.
+  const more = iconButton("more", t("More actions"), () => fillMenu(menu, message, context)),
+    menu = new Menu(more);
+  return make(
+    "div",
+    "message-actions",
+    ...(mayReact(state, room, message)
       ? [...QUICK_EMOJI.map(quick), iconButton("smile", t("Add reaction"), (event) => openPicker(state, room, message, event))]
       : []),
-    stored && open && offersThreads(context) && iconButton("stream", t("Reply in thread"), () => actions.replyInThread(message)),
-    (room.isPublic ? me && !room.showsJson : open) && iconButton("quote", t("Quote"), () => actions.quote(message)),
-    iconButton("copy", t("Copy"), () => copy(room.showsJson ? activityJson(message) : message.text, t("The text was copied."))),
-    stored && iconButton("link", t("Copy link"), () => copy(addressOf(message, context), t("The link was copied."))),
-    reacts && open && iconButton("pin", pinned ? t("Unpin") : t("Pin"), () => setPinned(state, message, !pinned)),
-    own && stored && open && !message.kind && iconButton("edit", t("Edit"), () => actions.edit(message)),
-    (own || moderates) &&
-      (stored || room.isPublic) &&
-      iconButton("bin", t("Delete"), () => actions.remove(message), { "aria-keyshortcuts": "Delete" }),
-  ];
-  return make("div", "message-actions", ...buttons);
+    message.id > 0 &&
+      room.info?.can_post &&
+      offersThreads(context) &&
+      iconButton("stream", t("Reply in thread"), () => actions.replyInThread(message)),
+    more,
+    menu.element,
+  );
 }
 
 // Returns the avatar and the heading that start a run of messages from one user.
@@ -268,6 +288,10 @@ export function messageRow(message, context, { first, original, earlier }) {
     ),
     toolbar(message, context),
   );
+  // Backspace is no shortcut, because users press it while they believe that they are typing.
+  row.onkeydown = ({ key, target }) => {
+    if (key === "Delete" && target === row && mayDelete(message, context)) context.actions.remove(message);
+  };
   row.classList.toggle("first", first);
   row.classList.toggle("mentioned", state.mentionsMe(message));
   return row;

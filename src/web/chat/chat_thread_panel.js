@@ -3,8 +3,17 @@ import { iconButton } from "./chat_message.js";
 import { fill, icon, make, name, toast } from "../dom.js";
 import { t } from "../language.js";
 
+export const offlineNotice = () =>
+  make(
+    "p",
+    { className: "chat-notice warning", role: "status", hidden: true },
+    t("Reconnecting… Your messages will be sent when the connection is back."),
+  );
+
 export class ThreadPanel {
   #state;
+  // It is shown only while the thread covers the room, and with it the room's notice.
+  #offline = offlineNotice();
   #place = make("a", "soft small cut-short");
   #followLabel = make("span");
   #follow = make("button", { className: "bare thread-follow", onclick: () => this.#toggle() }, icon("bell"), this.#followLabel);
@@ -22,6 +31,7 @@ export class ThreadPanel {
       "aside",
       { className: "thread-panel", "aria-label": t("Thread") },
       make("div", "chat-header", title, this.#follow, this.#close),
+      this.#offline,
       conversation.element,
     );
   }
@@ -49,6 +59,7 @@ export class ThreadPanel {
     this.#follow.hidden = following === undefined || !room.info || !(root || last);
     this.#follow.title = following ? t("Unfollow this thread") : t("Get notified of new replies");
     this.#followLabel.textContent = following ? t("Following") : t("Follow");
+    this.#offline.hidden = !this.#state.herald.offline;
     this.conversation.render();
   }
 }

@@ -530,10 +530,8 @@ export class Timeline {
   #moveFocus(event) {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
     if (event.key === "End") this.jumpToLatest();
-    // Backspace is no shortcut, because users press it while they believe that they are typing.
-    if (event.key === "Delete")
-      /** @type {HTMLElement | null} */ (this.#rows.element.querySelector(".message:focus [aria-keyshortcuts=Delete]"))?.click();
-    if (!step || event.altKey) return;
+    // An open menu has taken the arrow keys.
+    if (!step || event.altKey || event.defaultPrevented) return;
     const rows = /** @type {HTMLElement[]} */ ([...this.#rows.element.querySelectorAll("[data-key]")]),
       { top, bottom } = this.#scroller.getBoundingClientRect();
     // The user may have scrolled away from the focused message.

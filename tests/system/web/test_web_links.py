@@ -18,7 +18,9 @@ LINK = "https://example.org/agenda"
 
 def copy_link(chat, text):
     chat.wait(f"!{ROW}.focus()", text)
-    chat.reach(".message:focus-within [title='Copy link']")
+    chat.reach(".message:focus-within [title='More actions']")
+    chat.keys("Enter")
+    chat.reach(".menu:popover-open :nth-child(3)", "Down")
     chat.keys("Enter")
     chat.reads("The link was copied.")
     chat.click(FIELD)
