@@ -58,7 +58,8 @@ def test_the_printed_commands_give_the_login_to_another_person(site):
     commands = re.search("free the login with herald (.*) and then herald (.*)", site.refusal(file)).groups()
     for command in commands:
         site.by_hand(*shlex.split(command.replace("LOGIN", "mweber").replace("NEW", "mia")))
-    assert site.converge(file) == ["user mweber: created"] and (site.user("mia")["uuid"], site.user("mia")["disabled"]) == (pupil, True)
+    assert site.converge(file) == ["user mweber: created"]
+    assert (site.user("mia")["uuid"], site.user("mia")["disabled"]) == (pupil, True)
     site.by_hand("user", "modify", "mweber", "--login", "markus")
     assert "mweber, renamed to markus" in site.refusal(file)
 

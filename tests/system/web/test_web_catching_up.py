@@ -129,8 +129,8 @@ def test_the_mentions_work_by_keyboard_and_on_a_phone(team, chat):
 
 
 def entry_has(chat, room, *badges):
-    chat.wait("Array.from(document.querySelectorAll(`.sidebar a[href*='${a[0]}'] .badge`), (one) => one.textContent).join() === a[1]",
-              chat.team.key(room), ",".join(badges))
+    chat.wait("Array.from(document.querySelectorAll(a[0]), (one) => one.textContent).join() === a[1]",
+              f".sidebar a[href*='{chat.team.key(room)}'] .badge", ",".join(badges))
 
 
 def mention_count_is(chat, count):
@@ -138,7 +138,8 @@ def mention_count_is(chat, count):
 
 
 def thread_order_is(chat, *roots):
-    chat.wait("Array.from(document.querySelectorAll('.thread-list a'), (one) => +one.dataset.thread).join() === a[0].join()", roots)
+    chat.wait("Array.from(document.querySelectorAll('.thread-list a'), (one) => +one.dataset.thread).join() === a[0].join()",
+              roots)
 
 
 @pytest.mark.parametrize("level", ["none", pytest.param("mentions", marks=pytest.mark.long)])
@@ -150,7 +151,8 @@ def test_after_a_day_off_a_mention_and_a_direct_reply_are_one_click_away(team, c
     for root in roots[1:]:
         team.post("bob", "7b", "Done", thread=root)
     for room in "7b", "bob":
-        team.request("ann", "PUT", f"/v1/notify?{team.query(room)}", {"notify": level if room == "7b" or level == "none" else "all"})
+        notify = level if room == "7b" or level == "none" else "all"
+        team.request("ann", "PUT", f"/v1/notify?{team.query(room)}", {"notify": notify})
     mention_count_is(chat.visit("ann", "10a"), 1)
     entry_has(chat, "7b", "@mentions you")
     entry_has(chat, "bob", "1 unread")
@@ -197,7 +199,7 @@ def test_unread_threads_come_first_keep_their_place_and_are_reached_by_the_short
     chat.keys("Alt+Shift+Down")
     order = plain, named, read[1], read[0]
     thread_order_is(chat, *order)
-    chat.wait("/we need your signature.*mentions you/s.test(document.querySelector(`[data-thread='${a[0]}']`).textContent)", named)
+    chat.wait("/we need your signature.*mentions you/s.test(document.querySelector(a[0]).textContent)", f"[data-thread='{named}']")
     chat.check_screen("threads-with-mention", ((360, 740), (1440, 900)))
     chat.click(f"[data-thread='{named}']")
     chat.type(".thread-panel textarea", "Signed\n")

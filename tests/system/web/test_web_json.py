@@ -27,7 +27,8 @@ def test_objects_pass_unchanged_between_the_page_and_a_client_of_a_federated_ser
     sent = '{"type":"Like","object":"notes/1","n":12345678901234567890123,"x":":smile:","authenticated_user":"ann"}'
     assert sent.encode() in other.receive_line()
     chat.wait("document.querySelector(a[0]).value === ''", FIELD)
-    objects = ['{"type":"Like","activity":{"a":[],"b":{}},"text":"<img/src=x>\\",:}","n":[1.50,9007199254740993]}', '{"type":"Like"}']
+    objects = ['{"type":"Like","activity":{"a":[],"b":{}},"text":"<img/src=x>\\",:}","n":[1.50,9007199254740993]}',
+               '{"type":"Like"}']
     for one in objects:
         other.send(b'{"command":"ACTIVITY_MESSAGE","username":"anonymous","activity":' + one.encode() + b"}\n")
     shows(chat, sent, *(one[:-1] + ',"authenticated_user":"anonymous"}' for one in objects))
@@ -52,7 +53,8 @@ def test_a_mistake_keeps_the_text_and_each_format_keeps_its_draft(team, chat):
     assert chat.draft() == "unfinished"
     switch(chat)
     chat.enter("7b")
-    assert not chat.run("return document.querySelector('.json-switch').offsetParent || document.querySelector(arguments[0])", FIELD)
+    assert not chat.run("return document.querySelector('.json-switch').offsetParent || document.querySelector(arguments[0])",
+                        FIELD)
 
 
 @pytest.mark.long

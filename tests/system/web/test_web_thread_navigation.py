@@ -11,7 +11,8 @@ ROOMS = ["7b", "10a", "General"]
 MAIN_FIELD = ".chat-main textarea"
 # The name of the room whose message field the user can see, or null.
 VISIBLE_ROOM = """const main = document.querySelector('.chat-main');
-    return !main.inert && !main.matches('.covered') && main.querySelector('textarea') ? main.querySelector('h1').innerText : null"""
+    const isVisible = !main.inert && !main.matches('.covered') && main.querySelector('textarea');
+    return isVisible ? main.querySelector('h1').innerText : null"""
 
 
 def click_in_sidebar(chat, selector):
