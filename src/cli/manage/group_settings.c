@@ -263,8 +263,9 @@ static enum exits check_moderator(struct applying *applying, struct str line) {
     const struct value *refusal = value_next(&walk);
     if (!str_equal_text(value_member_text(refusal, "code"), "self_registered")) return EXIT_DONE;
     return refuse(applying,
-                  "this account is self-registered, and it would become a moderator; if it belongs to the "
-                  "right person, add --allow-self-registered, or else delete it");
+                  "this account is self-registered, or its user has chosen this login, and it would become a "
+                  "moderator; if it belongs to the right person, add --allow-self-registered, or else rename "
+                  "or delete it");
 }
 
 enum exits group_settings_import(struct api *api, uint64_t line, struct str text) {

@@ -304,6 +304,7 @@ class ChatView {
       page: this.#page,
       changed: this.#changed,
       members: root ? this.#open?.members : undefined,
+      switchFormat: () => this.#switchFormat(),
       // The user may have gone to another page while a link was looked up.
       openThread: (thread, id) => (this.#root.hidden ? undefined : this.#openThread(room, thread, id)),
     });
@@ -500,7 +501,7 @@ class ChatView {
     this.#changed();
   }
 
-  // The user has joined or left the open room, or the public stream was turned on or off.
+  // The user has joined or left the open room, or the public stream was turned on or off, or changed its format.
   #reopen() {
     const [open, thread] = [this.#open, this.#thread?.conversation];
     this.#closeThread();

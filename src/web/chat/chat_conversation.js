@@ -15,6 +15,7 @@ import { t } from "../language.js";
  * @property {AppPage} page
  * @property {Members} [members] The room's members, if another conversation has them.
  * @property {() => void} changed
+ * @property {() => void} switchFormat Switches the public stream between text and JSON.
  * @property {(root: number, id: number) => Conversation | undefined} openThread
  */
 
@@ -77,8 +78,11 @@ export class Conversation {
         address: (activity) => thread && this.#address(activity),
         sent: () => this.timeline.posted(),
       });
-    this.field =
-      this.composer && room.showsJson ? new JsonComposer(state.herald, () => this.timeline.jumpToLatest()) : this.composer;
+    this.field = this.composer;
+    if (this.composer && this.available && room.showsJson) {
+      this.field = state.jsonComposer ??= new JsonComposer(state.herald);
+      state.jsonComposer.onSent = () => this.timeline.jumpToLatest();
+    }
     this.element = make(
       "div",
       "chat-body",
@@ -220,6 +224,7 @@ export class Conversation {
     state.cancel(activity.id);
     const isElsewhere = this.available && room !== this.key && state.herald.hasThreads;
     (isElsewhere ? this.openThread(threadOf(room)) : this)?.composer?.restore(pending);
+    if (this.field !== this.composer) this.#host.switchFormat();
   }
 
   /** @param {ChatMessage} message */

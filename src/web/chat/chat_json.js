@@ -4,6 +4,8 @@ import { isComposing, make } from "../dom.js";
 import { t } from "../language.js";
 import { tabStorage } from "../session.js";
 
+const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
+
 // Returns why a text is no activity object, or an empty string.
 /** @param {string} text */
 function findMistake(text) {
@@ -17,12 +19,13 @@ function findMistake(text) {
 
 // The object has no ID by which an outbox could recognize it, so its text stays in the field until the server has accepted it.
 export class JsonComposer {
+  // Called after an object was sent.
+  onSent = () => {};
   #herald;
+  // Holds the text and its Idempotency-Key, so that sending it again after a lost response does not publish it twice.
   #draft;
-  #sent;
+  #key;
   #isSending = false;
-  // Sending the same text again after a lost response must not publish it twice.
-  #attempt = { text: "", key: "" };
   #field = make("textarea", {
     rows: 1,
     dir: "ltr",
@@ -35,12 +38,11 @@ export class JsonComposer {
   #form = make("form", {}, make("div", "composer-field", this.#field, make("button", "main", t("Send"))));
   element = make("div", "composer json", this.#problem, this.#form);
 
-  /** @param {SessionClient} herald @param {() => void} sent */
-  constructor(herald, sent) {
+  /** @param {SessionClient} herald */
+  constructor(herald) {
     this.#herald = herald;
-    this.#sent = sent;
     this.#draft = tabStorage(herald, "JSON draft");
-    this.#field.value = this.#draft.get() ?? "";
+    [this.#field.value, this.#key] = this.#draft.get() ?? ["", newKey()];
     this.#field.oninput = () => this.#typed();
     this.#field.onkeydown = (event) => {
       if (event.key !== "Enter" || event.shiftKey || event.altKey || isComposing(event) || hasTouchKeyboard()) return;
@@ -58,7 +60,8 @@ export class JsonComposer {
   }
 
   #typed() {
-    this.#draft.set(this.#field.value || null);
+    this.#key = newKey();
+    this.#draft.set(this.#field.value ? [this.#field.value, this.#key] : null);
     this.#problem.textContent = "";
   }
 
@@ -67,20 +70,22 @@ export class JsonComposer {
     if (this.#isSending || !text.trim()) return;
     this.#problem.textContent = findMistake(text);
     if (this.#problem.textContent) return;
-    if (text !== this.#attempt.text) this.#attempt = { text, key: crypto.getRandomValues(new Uint32Array(4)).join("-") };
     this.#isSending = true;
     try {
       await this.#herald.attempt("POST", "/v1/activities", new Blob([text], { type: "application/json" }), {
-        "Idempotency-Key": this.#attempt.key,
+        "Idempotency-Key": this.#key,
         "Herald-Account": this.#herald.me?.uuid ?? "",
       });
-      this.#attempt = { text: "", key: "" };
       // The user may have typed on meanwhile.
       if (this.#field.value.startsWith(text)) this.#field.value = this.#field.value.slice(text.length);
       this.#typed();
-      this.#sent();
+      this.onSent();
     } catch (why) {
-      this.#problem.textContent = t("Not sent: {reason}", { reason: /** @type {Error} */ (why).message });
+      const { status, message } = /** @type {Refused} */ (why),
+        isRefused = status && status !== 502 && status !== 504;
+      this.#problem.textContent = isRefused
+        ? t("Not sent: {reason}", { reason: message })
+        : t("Not confirmed. Others may have received it.");
     } finally {
       this.#isSending = false;
     }

@@ -77,23 +77,25 @@ export class UnreadMentions {
   /** @param {Room} room @param {ChatThread[]} threads */
   async #searchThreads(room, threads) {
     for (const { reply } of threads) if (reply) this.note(room, reply);
-    if (!threads.some(({ unread }) => unread > 1)) return;
-    const { messages } = await this.#state.pages.request(`${room.query}&limit=${UNREAD_MAX}&mentions=true`);
+    const after = Math.min(...threads.filter(({ unread }) => unread > 1).map(({ reply, read }) => reply?.id ?? read));
+    if (after === Infinity) return;
+    const { messages } = await this.#state.pages.request(`${room.query}&after=${after}&limit=${UNREAD_MAX}&mentions=true`);
     for (const { message } of messages) if (this.#state.threads.isUnread(message)) this.note(room, message);
   }
 
-  // The next list of threads searches the room's replies again.
-  /** @param {Room} room */
-  forgetReplies(room) {
-    room.replyMentions.clear();
-    this.#searchedReplies.delete(room);
+  // A blocked user's replies do not count as unread, so reading the thread might never clear their mentions.
+  async dropBlocked() {
+    for (const { replyMentions } of this.#state.rooms.values())
+      for (const [id, { author }] of replyMentions)
+        if ((await this.#state.blocks.probablyHas(author)) && replyMentions.delete(id)) this.#changed();
   }
 
-  // Drops the mentions of a room, which the user may no longer be able to read.
+  // Drops the mentions of a room, which the user may no longer be able to read. The next list of threads searches it again.
   /** @param {Room} room */
   forget(room) {
     room.mentions.clear();
-    this.forgetReplies(room);
+    room.replyMentions.clear();
+    this.#searchedReplies.delete(room);
   }
 
   /** @param {Room} room @param {ChatMessage} message */

@@ -86,7 +86,7 @@ export const offersThreads = ({ state, room, thread }) => !thread && state.featu
 /** @param {ChatMessage} message @param {MessageContext} context */
 function body(message, { state, room, actions, expanded }) {
   const { kind, key, mentioning } = message,
-    text = room.showsJson ? activityJson(message) : message.caption,
+    text = room.showsJson ? activityJson(message, DRAWN_LENGTH) : message.caption,
     content = make("div", "message-text");
   /** @param {string} login */
   const mention = (login) => {
@@ -120,7 +120,7 @@ function body(message, { state, room, actions, expanded }) {
     content.classList.toggle("collapsed", collapsed);
     const length = collapsed ? DRAWN_LENGTH : Infinity,
       blocks = room.showsJson
-        ? [make("pre", { dir: "ltr" }, make("code", { translate: false }, text.slice(0, length)))]
+        ? [make("pre", { dir: "ltr" }, make("code", { translate: false }, collapsed || !isLong ? text : activityJson(message)))]
         : format(text, mention, length);
     const label = kind && !room.showsJson && make("span", "message-kind", name(kind));
     if (label && blocks[0]?.localName === "p") blocks[0].prepend(label);
@@ -290,7 +290,11 @@ export function messageRow(message, context, { first, original, earlier }) {
   );
   // Backspace is no shortcut, because users press it while they believe that they are typing.
   row.onkeydown = ({ key, target }) => {
-    if (key === "Delete" && target === row && mayDelete(message, context)) context.actions.remove(message);
+    const menu = /** @type {HTMLElement | null} */ (row.querySelector(":popover-open"));
+    if (key !== "Delete" || (target !== row && !menu) || !mayDelete(message, context)) return;
+    row.focus();
+    menu?.hidePopover();
+    context.actions.remove(message);
   };
   row.classList.toggle("first", first);
   row.classList.toggle("mentioned", state.mentionsMe(message));

@@ -80,7 +80,8 @@ export class Rows {
     /** @type {ChatMessage[][]} */
     const groups = [];
     for (const message of messages) {
-      const { id, login, actor, kind, text } = message;
+      const { id, login, actor, kind } = message,
+        text = (room.showsJson && message.json) || message.text;
       if (message.isDeleted && state.replies.of(id) === 0) continue;
       if (this.filter && !fold(`${login} ${state.people.authorOf(message).name} ${actor} ${kind} ${text}`).includes(this.filter))
         continue;
@@ -95,7 +96,11 @@ export class Rows {
   /** @param {string} key @param {unknown[]} inputs @param {() => HTMLElement} create */
   #put = (key, inputs, create) => {
     const old = this.#previous.get(key),
-      row = old && inputs.every((input, index) => input === old.inputs[index]) ? old : { element: create(), inputs };
+      isCurrent = old && inputs.every((input, index) => input === old.inputs[index]),
+      // Replacing a row would remove its open menu, so that waits until the menu closes.
+      menu = !isCurrent && old?.element.querySelector(":popover-open"),
+      row = old && (isCurrent || menu) ? old : { element: create(), inputs };
+    if (menu) menu.addEventListener("toggle", this.#changed, { once: true });
     this.#rows.set(key, row);
     return row.element;
   };

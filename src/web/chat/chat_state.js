@@ -66,6 +66,8 @@ export class ChatState {
   replies = new ReplyCounts();
   /** @type {Attachments | undefined} The code for files, once loadAttachments() has loaded it. */
   attachments;
+  /** @type {import("./chat_json.js").JsonComposer | undefined} It outlives a change of the room, because it may still be sending. */
+  jsonComposer;
   /** @type {Promise<unknown> | undefined} */
   #attachmentsLoaded;
   /** @type {Promise<unknown> | null | undefined} It is null once the wait is over. */
@@ -403,8 +405,8 @@ export class ChatState {
   }
 
   #reloadSettings() {
+    this.mentions.dropBlocked();
     // A block changes which replies count.
-    for (const room of this.rooms.values()) if (room.replyMentions.size > 0) this.mentions.forgetReplies(room);
     if (this.threads.followed.length > 0) this.threads.reload();
     this.refresh();
     // The chat says who can read a room, which changes when the server becomes private or open.

@@ -529,9 +529,9 @@ export class Timeline {
   /** @param {KeyboardEvent} event */
   #moveFocus(event) {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    if (this.#scroller.querySelector(":popover-open")) return;
     if (event.key === "End") this.jumpToLatest();
-    // An open menu has taken the arrow keys.
-    if (!step || event.altKey || event.defaultPrevented) return;
+    if (!step || event.altKey) return;
     const rows = /** @type {HTMLElement[]} */ ([...this.#rows.element.querySelectorAll("[data-key]")]),
       { top, bottom } = this.#scroller.getBoundingClientRect();
     // The user may have scrolled away from the focused message.

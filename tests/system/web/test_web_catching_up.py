@@ -179,13 +179,28 @@ def test_a_mention_in_a_thread_follows_edits_deletions_and_other_devices(team, c
     team.request("ann", "PUT", f"/v1/threads?to=7b&thread={root}", {"read": third})
     mention_count_is(chat, 0)
     team.post("bob", "7b", "@ann Hello?", thread=root)
-    team.post("mara", "7b", "Soup", thread=root)
-    mention_count_is(chat, 1)
+    team.post("mara", "7b", "@ann Soup", thread=root)
+    mention_count_is(chat, 2)
     team.request("ann", "PUT", f"/v1/blocks/{team['bob'].uuid}")
-    mention_count_is(chat, 0)
+    mention_count_is(chat, 1)
     team.post("mara", "7b", "@ann Well?", thread=root, in_room=True)
     entry_has(chat, "7b", "@mentions you", "2 unread")
-    mention_count_is(chat, 1)
+    mention_count_is(chat, 2)
+
+
+@pytest.mark.long
+def test_an_open_menu_outlasts_a_change_of_its_message(team, chat):
+    root = team.post("ann", "7b", "Lunch?")["id"]
+    chat.visit("ann", "7b").actions("Lunch?")
+    chat.run("document.querySelector('.message').focus()")
+    chat.click(".message-actions > [popovertarget]")
+    team.post("bob", "7b", "Pizza", thread=root)
+    team.post("bob", "7b", "Later")
+    chat.shows("Lunch?", "Later")
+    chat.keys("Down", "Delete")
+    chat.find("dialog[open]")
+    chat.keys("Escape")
+    chat.reads("1 reply")
 
 
 @pytest.mark.long

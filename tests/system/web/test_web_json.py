@@ -15,7 +15,7 @@ def switch(chat, on=True):
 
 
 def shows(chat, *objects):
-    """Compares without the whitespace outside of texts, which these tests' texts do not have."""
+    """Ignores all whitespace. No string in these tests contains any."""
     chat.wait(f"JSON.stringify({OBJECTS}.map((one) => one.replace(/\\s/g, ''))) === JSON.stringify(a[0])", objects)
 
 
@@ -65,6 +65,32 @@ def test_a_refused_object_stays_in_the_field(team, chat):
     chat.send()
     chat.reads("Not sent: ")
     assert chat.draft() == text
+
+
+@pytest.mark.long
+def test_an_object_whose_response_was_lost_is_published_once(team, chat):
+    switch(chat.visit("ann", "public"))
+    chat.run("const send = fetch; window.fetch = (path, options) => String(path).endsWith('/v1/activities')"
+             " ? send(path, options).then(() => Promise.reject(new TypeError('Failed to fetch'))) : send(path, options)")
+    chat.type(FIELD, '{"n":1}\n')
+    chat.reads("Not confirmed.")
+    chat.reload()
+    for text in "\n", '{"n":2}\n':
+        chat.type(FIELD, text)
+        chat.wait("document.querySelector(a[0]).value === ''", FIELD)
+    shows(chat, '{"n":1,"authenticated_user":"ann"}', '{"n":2,"authenticated_user":"ann"}')
+
+
+@pytest.mark.long
+def test_invisible_characters_are_escaped_and_a_large_object_stays_on_one_line(team, chat):
+    switch(chat.visit("ann", "public"))
+    team.request("bob", "POST", "/v1/activities", {"authenticated_user\u200b": "\u202eann\U000e0041"})
+    shows(chat, r'{"authenticated_user\u200b":"\u202eann\udb40\udc41","authenticated_user":"bob"}')
+    team.request("bob", "POST", "/v1/activities", {"readings": [0] * 40_000})
+    chat.press("Show more")
+    chat.wait(f'/^{{"readings": [[0,]{{80000}}],"authenticated_user": "bob"}}$/.test({OBJECTS}[1])')
+    chat.type(".search input", "readings")
+    chat.wait(f"{OBJECTS}.length === 1")
 
 
 @pytest.mark.long
