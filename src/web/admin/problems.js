@@ -197,7 +197,7 @@ export class Banner {
         shown.length > 1 && make("a", { className: "problem-details", href: "#health" }, `${shown.length - 1} more in Health`),
         one.severity === "notice" && this.#dismissButton(one),
       );
-    const invitation = invites && make("a", { href: "#signups?new" }, "Invite people");
+    const invitation = invites && make("a", { href: "#signups?new" }, "Invite users");
     const hadFocus = this.#list.contains(document.activeElement),
       summaries = shown.map(({ summary }) => sentence(summary)).join(" ");
     fill(

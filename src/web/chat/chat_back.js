@@ -12,6 +12,7 @@ export class BackButton {
   constructor(findCover, signal) {
     this.#findCover = findCover;
     addEventListener("popstate", () => this.#moved(), { signal });
+    addEventListener("toggle", () => this.update(), { signal, capture: true });
     const dialogs = new MutationObserver(() => this.update());
     dialogs.observe(document.body, { childList: true });
     signal.addEventListener("abort", () => dialogs.disconnect());

@@ -12,7 +12,9 @@ function findMistake(text) {
   try {
     JSON.parse(text);
   } catch (why) {
-    return t("This is not valid JSON: {reason}", { reason: /** @type {Error} */ (why).message });
+    // Chromium appends a part of the text, and says again that it is not valid.
+    const reason = /** @type {Error} */ (why).message.replace(/, (\.\.\.)?".* is not valid JSON$/s, "");
+    return t("This is not valid JSON: {reason}", { reason });
   }
   return text.trim().startsWith("{") ? "" : t("An activity is a JSON object, so it needs braces around its fields.");
 }

@@ -12,6 +12,7 @@ import { locale, t, tn, withNodes } from "../language.js";
 
 // A longer message is collapsed, so that it cannot push the rest of the room out of sight.
 const COLLAPSED_LINES = 14;
+const COLLAPSED_JSON_LINES = 30;
 const COLLAPSED_LENGTH = 1200;
 // This much text fills a collapsed message. Thousands of hidden elements would stall the page.
 const DRAWN_LENGTH = 2000;
@@ -106,7 +107,8 @@ function body(message, { state, room, actions, expanded }) {
         )
       : null;
   };
-  const isLong = text.length > COLLAPSED_LENGTH || text.split("\n").length > COLLAPSED_LINES;
+  const isLong =
+    text.length > COLLAPSED_LENGTH || text.split("\n").length > (room.showsJson ? COLLAPSED_JSON_LINES : COLLAPSED_LINES);
   const toggle = make("button", {
     className: "link small",
     onclick: () => {
@@ -160,7 +162,7 @@ const copy = (text, confirmation) =>
   (navigator.clipboard?.writeText(text) ?? Promise.reject())
     .catch(async () => (await import("./chat_copy.js").catch(explainImport)).copyByCommand(text))
     .then(
-      () => toast(confirmation),
+      () => toast(confirmation).classList.add("brief"),
       (why) => toast(why.message),
     );
 

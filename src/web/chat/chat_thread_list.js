@@ -117,9 +117,9 @@ export class ThreadList {
       { people } = state,
       author = root && people.authorOf(root),
       names = { author: name(author ? displayName(author) : ""), room: name(room.title), name: name(room.title) };
-    let origin = room.isDirect ? t("With {name}") : t("In {name}");
-    if (root && !room.isDirect) origin = t("{author} in {room}");
-    else if (root && !state.isOwn(root)) origin = t("{author} to you");
+    let origin = room.isPersonal ? t("With {name}") : t("In {name}");
+    if (root && !room.isPersonal) origin = t("{author} in {room}");
+    else if (root && room.isDirect && !state.isOwn(root)) origin = t("{author} to you");
     const writer = reply && !state.isOwn(reply) ? [name(displayName(people.authorOf(reply))), ":"] : [t("You:")];
     return [
       author ? avatarOf(author) : icon("stream"),

@@ -204,6 +204,20 @@ def test_an_open_menu_outlasts_a_change_of_its_message(team, chat):
 
 
 @pytest.mark.long
+def test_back_closes_a_message_menu_on_a_phone(team, chat):
+    team.post("ann", "7b", "Lunch?")
+    chat.visit("ann", "10a").enter("7b")
+    chat.look(360, 740)
+    chat.actions("Lunch?")
+    chat.run("document.querySelector('.message').focus()")
+    chat.click(".message-actions > [popovertarget]")
+    chat.wait("history.state?.extra")
+    chat.run("history.back()")
+    chat.wait("!history.state?.extra && !document.querySelector(':popover-open')")
+    chat.shows("Lunch?")
+
+
+@pytest.mark.long
 def test_unread_threads_come_first_keep_their_place_and_are_reached_by_the_shortcut(team, chat):
     named, plain, *read = (team.post("ann", "7b", f"Task {number}")["id"] for number in range(4))
     team.post("bob", "7b", "They sent a new version", "@ann we need your signature by noon", thread=named)
