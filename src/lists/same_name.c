@@ -29,7 +29,8 @@ static bool is_ignored(struct glyph glyph) {
 }
 
 static int write_letter(struct glyph glyph, struct buf *out) {
-    char bytes[GLYPH_MAX_BYTES], previous = out->len > 0 ? out->data[out->len - 1] : ' ';
+    char bytes[GLYPH_MAX_BYTES], previous = ' ';
+    if (out->len > 0) previous = out->data[out->len - 1];
     if (glyph.character == DIAERESIS && (previous == 'a' || previous == 'o' || previous == 'u'))
         return buf_append_text(out, "E");
     if (glyph.character == RING_ABOVE && previous == 'a') return buf_append_text(out, "A");

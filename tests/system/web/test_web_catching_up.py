@@ -228,7 +228,8 @@ def test_unread_threads_come_first_keep_their_place_and_are_reached_by_the_short
     chat.keys("Alt+Shift+Down")
     order = plain, named, read[1], read[0]
     thread_order_is(chat, *order)
-    chat.wait("/we need your signature.*mentions you/s.test(document.querySelector(a[0]).textContent)", f"[data-thread='{named}']")
+    chat.wait("/we need your signature.*mentions you/s.test(document.querySelector(a[0]).textContent)",
+              f"[data-thread='{named}']")
     chat.check_screen("threads-with-mention", ((360, 740), (1440, 900)))
     chat.click(f"[data-thread='{named}']")
     chat.type(".thread-panel textarea", "Signed\n")
