@@ -420,7 +420,7 @@ class ChatView {
     if (this.#root.hidden || wide.matches || this.#state.herald.state === "ended") return undefined;
     const dialog = [...document.querySelectorAll("dialog")].filter(({ open }) => open).at(-1);
     if (dialog) return () => dialog.dispatchEvent(new Event("cancel", { cancelable: true })) && dialog.close();
-    const menu = /** @type {HTMLElement | null} */ (this.#root.querySelector(".message-actions :popover-open"));
+    const menu = /** @type {any} */ (this.#root.querySelector(".message-actions :popover-open"));
     if (menu) return () => menu.hidePopover();
     if (this.#root.classList.contains("drawer-open")) return () => this.#showDrawer(false);
     return this.#panel.covers ? () => this.#panel.close() : undefined;

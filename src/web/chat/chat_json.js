@@ -26,7 +26,7 @@ export class JsonComposer {
   #herald;
   // Holds the text and its Idempotency-Key, so that sending it again after a lost response does not publish it twice.
   #draft;
-  #key;
+  #key = "";
   #isSending = false;
   #field = make("textarea", {
     rows: 1,

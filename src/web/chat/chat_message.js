@@ -292,7 +292,7 @@ export function messageRow(message, context, { first, original, earlier }) {
   );
   // Backspace is no shortcut, because users press it while they believe that they are typing.
   row.onkeydown = ({ key, target }) => {
-    const menu = /** @type {HTMLElement | null} */ (row.querySelector(":popover-open"));
+    const menu = /** @type {any} */ (row.querySelector(":popover-open"));
     if (key !== "Delete" || (target !== row && !menu) || !mayDelete(message, context)) return;
     row.focus();
     menu?.hidePopover();
