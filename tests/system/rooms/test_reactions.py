@@ -224,8 +224,9 @@ def test_a_refusal_names_the_invalid_emoji_or_the_limit(start):
     for _ in range(20):
         subscribe(start, school, "x", "?rooms=all")
     with Http(school.server) as http:
-        eventually(lambda: http.request("PUT", f"/v1/activities/log.rooms/{message}/pin", user=school["x"].user).status == 429,
-                   "publish_limit applies")
+        # The limit admits 12 pins a second, and eventually() slows down to 5 attempts a second, so each attempt is a burst.
+        path, user = f"/v1/activities/log.rooms/{message}/pin", school["x"].user
+        eventually(lambda: any(http.request("PUT", path, user=user).status == 429 for _ in range(50)), "publish_limit applies")
 
 
 def test_a_reaction_lists_twenty_users_and_forgets_deleted_accounts(start):
