@@ -19,11 +19,10 @@ import { loadLevels, roomMenuItems } from "./chat_room_menu.js";
 import { arrange } from "./chat_rows.js";
 import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
-import { ThreadList } from "./chat_thread_list.js";
 import { offlineNotice, ThreadPanel } from "./chat_thread_panel.js";
 import { hasThreads } from "./chat_threads.js";
 import { isWatched } from "./chat_timeline.js";
-import { isComposing, isStrayTyping, make, name, shortcutLetter, toast } from "../dom.js";
+import { explainImport, isComposing, isStrayTyping, loadStyles, make, name, shortcutLetter, toast } from "../dom.js";
 import { t, tn, withNodes } from "../language.js";
 import { tabStorage } from "../session.js";
 
@@ -39,8 +38,10 @@ const hasDrawer = matchMedia("(max-width: 48rem)");
 class ChatView {
   /** @type {Conversation | undefined} The room. It is undefined while the list of threads is shown. */
   #open;
-  /** @type {ThreadList | undefined} */
+  /** @type {import("./chat_thread_list.js").ThreadList | undefined} */
   #list;
+  /** @type {typeof import("./chat_thread_list.js") | undefined} The first load leaves this code out. */
+  #listCode;
   /** @type {ThreadPanel | undefined} */
   #thread;
   // Whether the thread has had the focus more recently than the room.
@@ -133,7 +134,7 @@ class ChatView {
         }
       },
     });
-    this.#state.room(PUBLIC).showsJson = Boolean(tabStorage(page.herald, "JSON").get());
+    if (tabStorage(page.herald, "JSON").get()) this.#switchFormat();
     this.#notifier = new Notifier(this.#state, this.#changed, this.#closed.signal);
     page.herald.on("change", () => page.herald.state === "ended" && this.#notifier.close(), this.#closed.signal);
     this.#sidebar = new Sidebar(this.#state, this.#notifier.button);
@@ -229,8 +230,18 @@ class ChatView {
     if (followed && followed === `${query}`) return;
     if (!this.#open && !this.#list && !query.has("message") && !query.has("threads"))
       this.#state.pages.prefetch(requestedKey(query) || tabStorage(this.#state.herald, "room").get() || `room=${GENERAL}`);
+    if (query.has("threads") && !this.#listCode) return void this.#loadList(query).catch((why) => toast(why.message));
     this.#requested = query;
     this.#render();
+  }
+
+  /** @param {URLSearchParams} query */
+  async #loadList(query) {
+    const { hash } = location;
+    [this.#listCode] = await Promise.all([import("./chat_thread_list.js"), loadStyles("./chat_thread_list.css")]).catch(
+      explainImport,
+    );
+    if (location.hash === hash && !this.#closed.signal.aborted) this.shown(query);
   }
 
   /** @param {URLSearchParams} query */
@@ -320,7 +331,8 @@ class ChatView {
     if (room) tabStorage(state.herald, "room").set(room.key);
     this.#open = room && this.#createConversation(room, 0);
     this.#open?.offerToJoin(wasMember);
-    this.#list = room ? undefined : new ThreadList(state, (thread) => this.#openThread(thread.room, thread.id, 0));
+    const code = room ? undefined : this.#listCode;
+    this.#list = code && new code.ThreadList(state, (thread) => this.#openThread(thread.room, thread.id, 0));
     const header = this.#list?.header ?? this.#header.element,
       body = this.#list?.element ?? this.#open?.element;
     if (!header.contains(this.#menu)) header.prepend(this.#menu);
@@ -495,11 +507,14 @@ class ChatView {
   }
 
   // Switches the public stream between text and JSON.
-  #switchFormat() {
-    const room = this.#state.room(PUBLIC);
+  async #switchFormat() {
+    const room = this.#state.room(PUBLIC),
+      module = await import("./chat_json.js").catch(explainImport).catch((why) => void toast(why.message));
+    if (!module || this.#closed.signal.aborted) return;
+    this.#state.json ??= new module.JsonWindow(this.#state.herald);
     room.showsJson = !room.showsJson;
     tabStorage(this.#state.herald, "JSON").set(room.showsJson || null);
-    this.#reopen();
+    if (this.#open?.room === room) this.#reopen();
     this.#changed();
   }
 

@@ -2,7 +2,6 @@
 import { UUID } from "./chat_address.js";
 import { Composer, hasTouchKeyboard } from "./chat_composer.js";
 import { mentionsEveryone } from "./chat_format.js";
-import { JsonComposer } from "./chat_json.js";
 import { Members } from "./chat_members.js";
 import { NO_ROOM, threadKey, threadOf } from "./chat_room.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
@@ -42,7 +41,7 @@ export class Conversation {
   linked = 0;
   /** @type {Composer | undefined} */
   composer;
-  /** @type {Composer | JsonComposer | undefined} The field on the screen. Behind a JsonComposer, `composer` keeps the draft. */
+  /** @type {Composer | import("./chat_json.js").JsonComposer | undefined} The field on the screen. Behind a JsonComposer, `composer` keeps the draft. */
   field;
   #closed = new AbortController();
   #notice;
@@ -79,9 +78,9 @@ export class Conversation {
         sent: () => this.timeline.posted(),
       });
     this.field = this.composer;
-    if (this.composer && this.available && room.showsJson) {
-      this.field = state.jsonComposer ??= new JsonComposer(state.herald);
-      state.jsonComposer.onSent = () => this.timeline.jumpToLatest();
+    if (this.composer && this.available && room.showsJson && state.json) {
+      this.field = state.json.composer;
+      state.json.composer.onSent = () => this.timeline.jumpToLatest();
     }
     this.element = make(
       "div",

@@ -1,5 +1,6 @@
 // The field of the public stream that sends an activity object exactly as it was typed.
 import { hasTouchKeyboard } from "./chat_composer.js";
+import { activityJson } from "./chat_json_text.js";
 import { isComposing, make } from "../dom.js";
 import { t } from "../language.js";
 import { tabStorage } from "../session.js";
@@ -91,5 +92,15 @@ export class JsonComposer {
     } finally {
       this.#isSending = false;
     }
+  }
+}
+
+// A page has one field, which outlives a change of the room, because it may still be sending.
+export class JsonWindow {
+  format = activityJson;
+
+  /** @param {SessionClient} herald */
+  constructor(herald) {
+    this.composer = new JsonComposer(herald);
   }
 }

@@ -1,7 +1,6 @@
 // Renders one message, and the separators between messages.
 import { avatarOf, called } from "../avatar.js";
 import { format, isEveryone } from "./chat_format.js";
-import { activityJson } from "./chat_json_text.js";
 import { Menu } from "./chat_menu.js";
 import { displayName } from "./chat_people.js";
 import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
@@ -87,7 +86,8 @@ export const offersThreads = ({ state, room, thread }) => !thread && state.featu
 /** @param {ChatMessage} message @param {MessageContext} context */
 function body(message, { state, room, actions, expanded }) {
   const { kind, key, mentioning } = message,
-    text = room.showsJson ? activityJson(message, DRAWN_LENGTH) : message.caption,
+    json = room.showsJson && state.json,
+    text = json ? json.format(message, DRAWN_LENGTH) : message.caption,
     content = make("div", "message-text");
   /** @param {string} login */
   const mention = (login) => {
@@ -121,8 +121,8 @@ function body(message, { state, room, actions, expanded }) {
     const collapsed = isLong && !expanded.has(key);
     content.classList.toggle("collapsed", collapsed);
     const length = collapsed ? DRAWN_LENGTH : Infinity,
-      blocks = room.showsJson
-        ? [make("pre", { dir: "ltr" }, make("code", { translate: false }, collapsed || !isLong ? text : activityJson(message)))]
+      blocks = json
+        ? [make("pre", { dir: "ltr" }, make("code", { translate: false }, collapsed || !isLong ? text : json.format(message)))]
         : format(text, mention, length);
     const label = kind && !room.showsJson && make("span", "message-kind", name(kind));
     if (label && blocks[0]?.localName === "p") blocks[0].prepend(label);
@@ -184,7 +184,7 @@ function fillMenu(menu, message, context) {
     pinned = state.marks.isPinned(message.id);
   menu.element.replaceChildren();
   if (room.isPublic ? state.herald.me && !room.showsJson : open) menu.add(t("Quote"), () => actions.quote(message));
-  menu.add(t("Copy"), () => copy(room.showsJson ? activityJson(message) : message.text, t("The text was copied.")));
+  menu.add(t("Copy"), () => copy((room.showsJson && state.json?.format(message)) || message.text, t("The text was copied.")));
   if (stored) menu.add(t("Copy link"), () => copy(addressOf(message, context), t("The link was copied.")));
   if (mayReact(state, room, message) && open) menu.add(pinned ? t("Unpin") : t("Pin"), () => setPinned(state, message, !pinned));
   if (isOwn(message, context) && stored && open && !message.kind) menu.add(t("Edit"), () => actions.edit(message));

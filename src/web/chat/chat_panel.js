@@ -59,7 +59,7 @@ export class SidePanel {
       title: t("Show and send activity objects as JSON"),
       onclick: () => this.#host.switchFormat(),
     },
-    "JSON",
+    make("code", {}, "JSON"),
   );
   #membersButton = iconButton("people", t("Members"), () => this.showMembers(this.kind !== "members" || this.#yields));
   tools = [this.#searchForm, this.#json, this.#pause, this.#membersButton];

@@ -66,8 +66,8 @@ export class ChatState {
   replies = new ReplyCounts();
   /** @type {Attachments | undefined} The code for files, once loadAttachments() has loaded it. */
   attachments;
-  /** @type {import("./chat_json.js").JsonComposer | undefined} It outlives a change of the room, because it may still be sending. */
-  jsonComposer;
+  /** @type {import("./chat_json.js").JsonWindow | undefined} The code for the switch to JSON, once that has been used. */
+  json;
   /** @type {Promise<unknown> | undefined} */
   #attachmentsLoaded;
   /** @type {Promise<unknown> | null | undefined} It is null once the wait is over. */

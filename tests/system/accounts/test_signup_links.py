@@ -250,7 +250,7 @@ def test_a_waiting_request_opens_nothing_and_only_admins_see_it(start, home, tmp
     assert (waiting(site), count_for(chief)) == ([], None)
 
     imported = site.manage("POST", "/v1/import?file=users.csv&update=true", b"login,groups\napplicant,staff\n")
-    assert imported["updated"] == 0 and "or else delete it" in str(imported)
+    assert imported["updated"] == 0 and "rename or delete it" in str(imported)
     assert user.login in str(site.manage("GET", "/v1/privacy")["self_registered"])
     site.manage("POST", f"/v1/identities/{request['id']}/erasure")
     assert "reserved" in link.use(user.login).json["detail"] and link.use("a@example.org").code == "forbidden"
