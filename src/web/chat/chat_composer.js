@@ -1,5 +1,4 @@
 // The message field of one room or thread, with its draft, files, quotes and edits.
-import { cellsAsCode } from "./chat_cells.js";
 import { Completion, endsInCodeBlock } from "./chat_completion.js";
 import { draftOf } from "./chat_drafts.js";
 import { messageExcerpt } from "./chat_format.js";
@@ -309,17 +308,23 @@ export class Composer {
     event.preventDefault();
   }
 
+  /** @type {typeof import("./chat_cells.js") | undefined} The first load leaves this code out. */
+  #cells;
+
   /** @param {ClipboardEvent} event */
-  #pasted(event) {
+  async #pasted(event) {
     const { value, selectionStart: start, selectionEnd: end } = this.#field,
       before = value.slice(0, start),
-      data = event.clipboardData;
-    const block = data && !endsInCodeBlock(before) && cellsAsCode(data.getData("text/plain"), data.getData("text/html"));
-    if (!block) return;
+      [text = "", html = ""] = ["text/plain", "text/html"].map((type) => event.clipboardData?.getData(type));
+    if (!text.includes("\t") || endsInCodeBlock(before)) return;
     event.preventDefault();
     // The first undo restores the text as it was copied, in case it is no table.
-    this.#replace(start, end, data.getData("text/plain"));
-    this.#replace(start, this.#field.selectionEnd, /.$/.test(before) ? `\n${block}` : block);
+    this.#replace(start, end, text);
+    const { value: pasted, selectionEnd } = this.#field;
+    this.#cells ??= await import("./chat_cells.js").catch(() => undefined);
+    const block = this.#cells?.cellsAsCode(text, html);
+    if (block && this.#field.value === pasted && this.#field.matches(":focus"))
+      this.#replace(start, selectionEnd, /.$/.test(before) ? `\n${block}` : block);
   }
 
   /** @param {string} mark */

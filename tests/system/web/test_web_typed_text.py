@@ -85,9 +85,9 @@ def test_many_pasted_rows_are_not_inserted_line_by_line(team, chat, rows):
     cells = "Soprano\tx\n" * rows
     chat.visit("ann", "7b").run("window.inputs = 0; addEventListener('input', () => inputs++)")
     chat.paste_clipboard({"text/plain": cells.encode(), "text/html": TABLE.encode()})
-    chat.wait("document.querySelector(a[0]).value", FIELD)
+    draft = "```\n" + cells.replace("\t", "  ") + "```\n" if rows == 800 else cells
+    chat.wait("document.querySelector(a[0]).value === a[1]", FIELD, draft)
     assert chat.run("return inputs") <= 1
-    assert chat.draft() == ("```\n" + cells.replace("\t", "  ") + "```\n" if rows == 800 else cells)
 
 
 LOOKUP = "GET /v1/read?with="
