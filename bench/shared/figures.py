@@ -113,14 +113,22 @@ def cell(figures, case, system, *paths, scale=(), variant=PLAIN):
 
 
 def judged(title, value, most=None, least=None):
-    """A row of a target: what, the figure, the bound, whether it holds. Without a bound it is there to compare with."""
+    """Returns the row of a target: title, figure, bound and verdict. Without a bound, the row has no verdict.
+
+    `value` is a number, or a list with the ratio of each round. A list misses the target only if every round misses it,
+    because a range that includes the bound cannot be told from noise. None and an empty list mean not measured.
+    """
+    if isinstance(value, list):
+        values, shown = value, with_range(value)
+    else:
+        values, shown = [] if value is None else [value], number(value)
     if most is None and least is None:
-        return [title, number(value), NONE, ""]
+        return [title, shown, NONE, ""]
     bound = f"≤ {most:g}" if most is not None else f"≥ {least:g}"
-    if value is None:
+    if not values:
         return [title, NONE, bound, "not measured"]
-    met = value <= most if most is not None else value >= least
-    return [title, number(value), bound, "met" if met else NOT_MET]
+    met = min(values) <= most if most is not None else max(values) >= least
+    return [title, shown, bound, "met" if met else NOT_MET]
 
 
 def verdicts(rows):

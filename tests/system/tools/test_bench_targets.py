@@ -9,8 +9,20 @@ import pytest
 from identity import identity, user_list
 from rooms import push_fanout
 from shared import campaign
-from shared.figures import judged, verdicts
+from shared.figures import NONE, NOT_MET, judged, verdicts
 from signin import sign_in, unix_lookups
+
+
+@pytest.mark.parametrize("ratios, bound, row", [
+    ([1.21, 0.9, 1.77], {"most": 1}, ["1.21 (0.90 to 1.77)", "≤ 1", "met"]),
+    ([1.21, 1.0, 1.77], {"most": 1}, ["1.21 (1.00 to 1.77)", "≤ 1", "met"]),
+    ([1.21, 1.01, 1.77], {"most": 1}, ["1.21 (1.01 to 1.77)", "≤ 1", NOT_MET]),
+    ([0.3, 0.5, 0.2], {"least": 0.5}, ["0.30 (0.20 to 0.50)", "≥ 0.5", "met"]),
+    ([0.3, 0.49, 0.2], {"least": 0.5}, ["0.30 (0.20 to 0.49)", "≥ 0.5", NOT_MET]),
+    ([], {"most": 1}, [NONE, "≤ 1", "not measured"]),
+    ([2, 1, 4], {}, ["2.00 (1.00 to 4.00)", NONE, ""])])
+def test_a_target_with_rounds_is_missed_only_if_every_round_misses_it(ratios, bound, row):
+    assert judged("CPU", ratios, **bound) == ["CPU", *row]
 
 
 @pytest.mark.parametrize("words", [[], ["--quick"], ["--report"]], ids=str)
