@@ -74,5 +74,4 @@ def targets(results: dict[str, Any]) -> str:
     checks = [*((f"CPU per byte, relative to nginx: {case}", download_ratios(figures, case), 1.5) for case in DOWNLOADS),
               ("Peak memory with 100 MiB, relative to 10 MiB", memory_ratios(figures), 1.1),
               *((f"p99 during uploads, relative to quiet: {case}", posting_ratios(figures, case), 5) for case in POSTING)]
-    return "\n".join(verdicts([judged(title, statistics.median(ratios) if ratios else None, most=most)
-                               for title, ratios, most in checks]))
+    return "\n".join(verdicts(judged(title, ratios, most=most) for title, ratios, most in checks))

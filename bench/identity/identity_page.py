@@ -1,9 +1,7 @@
 """The page of scripts/bench identity."""
 
-import statistics
-
 from shared.common import ARGON2ID, HERALD, LIMIT, PLAIN
-from shared.figures import NONE, Figures, cell, judged, number, quotient, section, setting, table, verdicts, with_range
+from shared.figures import NONE, Figures, cell, judged, number, section, setting, table, verdicts, with_range
 from shared.peers import ROLLS
 
 NAMES = {HERALD: "Herald", LIMIT: "baseline", "redis": "Redis", "slapd": "OpenLDAP", "etcd": "etcd"}
@@ -16,21 +14,11 @@ CACHED = ("cached_seconds",)
 MIB = 2**-20
 
 
-def as_many(figures, case, path, other, less=False):
-    """How many times as many Herald does; `less`: where the figure is what one costs."""
-    mine, theirs = figures.median(case, HERALD, path), figures.median(case, other, path)
-    return quotient(theirs, mine) if less else quotient(mine, theirs)
-
-
 # --- tables -------------------------------------------------------------------------------------------------
 
 def rate_ratios(figures, case, other):
     """Returns Herald's rate divided by another system's rate, for each round."""
     return figures.pairs(case, RATE, (PLAIN, HERALD), (PLAIN, other))
-
-
-def median(ratios):
-    return statistics.median(ratios) if ratios else None
 
 
 def comparison(figures, case):
@@ -71,17 +59,17 @@ def sizes(figures):
 # --- targets ------------------------------------------------------------------------------------------------
 
 def target_rows(figures):
-    yield judged("lookups per CPU second, × Redis", median(figures.pairs("lookups", CPU, (PLAIN, "redis"), (PLAIN, HERALD))), least=0.5)
+    yield judged("lookups per CPU second, × Redis", figures.pairs("lookups", CPU, (PLAIN, "redis"), (PLAIN, HERALD)), least=0.5)
     # Redis creates records faster than Herald, so its limit only detects regressions.
     for system, least in (("redis", 0.3), ("slapd", 3), ("etcd", 3)):
         yield judged(f"creations per second, 100 connections, × {NAMES[system]}",
-                     median(rate_ratios(figures, "creates", system)), least=least)
+                     rate_ratios(figures, "creates", system), least=least)
     many = f"{figures.results['million']:,} accounts"
     yield judged(f"{many}: time until ready, s", figures.median("million", HERALD, READY, MANY), most=2)
     for case, title in (("million", "lookup"), *((case, f"search for {title}") for case, title in SEARCHES)):
         if figures.has(case):
             yield judged(f"{many}: CPU of a {title}, × that of 10,000",
-                         median(figures.pairs(case, CPU, (MANY, HERALD), (PLAIN, HERALD))), most=1.3)
+                         figures.pairs(case, CPU, (MANY, HERALD), (PLAIN, HERALD)), most=1.3)
 
 
 def targets(results):

@@ -13,7 +13,7 @@ from typing import Any
 
 from organization.population import FIRST_NAMES, SYLLABLES, send_all
 from shared.common import BUILD, ROOT, Failed, build, describe, say, stoppable
-from shared.figures import table
+from shared.figures import NOT_MET, judged, table
 from shared.herald_api import Api, admin_api
 from shared.servers import CHEAP_HASH, heraldds
 from year.processes import cpu_time
@@ -100,9 +100,9 @@ def run(programs: str, size: int, rarity: int, rounds: int) -> Costs:
 def report(sites: dict[int, Costs]) -> None:
     rows, missed = [], []
     for query in next(iter(sites.values())):
-        ratios = [statistics.median(filtered / plain for plain, filtered in costs[query]) for costs in sites.values()]
-        rows.append([f"`{query}`" + " (no target)" * (query in OTHERS), *(f"{ratio:.1f}" for ratio in ratios)])
-        if max(ratios) > TARGET and query not in OTHERS:
+        checks = [judged(query, [filtered / plain for plain, filtered in costs[query]], most=TARGET) for costs in sites.values()]
+        rows.append([f"`{query}`" + " (no target)" * (query in OTHERS), *(figure for _, figure, _, _ in checks)])
+        if any(NOT_MET in check for check in checks) and query not in OTHERS:
             missed.append(query)
     plain = statistics.median(plain for costs in sites.values() for pairs in costs.values() for plain, _ in pairs)
     say(f"An unfiltered page of 100 users costs {plain:.0f} µs. The table shows multiples of that (target: at most {TARGET}).")
@@ -115,7 +115,7 @@ def main(words: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="scripts/bench users", description="measures the filters of the list of users")
     parser.add_argument("--size", type=int, default=20000, help="number of users (default 20000)")
     parser.add_argument("--one-in", type=int, nargs="+", default=RARITIES, metavar="N", help="the filters select one user in N")
-    parser.add_argument("--runs", type=int, default=5, help="number of rounds; the median is reported (default 5)")
+    parser.add_argument("--runs", type=int, default=5, help="number of rounds; the median and range are reported (default 5)")
     parser.add_argument("--programs", metavar="FOLDER", help="measure the heraldd in this folder, and build nothing")
     arguments = parser.parse_args(words)
     if min(arguments.runs, arguments.size, *arguments.one_in) < 1:

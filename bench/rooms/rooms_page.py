@@ -1,6 +1,5 @@
 """The page and the targets of scripts/bench rooms."""
 
-import statistics
 from collections.abc import Iterator
 from typing import Any
 
@@ -9,7 +8,7 @@ from rooms.room_cases import (ALWAYS, CASES, DEFAULT, FEW, FLOODED, FOLLOWED, LA
                               THREAD_MESSAGES, TYPICAL, Case)
 from shared.common import HERALD, PLAIN
 from shared.earlier import EARLIER
-from shared.figures import Figures, cell, judged, number, section, setting, table, times, verdicts, with_range
+from shared.figures import Figures, cell, judged, number, section, setting, table, verdicts, with_range
 
 CPU, MESSAGES = ("message_cpu_us",), ("published_per_second",)
 PAGE, UNREAD, LIST = ("page_ms",), ("unread_ms",), ("list_us",)
@@ -55,23 +54,21 @@ ACCOUNTS = """\
 ratio compares the p99 latency with that of the same servers without a flood."""
 
 
-def paired_ratio(figures: Figures, case: Case, path: tuple[str, ...], above: tuple[str, str],
-                 below: tuple[str, str]) -> float | None:
-    """Returns the median of the ratios within each round. `above` and `below` are each a variant and a system."""
-    ratios = figures.pairs(case.name, path, above, below)
-    return float(statistics.median(ratios)) if ratios else None
+def cpu_ratios(figures: Figures, case: Case, other: str) -> list[float]:
+    return list(figures.pairs(case.name, CPU, (PLAIN, HERALD), (PLAIN, other)))
 
 
-def cpu_ratio(figures: Figures, case: Case, other: str) -> float | None:
-    return paired_ratio(figures, case, CPU, (PLAIN, HERALD), (PLAIN, other))
+def variant_ratios(figures: Figures, case: Case, path: tuple[str, ...], above: str, below: str) -> list[float]:
+    """Returns the ratio between two of Herald's variants in each round."""
+    return list(figures.pairs(case.name, path, (above, HERALD), (below, HERALD)))
 
 
-def growth(figures: Figures, case: Case, path: tuple[str, ...]) -> float | None:
-    return paired_ratio(figures, case, path, (LARGE, HERALD), (SMALL, HERALD))
+def growth(figures: Figures, case: Case, path: tuple[str, ...]) -> list[float]:
+    return variant_ratios(figures, case, path, LARGE, SMALL)
 
 
-def flood_ratio(figures: Figures, case: Case) -> float | None:
-    return paired_ratio(figures, case, P99, (FLOODED, HERALD), (PLAIN, HERALD))
+def flood_ratios(figures: Figures, case: Case) -> list[float]:
+    return variant_ratios(figures, case, P99, FLOODED, PLAIN)
 
 
 def measured(figures: Figures, *kinds: str) -> list[Case]:
@@ -86,7 +83,7 @@ def stored_table(figures: Figures) -> list[str]:
     return optional_table(
         ["", *STORING.values(), "CPU, × sync always", "CPU, × default sync"],
         [[case.title, *(cell(figures, case.name, system, CPU, MESSAGES) for system in STORING),
-          times(cpu_ratio(figures, case, ALWAYS)), times(cpu_ratio(figures, case, DEFAULT))]
+          with_range(cpu_ratios(figures, case, ALWAYS)), with_range(cpu_ratios(figures, case, DEFAULT))]
          for case in measured(figures, "stored")])
 
 
@@ -96,7 +93,7 @@ def history_table(figures: Figures) -> list[str]:
     return optional_table(
         ["", *(f"{size} messages" for size in sizes), "ratio"],
         [[title, *(cell(figures, case.name, HERALD, path, variant=variant) for variant in (SMALL, LARGE)),
-          times(growth(figures, case, path))] for case in measured(figures, "history") for title, path in rows])
+          with_range(growth(figures, case, path))] for case in measured(figures, "history") for title, path in rows])
 
 
 def threads_table(figures: Figures) -> list[str]:
@@ -110,30 +107,30 @@ def threads_table(figures: Figures) -> list[str]:
                           [[title, *cells(variant)] for variant, title in THREAD_PAGES.items() if figures.has("threads")])
 
 
-def list_ratio(figures: Figures, case: Case) -> float | None:
-    return paired_ratio(figures, case, LIST, (MANY, HERALD), (FEW, HERALD))
+def list_ratios(figures: Figures, case: Case) -> list[float]:
+    return variant_ratios(figures, case, LIST, MANY, FEW)
 
 
 def following_table(figures: Figures) -> list[str]:
     return optional_table(
         ["", *(f"following {count:,}" for count in FOLLOWED.values()), "ratio"],
         [["CPU, µs", *(cell(figures, case.name, HERALD, LIST, variant=variant) for variant in FOLLOWED),
-          times(list_ratio(figures, case))] for case in measured(figures, "following")])
+          with_range(list_ratios(figures, case))] for case in measured(figures, "following")])
 
 
 def accounts_table(figures: Figures) -> list[str]:
     return optional_table(
         ["", "accounts/s", "p99, ms", "p99 ratio", "messages/s of the flood"],
         [[case.title, *(cell(figures, case.name, HERALD, path, variant=FLOODED) for path in (RATE, P99)),
-          times(flood_ratio(figures, case)), cell(figures, case.name, HERALD, MESSAGES, variant=FLOODED)]
+          with_range(flood_ratios(figures, case)), cell(figures, case.name, HERALD, MESSAGES, variant=FLOODED)]
          for case in measured(figures, "accounts")])
 
 
 def target_rows(figures: Figures) -> Iterator[list[str]]:
     for case in measured(figures, "stored"):
-        yield judged(f"{case.title}: CPU, × JetStream with sync always", cpu_ratio(figures, case, ALWAYS), case.target)
-        if (ratio := cpu_ratio(figures, case, EARLIER)) is not None:
-            yield judged(f"{case.title}: CPU, × the earlier build", ratio, EARLIER_TARGET)
+        yield judged(f"{case.title}: CPU, × JetStream with sync always", cpu_ratios(figures, case, ALWAYS), case.target)
+        if ratios := cpu_ratios(figures, case, EARLIER):
+            yield judged(f"{case.title}: CPU, × the earlier build", ratios, EARLIER_TARGET)
     for case in measured(figures, "history"):
         yield judged("Page of 50, × a tenth of the history", growth(figures, case, PAGE), case.target)
         yield judged("Unread counts, × a tenth of the history", growth(figures, case, UNREAD), case.target)
@@ -141,12 +138,12 @@ def target_rows(figures: Figures) -> Iterator[list[str]]:
     for case in measured(figures, "threads"):
         for position, path in POSITIONS.items():
             yield judged(f"50 threads, {position} page: CPU, × 50 messages without replies",
-                         paired_ratio(figures, case, path, (TYPICAL, HERALD), (NO_THREADS, HERALD)), case.target)
+                         variant_ratios(figures, case, path, TYPICAL, NO_THREADS), case.target)
     for case in measured(figures, "following"):
         yield judged(f"List of {FOLLOWED[MANY]:,} threads: CPU, × {FOLLOWED[FEW]} threads",
-                     list_ratio(figures, case), case.target)
+                     list_ratios(figures, case), case.target)
     for case in measured(figures, "accounts"):
-        yield judged(f"{case.title}: p99 of account changes in a flood, × alone", flood_ratio(figures, case), case.target)
+        yield judged(f"{case.title}: p99 of account changes in a flood, × alone", flood_ratios(figures, case), case.target)
 
 
 def targets(results: dict[str, Any]) -> str:

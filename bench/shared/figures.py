@@ -42,12 +42,6 @@ class Figures:
         values = self.values(case, system, path, variant)
         return statistics.median(values) if values else None
 
-    def ratio(self, case, path, system, others, best=min):
-        """Of a system's median to the best of the others'."""
-        theirs = [value for value in (self.median(case, other, path) for other in others) if value]
-        mine = self.median(case, system, path)
-        return mine / best(theirs) if mine is not None and theirs else None
-
     def pairs(self, case, path, above, below):
         """Returns the ratio within each round in which neither run failed. `above` and `below` are (variant, system)."""
         def value(run):
@@ -68,10 +62,6 @@ class Figures:
         busy = self.median(case, system, OWN, variant)
         return ("\\*" if any(one["disturbed"] for one in counted) else "") + \
             ("†" if busy and busy > BUSY and self.saturates(case) else "") + ("‡" if failed else "")
-
-
-def quotient(above, below):
-    return above / below if above is not None and below else None
 
 
 # --- words --------------------------------------------------------------------------------------------------

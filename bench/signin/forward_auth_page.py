@@ -1,11 +1,10 @@
 """Writes docs/benchmarks/forward.md from the results of scripts/bench forward."""
 
-import statistics
 from typing import Any
 
 from shared.common import HERALD, PLAIN
 from shared.earlier import EARLIER
-from shared.figures import NONE, Figures, cell, judged, section, setting, table, verdicts
+from shared.figures import NONE, Figures, cell, judged, section, setting, table, verdicts, with_range
 
 CPU = ("server_cpu_us",)
 NAMES = {HERALD: "Herald", "nginx": "nginx"}
@@ -46,10 +45,8 @@ def comparison(figures: Figures, case: str) -> list[str]:
              cell(figures, case, system, ("latency", "p99")),
              NONE if (written := disk_bytes(figures, case, system)) is None else f"{written:,}"]
             for system, name in NAMES.items()]
-    pairs = ratios(figures, case)
-    ratio = f"{statistics.median(pairs):.2f} ({min(pairs):.2f} to {max(pairs):.2f})" if pairs else NONE
     return [*table(["", "CPU/request, µs", "requests/s", "p99, ms", "disk, bytes"], rows),
-            f"Herald's CPU time relative to nginx's: **{ratio}**.", ""]
+            f"Herald's CPU time relative to nginx's: **{with_range(ratios(figures, case))}**.", ""]
 
 
 def page(results: dict[str, Any]) -> str:
@@ -62,10 +59,9 @@ def page(results: dict[str, Any]) -> str:
 
 def targets(results: dict[str, Any]) -> str:
     figures = Figures(results)
-    medians = {case: statistics.median(pairs) for case in CASES if (pairs := ratios(figures, case))}
     return "\n".join(verdicts([
-        *(judged(f"CPU per check, relative to nginx: {case}", medians.get(case), most=2) for case in CASES),
-        *(judged(f"CPU per check, relative to the earlier build: {case}", statistics.median(pairs), most=1.1)
+        *(judged(f"CPU per check, relative to nginx: {case}", ratios(figures, case), most=2) for case in CASES),
+        *(judged(f"CPU per check, relative to the earlier build: {case}", pairs, most=1.1)
           for case in CASES if (pairs := ratios(figures, case, EARLIER))),
         *(judged(f"Bytes written to disk: {case}", disk_bytes(figures, case, HERALD), most=0)
           for case in ("keep-alive", "reconnect"))]))

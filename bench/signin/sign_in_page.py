@@ -61,7 +61,6 @@ def page(results: dict[str, Any]) -> str:
 
 def targets(results: dict[str, Any]) -> str:
     figures = Figures(results)
-    medians = {case: statistics.median(pairs) for case in COMPARISONS if (pairs := ratios(figures, case))}
-    return "\n".join(verdicts([judged("CPU per token, relative to Glewlwyd", medians.get("tokens"), most=0.1),
-                               judged("CPU per LDAP search, relative to OpenLDAP", medians.get("searches"), most=0.5),
+    return "\n".join(verdicts([judged("CPU per token, relative to Glewlwyd", ratios(figures, "tokens"), most=0.1),
+                               judged("CPU per LDAP search, relative to OpenLDAP", ratios(figures, "searches"), most=0.5),
                                judged("Idle memory with both protocols, MiB", idle_mib(figures), most=25)]))

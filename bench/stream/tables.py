@@ -23,10 +23,6 @@ class Figures(figures_of.Figures):
     def cpu_ratios(self, case, system, other):
         return self.pairs(case.name, CPU, (PLAIN, system), (PLAIN, other))
 
-    def cpu_ratio(self, case, system, other):
-        ratios = self.cpu_ratios(case, system, other)
-        return statistics.median(ratios) if ratios else None
-
 
 # --- tables -------------------------------------------------------------------------------------------------
 
@@ -88,7 +84,7 @@ IDLE_TLS_BYTES = 24 * 1024  # OpenSSL alone takes 21 KiB (docs/decisions/0017-tl
 def target_rows(figures):
     def row(title, case, system, other, most):
         return judged(f"{title}, {case.readers:,} subscribers, window {case.window}: CPU, × {NAMES[other]}",
-                      figures.cpu_ratio(case, system, other), REGRESSION_LIMITS.get((case.name, system), most))
+                      figures.cpu_ratios(case, system, other), REGRESSION_LIMITS.get((case.name, system), most))
 
     yield from (row("WebSocket", case, HERALD, BUN, 0.5) for case in WEB_CASES)
     yield from (row("WebSocket with TLS", case, HERALD, BUN, 1) for case in TLS_CASES)
@@ -97,7 +93,7 @@ def target_rows(figures):
     yield judged("Idle WebSocket with TLS, bytes", figures.median("idle-web-tls", HERALD, EACH), IDLE_TLS_BYTES)
     yield judged("Idle TCP connection with TLS, bytes", figures.median("idle-tls", HERALD, EACH), IDLE_TLS_BYTES)
     for case in of_kind("post"):
-        yield judged(f"POST with a {case.credential}: CPU, × Bun", figures.cpu_ratio(case, HERALD, BUN))
+        yield judged(f"POST with a {case.credential}: CPU, × Bun", figures.cpu_ratios(case, HERALD, BUN))
 
 
 def targets(results):

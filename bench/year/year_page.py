@@ -1,6 +1,5 @@
 """The page and the targets of scripts/bench year. Only the targets compare with an earlier build."""
 
-import statistics
 from collections.abc import Iterator
 from typing import Any
 
@@ -130,13 +129,12 @@ def page(results: dict[str, Any]) -> str:
 
 def compared(figures: Figures, case: Case, title: str, path: tuple[str, ...], most: float | None = None, scale: float = 1,
              variant: str = PLAIN) -> Any:
-    """Returns a row with the median of the ratios within each round. Its title has both medians and each ratio."""
+    """Returns a row with the ratios to the earlier build within each round. Its title has both medians."""
     own, earlier = (figures.median(case.name, system, path, variant) for system in (HERALD, EARLIER))
     if own is None or earlier is None:
         return judged(title, None, most)
     ratios = figures.pairs(case.name, path, (variant, HERALD), (variant, EARLIER))
-    return judged(f"{title}: {number(own * scale)} ÷ {number(earlier * scale)} ({' '.join(map(number, ratios))})",
-                  statistics.median(ratios) if ratios else None, most)
+    return judged(f"{title}: {number(own * scale)} ÷ {number(earlier * scale)}", ratios, most)
 
 
 def target_rows(figures: Figures) -> Iterator[Any]:

@@ -6,11 +6,15 @@ import json
 import re
 
 import pytest
-from identity import identity, user_list
-from rooms import push_fanout
+from files import files_page
+from identity import identity, identity_page, user_list
+from rooms import push_fanout, rooms_page
 from shared import campaign
+from shared.earlier import EARLIER
 from shared.figures import NONE, NOT_MET, judged, verdicts
-from signin import sign_in, unix_lookups
+from signin import forward_auth_page, sign_in, sign_in_page, unix_lookups
+from stream import tables
+from year import year_page
 
 
 @pytest.mark.parametrize("ratios, bound, row", [
@@ -23,6 +27,23 @@ from signin import sign_in, unix_lookups
     ([2, 1, 4], {}, ["2.00 (1.00 to 4.00)", NONE, ""])])
 def test_a_target_with_rounds_is_missed_only_if_every_round_misses_it(ratios, bound, row):
     assert judged("CPU", ratios, **bound) == ["CPU", *row]
+
+
+@pytest.mark.parametrize("best, missed", [(1, 0), (100, 1)])
+@pytest.mark.parametrize("page, case, field, peer", [
+    (tables, "web-100", "server_cpu_per_million", "bun"),
+    (rooms_page, "stored-1-100", "message_cpu_us", "js-always"),
+    (rooms_page, "stored-1-100", "message_cpu_us", EARLIER),
+    (files_page, "first", "cpu_ms_per_gib", "nginx"),
+    (year_page, "store", "cpu", EARLIER),
+    (forward_auth_page, "keep-alive", "server_cpu_us", "nginx"),
+    (forward_auth_page, "keep-alive", "server_cpu_us", EARLIER),
+    (sign_in_page, "tokens", "server_cpu_us", "glewlwyd"),
+    (identity_page, "lookups", "server_cpu_us", "redis")])
+def test_one_good_round_meets_the_target_of_each_comparison(page, case, field, peer, best, missed):
+    runs = [{"case": case, "variant": "", "system": system, "result": {field: cpu, "disturbed": False}}
+            for own in (200, best, 300) for system, cpu in (("herald", own), (peer, 20))]
+    assert page.targets({"runs": runs, "million": 1}).count(NOT_MET) == missed
 
 
 @pytest.mark.parametrize("words", [[], ["--quick"], ["--report"]], ids=str)
@@ -71,7 +92,8 @@ def test_the_unix_benchmark_fails_if_any_lookup_misses_its_target(monkeypatch, t
 
 @pytest.mark.parametrize("filtered, status", [(999, 0), (1001, 1)])
 def test_the_benchmark_of_the_user_list_fails_if_any_filter_misses_its_target(monkeypatch, tmp_path, filtered, status):
-    monkeypatch.setattr(user_list, "run", lambda *_: {"app=wiki": [(100, filtered)], "inactive=90d": [(100, 100)]})
+    monkeypatch.setattr(user_list, "run", lambda *_: {"app=wiki": [(100, 2000), (100, filtered), (100, 2000)],
+                                                      "inactive=90d": [(100, 100)]})
     assert user_list.main(["--programs", str(tmp_path)]) == status
 
 

@@ -78,7 +78,7 @@ def results(names, value):
 def test_only_the_targets_compare_with_the_earlier_server():
     found = results([case.name for case in CASES], 1)
     assert year_page.page(found).count("\n## ") == 7 and "777" not in year_page.page(found)
-    assert "| Search, all zh, CPU ms: 1,000 ÷ 777,000 (0.001) | 0.001 | ≤ 0.03 | met |" in year_page.targets(found)
+    assert "| Search, all zh, CPU ms: 1,000 ÷ 777,000 | 0.00 (0.00 to 0.00) | ≤ 0.03 | met |" in year_page.targets(found)
 
 
 def test_an_update_replaces_only_its_own_cases(tmp_path):

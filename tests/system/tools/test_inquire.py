@@ -299,12 +299,12 @@ def test_targets_compare_what_they_say():
                 ("creates", "", "herald"): (500, 1), ("creates", "", "redis"): (2000, 1), ("creates", "", "etcd"): (250, 1),
                 ("million", "", "herald"): (1000, 10), ("million", "many", "herald"): (500, 11)}
     rows = {row[0]: row[1:] for row in identity_page.target_rows(identity_page.Figures(results(measured)))}
-    assert rows["lookups per CPU second, × Redis"] == ["0.400", "≥ 0.5", "**not met**"]
-    assert rows["creations per second, 100 connections, × Redis"] == ["0.250", "≥ 0.3", "**not met**"]
-    assert rows["creations per second, 100 connections, × etcd"] == ["2.00", "≥ 3", "**not met**"]
+    assert rows["lookups per CPU second, × Redis"] == ["0.40 (0.40 to 0.40)", "≥ 0.5", "**not met**"]
+    assert rows["creations per second, 100 connections, × Redis"] == ["0.25 (0.25 to 0.25)", "≥ 0.3", "**not met**"]
+    assert rows["creations per second, 100 connections, × etcd"] == ["2.00 (2.00 to 2.00)", "≥ 3", "**not met**"]
     assert rows["creations per second, 100 connections, × OpenLDAP"][2] == "not measured"
     assert rows["1,000,000 accounts: time until ready, s"] == ["0.500", "≤ 2", "met"]
-    assert rows["1,000,000 accounts: CPU of a lookup, × that of 10,000"] == ["1.10", "≤ 1.3", "met"]
+    assert rows["1,000,000 accounts: CPU of a lookup, × that of 10,000"] == ["1.10 (1.10 to 1.10)", "≤ 1.3", "met"]
 
 
 def test_a_ratio_is_the_median_of_the_pairs_and_their_range_is_shown():
