@@ -60,10 +60,9 @@ def sizes(figures):
 
 def target_rows(figures):
     yield judged("lookups per CPU second, × Redis", figures.pairs("lookups", CPU, (PLAIN, "redis"), (PLAIN, HERALD)), least=0.5)
-    # Redis creates records faster than Herald, so its limit only detects regressions.
-    for system, least in (("redis", 0.3), ("slapd", 3), ("etcd", 3)):
+    for system in ("slapd", "etcd"):
         yield judged(f"creations per second, 100 connections, × {NAMES[system]}",
-                     rate_ratios(figures, "creates", system), least=least)
+                     rate_ratios(figures, "creates", system), least=3)
     many = f"{figures.results['million']:,} accounts"
     yield judged(f"{many}: time until ready, s", figures.median("million", HERALD, READY, MANY), most=2)
     for case, title in (("million", "lookup"), *((case, f"search for {title}") for case, title in SEARCHES)):

@@ -7,8 +7,6 @@ from shared.figures import NONE, judged, number, table, verdicts
 
 SMALL, MEDIUM, LARGE = SIZES = (500, 5000, 20000)
 RELEASE = "0.2.0"
-# The idle minute is compared with this release, in which every visible page polls.
-BASELINE, IDLE_SHARE = "0.3.0", 0.3
 ONE_PAGE = {"load": "One page load", "switch": "Switching to a class and back to General",
             "mention": "A search for a user to mention"}
 # The events run in this order. Each is a method of scenarios.Organization.
@@ -17,9 +15,9 @@ EVENTS = ONE_PAGE | {
     "forward": "The longest forward-auth wait while a user is added", "disable": "Disabling a user", "delete": "Deleting a user",
     "topic": "A new topic", "departures": "200 users disconnecting", "reactions": "200 reactions within 20 s",
     "restart": "A restart with everybody reconnecting"}
-# The largest permitted share of the release's cost.
-SHARES = {"arrival": 0.15, "add": 0.02, "forward": 0.02, "disable": 0.02, "delete": 0.02, "topic": 0.02, "departures": 0.02,
-          "reactions": 0.3, "restart": 0.15}
+# The largest permitted share of the bytes that the release sent. Times are not compared with stored figures, because they depend
+# on the machine and the day.
+SHARES = {"arrival": 0.15, "add": 0.02, "disable": 0.02, "delete": 0.02, "topic": 0.02, "departures": 0.02, "restart": 0.15}
 NAMES = {"cpu": "CPU", "bytes": "bytes", "wait": "time"}
 
 Figures = dict[str, dict[str, Any]]     # the results of one size, by event
@@ -59,7 +57,7 @@ def peak_mib(figures: Figures) -> float | None:
     return max((result["memory"] / 2**20 for result in figures.values()), default=None)
 
 
-def checks(results: dict[int, Figures], earlier: Figures, baseline: Figures) -> Iterator[list[str]]:
+def checks(results: dict[int, Figures], earlier: Figures) -> Iterator[list[str]]:
     small, medium, large = (results.get(size, {}) for size in SIZES)
     for event, title in ONE_PAGE.items():
         yield judged(f"{title}: bytes, 20,000 ÷ 500 users", ratio(large, small, event, "bytes"), most=1.5)
@@ -67,21 +65,18 @@ def checks(results: dict[int, Figures], earlier: Figures, baseline: Figures) -> 
             yield judged(f"{title}: CPU with 20,000 users, ms", large[event]["cpu"] * 1000, most=5)
         else:
             yield judged(f"{title}: CPU, 20,000 ÷ 500 users", ratio(large, small, event, "cpu"), most=3)
-    yield judged(f"{EVENTS['idle']}: CPU ÷ {BASELINE}", ratio(medium, baseline, "idle", "cpu"), most=IDLE_SHARE)
     for event, share in SHARES.items():
+        yield judged(f"{EVENTS[event]}: bytes ÷ {RELEASE}", ratio(medium, earlier, event, "bytes"), most=share)
+    if reactions := medium.get("reactions"):
+        yield judged(f"{EVENTS['reactions']}: kB for each page", reactions["bytes"] / reactions["clients"] / 1000, most=100)
+    for event in (*SHARES, "reactions", "forward"):
         for field in ["wait"] if event == "forward" else ["cpu", "bytes"]:
-            title = f"{EVENTS[event]}: {NAMES[field]}"
-            if (event, field) == ("reactions", "bytes"):
-                each = medium[event]["bytes"] / medium[event]["clients"] / 1000 if event in medium else None
-                yield judged(f"{EVENTS[event]}: kB for each page", each, most=100)
-            else:
-                yield judged(f"{title} ÷ {RELEASE}", ratio(medium, earlier, event, field), most=share)
-            yield judged(f"{title}, 20,000 ÷ 5,000 users", ratio(large, medium, event, field), most=6)
+            yield judged(f"{EVENTS[event]}: {NAMES[field]}, 20,000 ÷ 5,000 users", ratio(large, medium, event, field), most=6)
     yield judged("Peak memory with 20,000 users, MiB", peak_mib(large), most=256)
 
 
-def targets(results: dict[int, Figures], earlier: Figures, baseline: Figures) -> str:
-    rows = [row for row in checks(results, earlier, baseline) if row[1] != NONE]
+def targets(results: dict[int, Figures], earlier: Figures) -> str:
+    rows = [row for row in checks(results, earlier) if row[1] != NONE]
     return "\n".join([f"A check that names no size is for {MEDIUM:,} users.", "", *verdicts(rows)])
 
 

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from organization import organization_page
-from organization.organization_page import EVENTS, MEDIUM, ONE_PAGE, SIZES, SMALL, Figures
+from organization.organization_page import EVENTS, MEDIUM, ONE_PAGE, SHARES, SIZES, SMALL, Figures
 from organization.population import populate
 from organization.scenarios import Organization, Result
 from shared.campaign import DOCS
@@ -26,7 +26,6 @@ from herald_harness.browser import Driver  # shared.servers has put the tests on
 
 FOLDER = ROOT / BUILD / "organization"
 EARLIER = pathlib.Path(__file__).with_name("earlier.json")
-BASELINE = EARLIER.with_name("baseline.json")
 SMALLEST = 100
 QUICK_PACE = 0.1
 
@@ -66,31 +65,22 @@ def measure_events(driver: Any, given: pathlib.Path | None, prepared: pathlib.Pa
             yield event, result
 
 
-def without_recordings(result: Result) -> Result:
-    return {name: value for name, value in result.items() if not isinstance(value, list)}
-
-
 def measure(driver: Any, size: int, arguments: argparse.Namespace) -> None:
     """Saves each event's result as soon as it is known, beside the saved results of the other events."""
-    compares = arguments.baseline and size == MEDIUM
     # A release cannot open the data of a later build.
-    prepared = FOLDER / f"{'earlier' if arguments.earlier else 'baseline' if compares else 'users'}-{size}"
-    if compares:
-        for event, result in measure_events(driver, arguments.baseline, prepared, size, ["idle"], 1):
-            save(BASELINE, event, without_recordings(result))
+    prepared = FOLDER / f"{'earlier' if arguments.earlier else 'users'}-{size}"
     for event, result in measure_events(driver, arguments.earlier or arguments.heraldd, prepared, size,
                                         arguments.events or usual_events(size), QUICK_PACE if arguments.quick else 1):
         save(arguments.results / f"{size}.json", event, result)
-        if arguments.earlier:
-            save(EARLIER, event, without_recordings(result))
+        if arguments.earlier and event in SHARES:
+            save(EARLIER, event, {"bytes": result["bytes"]})
 
 
 def report(folder: pathlib.Path) -> None:
     results, earlier = {int(path.stem): read(path) for path in folder.glob("[0-9]*.json")}, read(EARLIER)
     if not results:
         raise Failed(f"no saved results in {folder}; run the benchmark without --report first")
-    baseline = {} if folder == FOLDER / "quick" else read(BASELINE)     # A quick run shortens the idle minute.
-    targets = organization_page.targets(results, earlier, baseline)
+    targets = organization_page.targets(results, earlier)
     say(f"\n{organization_page.costs(results)}\n{targets}")
     if folder == FOLDER and all(event in results.get(size, {}) for size in SIZES for event in usual_events(size)):
         folder, results = DOCS, {size: results[size] for size in SIZES}
@@ -117,9 +107,6 @@ def parse(words: list[str]) -> argparse.Namespace:
     parser.add_argument("--heraldd", type=program, help="measure this program instead of building a release")
     parser.add_argument("--earlier", type=program, metavar="HERALDD",
                         help=f"measure this build of {organization_page.RELEASE} with 5000 users, and rewrite {EARLIER.name}")
-    parser.add_argument("--baseline", type=program, metavar="HERALDD",
-                        help=f"also measure the idle minute of this build of {organization_page.BASELINE} with the same "
-                             f"5000 users, and rewrite {BASELINE.name}")
     parser.add_argument("--report", action="store_true", help="regenerate the page from the saved results")
     parser.add_argument("--urgent", action="store_true", help="run at the highest priority (nice -20); needs root")
     arguments = parser.parse_args(words)
@@ -130,9 +117,6 @@ def parse(words: list[str]) -> argparse.Namespace:
     arguments.sizes = arguments.sizes or ([MEDIUM] if arguments.earlier else [SMALLEST] if arguments.quick else SIZES)
     if not all(SMALLEST <= size <= 100_000 for size in arguments.sizes):
         parser.error(f"--sizes must be from {SMALLEST} to 100000")
-    if arguments.baseline and (arguments.earlier or arguments.quick or arguments.report or MEDIUM not in arguments.sizes
-                               or "idle" not in (arguments.events or EVENTS)):
-        parser.error("--baseline needs the size 5000 and the event idle, and excludes --earlier, --quick and --report")
     arguments.results = FOLDER / next((option for option in ("quick", "heraldd", "earlier") if getattr(arguments, option)), "")
     return arguments
 

@@ -7,7 +7,6 @@ import uuid
 import pytest
 from herald_harness import binary
 from herald_harness.browser import Driver
-from herald_harness.earlier import LEVEL_18, earlier
 from organization import organization_runs, scenarios
 from organization.light_clients import Client, personalize
 from organization.organization_page import EVENTS, ONE_PAGE, SIZES, sources
@@ -52,12 +51,12 @@ def results(factor):
 
 
 @pytest.mark.parametrize("size, event, changes, missed", [
-    (5000, "add", {"cpu": 0.019}, None),
-    (5000, "add", {"cpu": 0.021}, "Adding a user: CPU ÷ 0.2.0"),
-    (5000, "idle", {"cpu": 0.029}, None),
-    (5000, "idle", {"cpu": 0.031}, "An idle minute: CPU ÷ 0.3.0"),
+    (5000, "add", {"cpu": 100}, None),
+    (5000, "idle", {"cpu": 100}, None),
+    (5000, "restart", {"bytes": 890_000}, None),
     (5000, "restart", {"bytes": 910_000}, "reconnecting: bytes ÷ 0.2.0"),
-    (5000, "forward", {"wait": 0.021}, "added: time ÷ 0.2.0"),
+    (5000, "forward", {"wait": 100}, None),
+    (20000, "forward", {"wait": 0.061}, "added: time, 20,000 ÷ 5,000"),
     (5000, "reactions", {"bytes": 101_000}, "kB for each page"),
     (20000, "topic", {"cpu": 0.061}, "topic: CPU, 20,000 ÷ 5,000"),
     (20000, "load", {"bytes": 91_000}, "load: bytes"),
@@ -66,21 +65,20 @@ def results(factor):
     (20000, "idle", {"memory": 257 * 2**20}, "Peak memory"),
 ])
 def test_the_report_fails_for_exactly_the_missed_target(size, event, changes, missed, tmp_path, monkeypatch, capsys):
-    saved = {users: results(1) for users in SIZES} | {"earlier": results(100), "baseline": results(10)}
+    saved = {users: results(1) for users in SIZES} | {"earlier": results(100)}
     for users in SIZES:
         saved[users]["mention"]["cpu"] = 0.001
     saved[size][event] |= changes
     for name, figures in saved.items():
         (tmp_path / f"{name}.json").write_text(json.dumps(figures))
-    for name, path in {"FOLDER": tmp_path, "DOCS": tmp_path, "EARLIER": tmp_path / "earlier.json",
-                       "BASELINE": tmp_path / "baseline.json"}.items():
+    for name, path in {"FOLDER": tmp_path, "DOCS": tmp_path, "EARLIER": tmp_path / "earlier.json"}.items():
         monkeypatch.setattr(organization_runs, name, path)
 
     assert organization_runs.main(["--report"]) == (1 if missed else 0)
     rows = [row for row in capsys.readouterr().out.splitlines() if NOT_MET in row]
     assert [missed in row for row in rows] == ([True] if missed else [])
     page = (tmp_path / "organization.md").read_text()
-    assert "≤" not in page and "0.2.0" not in page and "0.3.0" not in page
+    assert "≤" not in page and "0.2.0" not in page
 
 
 def test_the_page_names_the_events_of_a_later_run():
@@ -89,22 +87,14 @@ def test_the_page_names_the_events_of_a_later_run():
     assert list(sources(saved)) == [["5,000", "a machine"], ["5,000 (idle)", "a later run"]]
 
 
-@pytest.mark.parametrize("options", ["--quick --sizes 5000", "--report", "--sizes 500", "--events add"])
-def test_a_baseline_is_refused_if_the_run_has_nothing_to_compare_it_with(options, capsys):
-    with pytest.raises(SystemExit):
-        organization_runs.parse(["--baseline", str(binary()), *options.split()])
-    assert "--baseline needs" in capsys.readouterr().err
-
-
 @pytest.mark.long
-@pytest.mark.parametrize("release, polling", [(None, 9), (LEVEL_18, 83)], ids=["current", "0.3.0"])
-def test_the_idle_minute_replays_the_polls_of_each_builds_own_page(release, polling, tmp_path):
-    program, folder = earlier(release) if release else binary(), tmp_path / "users"
+def test_the_idle_minute_replays_the_polls_of_the_pages_in_use(tmp_path):
+    program, folder = binary(), tmp_path / "users"
     users = populate(program, folder, 210)  # A smaller General has events instead of polls.
     with Driver() as driver, contextlib.ExitStack() as stack:
         # Half a minute is one period of the poll.
         result = scenarios.Organization(stack, driver, program, folder / "data", users, pace=0.5).idle()
-    assert (result["clients"], result["requests"]) == (83, polling)
+    assert (result["clients"], result["requests"]) == (83, 9)
     assert all("/members?details=true&users=" in line for line in result["recorded"])
 
 

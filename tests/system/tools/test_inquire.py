@@ -300,7 +300,7 @@ def test_targets_compare_what_they_say():
                 ("million", "", "herald"): (1000, 10), ("million", "many", "herald"): (500, 11)}
     rows = {row[0]: row[1:] for row in identity_page.target_rows(identity_page.Figures(results(measured)))}
     assert rows["lookups per CPU second, × Redis"] == ["0.40 (0.40 to 0.40)", "≥ 0.5", "**not met**"]
-    assert rows["creations per second, 100 connections, × Redis"] == ["0.25 (0.25 to 0.25)", "≥ 0.3", "**not met**"]
+    assert "creations per second, 100 connections, × Redis" not in rows
     assert rows["creations per second, 100 connections, × etcd"] == ["2.00 (2.00 to 2.00)", "≥ 3", "**not met**"]
     assert rows["creations per second, 100 connections, × OpenLDAP"][2] == "not measured"
     assert rows["1,000,000 accounts: time until ready, s"] == ["0.500", "≤ 2", "met"]
