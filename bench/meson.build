@@ -6,7 +6,7 @@ measuring = static_library('measuring', 'shared/argument.c', 'shared/connections
   'shared/place.c', 'shared/print.c', 'shared/chunked.c', 'shared/tls_client.c', 'shared/websocket.c',
   dependencies: [unoptimized, base, wire, openssl])
 executable('load',
-  'stream/load.c', 'stream/calm.c', 'stream/crowd.c', 'stream/dialect.c', 'stream/dialect_mqtt.c', 'stream/dialect_nats.c',
+  'stream/load.c', 'stream/calm.c', 'stream/crowd.c', 'stream/dialect.c', 'stream/dialect_nats.c',
   'stream/dialect_redis.c', 'stream/dialect_seed004.c', 'stream/ledger.c', 'stream/note.c', 'stream/options.c', 'stream/report.c',
   'stream/dialect_browser.c', 'stream/traffic.c', link_with: measuring,
   dependencies: [unoptimized, base, wire, openssl])

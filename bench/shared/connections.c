@@ -109,7 +109,7 @@ static void opened(struct connections *connections, struct connection *connectio
         connections->ops->lost(connections->context, connection, "connect", strerror(failure));
     else if (connection->framing != FRAMING_WEBSOCKET)
         connections->ops->opened(connections->context, connection);
-    else if (websocket_ask(&connection->out, connections->path, connections->protocol) == 0)
+    else if (websocket_ask(&connection->out, connections->path) == 0)
         connection_send(connections, connection);
 }
 

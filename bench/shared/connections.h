@@ -46,8 +46,8 @@ struct connections {
     void *context;
     int epoll;
     char *input;
-    size_t longest;              // that may come whole at last
-    const char *path, *protocol; // for connections with FRAMING_WEBSOCKET
+    size_t longest;    // that may come whole at last
+    const char *path;  // for connections with FRAMING_WEBSOCKET
     SSL_CTX *tls;      // If the owner sets it, all connections use TLS, and connections_close frees it.
     uint64_t received; // bytes of all connections, with their framing but without the overhead of TLS
     bool stopped;      // by the owner: the turn ends after the callback

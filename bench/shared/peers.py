@@ -2,7 +2,7 @@
 
     fetch("nats-server") ──► apt-get download of it and of what it needs and is not here ──► dpkg-deb -x ──► a folder
                                                                                                 │
-    NATS, REDIS, MOSQUITTO: a configuration, a process on a free port of loopback  ◄────────────┘
+    NATS, REDIS: a configuration, a process on a free port of loopback  ◄───────────────────────┘
 
 The folders are kept in peers/ of $HERALD_CACHE, /var/cache/herald or ~/.cache/herald, whichever can be written first.
 A root that scripts/env enters has its own, because a package is fetched without the libraries that are installed.
@@ -173,22 +173,6 @@ def redis_config(site):
             "client-output-buffer-limit pubsub 0 0 0", *REDIS_ALWAYS]
 
 
-def mosquitto_config(site):
-    """Nothing on disk; nothing is dropped; Nagle's algorithm off, as everywhere else."""
-    return [f"listener {site.port} 127.0.0.1", "allow_anonymous true", "persistence false", "max_connections -1",
-            "max_queued_messages 0", "set_tcp_nodelay true", "log_dest stderr", "log_type error",
-            f"user {getpass.getuser()}"]
-
-
-def nats_web_config(site):
-    return [f"listen: 127.0.0.1:{site.spare}", f'websocket {{ listen: "127.0.0.1:{site.port}", no_tls: true }}']
-
-
-def mosquitto_web_config(site):
-    listener, *others = mosquitto_config(site)
-    return [listener, "protocol websockets", *others]
-
-
 def redis_durable_config(site):
     """Every change is on the disk before it is acknowledged; the log is not written anew meanwhile."""
     return ["bind 127.0.0.1", f"port {site.port}", f"dir {site.folder}", 'save ""', "appendonly yes",
@@ -269,13 +253,6 @@ class Kind:
 KINDS = {kind.name: kind for kind in [
     Kind("nats", "nats-server", "nats", nats_config, ("-c",)),
     Kind("redis", "redis-server", "redis", redis_config),
-    Kind("mosquitto", "mosquitto", "mqtt", mosquitto_config, ("-c",)),
-]}
-
-# The same by their WebSockets.
-WEB = {kind.name: kind for kind in [
-    Kind("nats", "nats-server", "nats-web", nats_web_config, ("-c",)),
-    Kind("mosquitto", "mosquitto", "mqtt-web", mosquitto_web_config, ("-c",)),
 ]}
 
 # For scripts/bench identity: they keep records, each of them on the disk before it says so.

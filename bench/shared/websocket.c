@@ -6,13 +6,11 @@
 #define END  "\r\n\r\n"
 #define HEAD 14u // bytes of a frame's head, with the mask, at most
 
-int websocket_ask(struct buf *out, const char *path, const char *protocol) {
-    return buf_printf(
-        out,
-        "GET %s HTTP/1.1\r\nHost: bench\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-        "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n%s%s%s\r\n",
-        path, protocol != NULL ? "Sec-WebSocket-Protocol: " : "", protocol != NULL ? protocol : "",
-        protocol != NULL ? "\r\n" : "");
+int websocket_ask(struct buf *out, const char *path) {
+    return buf_printf(out,
+                      "GET %s HTTP/1.1\r\nHost: bench\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                      "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n",
+                      path);
 }
 
 size_t websocket_wrap(struct buf *out, size_t at) {

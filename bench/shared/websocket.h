@@ -13,8 +13,8 @@ struct websocket {
     uint64_t left; // of what is in it
 };
 
-// The request that begins it; `protocol` may be NULL. -1: memory is out.
-int websocket_ask(struct buf *out, const char *path, const char *protocol);
+// The request that begins it. -1: memory is out.
+int websocket_ask(struct buf *out, const char *path);
 // What stands from `at` on becomes a frame. How many bytes that added; 0: memory is out.
 size_t websocket_wrap(struct buf *out, size_t at);
 // Moves what is in the frames to the front of `data`, as if there were none; how much that is. The answer to the upgrade is nothing.

@@ -4,16 +4,17 @@ import dataclasses
 
 from shared.common import HERALD, LIMIT, PLAIN
 
-NATS, REDIS, MOSQUITTO, BUN = "nats", "redis", "mosquitto", "bun"
+NATS, REDIS, BUN = "nats", "redis", "bun"
 SSE = "herald-sse"      # Herald with SSE subscribers. It counts as a system, so that it is paired with Herald's WebSocket.
-SYSTEMS = (HERALD, SSE, BUN, NATS, REDIS, MOSQUITTO, LIMIT)
+SYSTEMS = (HERALD, SSE, BUN, NATS, REDIS, LIMIT)
 TCP = (HERALD, NATS, REDIS, LIMIT)
 # The load generator's dialect for each system, over TCP and over WebSocket.
-DIALECTS = {HERALD: "seed004", LIMIT: "bare", NATS: "nats", REDIS: "redis", MOSQUITTO: "mqtt"}
-WEB_DIALECTS = {HERALD: "seed004-web", SSE: "sse", BUN: "seed004-web", NATS: "nats-web", MOSQUITTO: "mqtt-web"}
+DIALECTS = {HERALD: "seed004", LIMIT: "bare", NATS: "nats", REDIS: "redis"}
+WEB_DIALECTS = {HERALD: "seed004-web", SSE: "sse", BUN: "seed004-web"}
 STALLED = "stalled"     # the variant with an additional subscriber that never reads
 CURSORS = "cursors"     # the variant in which TCP clients ask for cursors, and its dialect
 COOKIE, TOKEN = "cookie", "token"
+SIZE = 300              # bytes per message
 
 
 @dataclasses.dataclass(frozen=True)
@@ -23,7 +24,6 @@ class Case:
     readers: int = 100
     publishers: int = 1
     rooms: int = 0                 # Subscribers and publishers are divided among the rooms. 0 means the public stream.
-    size: int = 300                # bytes per message
     window: int = 256
     rate: float = 0                # messages per second; 0 keeps the window full
     servers: int = 1
@@ -50,7 +50,7 @@ class Case:
         stuck = int(variant == STALLED)
         posters = self.publishers if self.kind == "post" else 0
         return ["--clients", self.readers + stuck + posters, "--stuck", stuck, "--publishers", self.publishers,
-                *(["--rooms", self.rooms] if self.rooms else []), *(["--tls"] if self.tls else []), "--size", self.size,
+                *(["--rooms", self.rooms] if self.rooms else []), *(["--tls"] if self.tls else []), "--size", SIZE,
                 *(["--rate", self.rate] if self.rate else ["--window", self.window]),
                 "--seconds", seconds, "--warmup", 0.2, "--deadline", 20]
 
@@ -77,11 +77,7 @@ WEB_CASES = list(four("web", web=True, systems=(HERALD, SSE, BUN)))
 TLS_CASES = list(four("tls", web=True, tls=True, systems=(HERALD, BUN)))
 TCP_CASES = list(four("tcp"))
 OTHER_CASES = [dataclasses.replace(case, usual=False) for case in (
-    *(Case(f"sat-{readers}-{publishers}-{size}", readers=readers, publishers=publishers, size=size, systems=(*TCP, MOSQUITTO))
-      for readers, publishers, size in ((10, 1, 300), (100, 1, 300), (5000, 1, 300), (100, 16, 300), (1000, 4, 300),
-                                        (100, 1, 100), (100, 1, 4096))),
     Case("window-16", window=16),
-    Case("web-brokers", web=True, systems=(HERALD, NATS, MOSQUITTO)),
     Case("tls-sse", web=True, tls=True, systems=(HERALD, SSE)),
     Case("rate-100-250", rate=250),
     Case("rate-1000-3000", readers=1000, rate=3000),

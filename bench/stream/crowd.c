@@ -289,7 +289,6 @@ int crowd_open(struct crowd *crowd, const struct options *options, size_t max_fr
     crowd->parser = parser_open(max_frame, 64);
     if (connections_open(&crowd->connections, max_frame, &ops, crowd, err) != 0) return -1;
     crowd->connections.path = options->dialect->path;
-    crowd->connections.protocol = options->dialect->protocol;
     if (options->tls) crowd->connections.tls = tls_client_context();
     if (crowd->members == NULL || crowd->parser == NULL || (options->tls && crowd->connections.tls == NULL))
         return err_set(err, ERR_MEMORY, "out of memory");

@@ -53,7 +53,7 @@ struct dialect {
     bool posts;        // Publishers send HTTP requests instead of opening a WebSocket, and do not subscribe.
     const char *pong;  // NULL: there are no pings
     const char *after; // what ends a publication
-    const char *path, *protocol; // of a WebSocket that all of it goes through; NULL: it does not
+    const char *path;  // of a WebSocket that all of it goes through; NULL: it does not
 
     // What a client says first. -1: memory is out.
     int (*greet)(struct buf *out, const struct greeter *greeter);
@@ -71,9 +71,8 @@ extern const struct dialect dialect_rooms;   // heraldd, to clients that hear an
 extern const struct dialect dialect_bare;    // bench/limit: seed 004 without the server's part in it
 extern const struct dialect dialect_nats;    // NATS core
 extern const struct dialect dialect_redis;   // publish and subscribe in RESP3
-extern const struct dialect dialect_mqtt;    // MQTT 3.1.1, QoS 0
-// The same over WebSockets.
-extern const struct dialect dialect_seed004_web, dialect_nats_web, dialect_mqtt_web;
+// Seed 004 over a WebSocket.
+extern const struct dialect dialect_seed004_web;
 // WebSocket publishers with SSE subscribers, and HTTP publishers with WebSocket subscribers.
 extern const struct dialect dialect_sse, dialect_post;
 // Stored rooms, in heraldd and in NATS JetStream.

@@ -50,12 +50,15 @@ static int before(struct buf *out, const struct greeter *greeter, size_t size) {
     return buf_printf(out, "PUB %s %zu\r\n", greeter->room, size);
 }
 
-#define NATS                                                                                                 \
-    .last = '\n', .rooms = true, .pong = "PONG\r\n", .after = "\r\n", .greet = greet, .frame = frame,        \
-    .look = look, .before = before
-
-const struct dialect dialect_nats = {.name = "nats", NATS};
-const struct dialect dialect_nats_web = {.name = "nats-web", .path = "/", NATS};
+const struct dialect dialect_nats = {.name = "nats",
+                                     .last = '\n',
+                                     .rooms = true,
+                                     .pong = "PONG\r\n",
+                                     .after = "\r\n",
+                                     .greet = greet,
+                                     .frame = frame,
+                                     .look = look,
+                                     .before = before};
 
 // --- JetStream -----------------------------------------------------------------------------------------------
 //

@@ -68,7 +68,7 @@ def peer(system, case, folder, prefix):
     elif system == BUN:
         started = peers.peers(bun(*make_certificate(folder)) if case.tls else bun(), 1, folder, prefix)
     else:
-        started = peers.peers((peers.WEB if case.web else peers.KINDS)[system], case.servers, folder, prefix)
+        started = peers.peers(peers.KINDS[system], case.servers, folder, prefix)
     with started as servers:
         words = ("--header", "Authorization: unchecked") if case.credential else ()
         yield Deployment([one.address for one in servers], [one.pid for one in servers], words)

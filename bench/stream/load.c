@@ -2,7 +2,7 @@
 // options.
 //
 //   options ──► crowd: connect, log in, follow REDIRECT ──► traffic | storm ──► report
-//                 └── dialect: seed 004, NATS, Redis, MQTT ──┘
+//                 └── dialect: seed 004, NATS, Redis ────────┘
 //
 // One thread and one epoll, so that it can be given a processor of its own. It reports its own share of one:
 // a run in which that comes near to 100 % has measured the generator.

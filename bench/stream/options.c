@@ -15,9 +15,9 @@ static const char help[] =
     "usage: load --servers HOST:PORT[,HOST:PORT...] --clients N [OPTION...]\n\n"
     "  --servers LIST     servers to connect to; a client follows up to 5 redirects\n"
     "  --dialect NAME     protocol: seed004 (heraldd), cursors (heraldd with resume cursors), rooms\n"
-    "                     (heraldd with rooms), nats, redis, mqtt, or bare (bench/limit) (seed004);\n"
+    "                     (heraldd with rooms), nats, redis, or bare (bench/limit) (seed004);\n"
     "                     with stored (heraldd) and jetstream, publishers await acknowledgements;\n"
-    "                     seed004-web, nats-web and mqtt-web use WebSocket; sse publishes over WebSocket\n"
+    "                     seed004-web uses WebSocket; sse publishes over WebSocket\n"
     "                     to SSE subscribers; post publishes over HTTP to WebSocket subscribers\n"
     "  --tls              use TLS 1.3 with AES-128-GCM; the certificate is not verified\n"
     "  --header TEXT      for post: the header with the credentials, such as 'Cookie: NAME=VALUE'\n"
@@ -95,8 +95,8 @@ static int take(struct options *options, int option, const char *name, char *val
         return options->dialect != NULL
                    ? 0
                    : argument_wrong(err, name,
-                                    "seed004, cursors, rooms, stored, nats, jetstream, redis, mqtt, bare; "
-                                    "seed004-web, nats-web, mqtt-web, sse, post");
+                                    "seed004, cursors, rooms, stored, nats, jetstream, redis, bare; "
+                                    "seed004-web, sse, post");
     case SECONDS: return argument_number(name, value, &options->seconds, err);
     case WARMUP: return argument_number(name, value, &options->warmup, err);
     case DEADLINE: return argument_number(name, value, &options->deadline, err);

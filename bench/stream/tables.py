@@ -5,11 +5,9 @@ import statistics
 from shared import figures as figures_of
 from shared.common import HERALD, LIMIT, PLAIN
 from shared.figures import NONE, cell, judged, section, setting, table, times, verdicts
-from stream.cases import (BUN, BY_NAME, CASES, MOSQUITTO, NATS, OTHER_CASES, REDIS, SSE, STALLED, TCP_CASES, TLS_CASES,
-                          WEB_CASES)
+from stream.cases import BUN, BY_NAME, CASES, NATS, OTHER_CASES, REDIS, SSE, STALLED, TCP_CASES, TLS_CASES, WEB_CASES
 
-NAMES = {HERALD: "Herald", SSE: "Herald SSE", BUN: "Bun", NATS: "NATS", REDIS: "Redis", MOSQUITTO: "Mosquitto",
-         LIMIT: "baseline"}
+NAMES = {HERALD: "Herald", SSE: "Herald SSE", BUN: "Bun", NATS: "NATS", REDIS: "Redis", LIMIT: "baseline"}
 CPU, SPEED, BYTES = ("server_cpu_per_million",), ("deliveries_per_second",), ("bytes_per_delivery",)
 P50, P99 = ("latency", "p50"), ("latency", "p99")
 RSS, EACH = ("server_rss",), ("server_rss_per_connection",)

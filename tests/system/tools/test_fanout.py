@@ -38,7 +38,7 @@ def peer(name, folder, count=1):
 
 
 def saturate_and_pace(addresses, dialect):
-    """Both ways of publishing, all sizes of the cases."""
+    """Publishes at full speed with three sizes, and then at a fixed rate."""
     for size in (100, 300, 4096):
         report = load(addresses, dialect=dialect, clients=20, publishers=4, window=64, size=size, seconds=0.2,
                       warmup=0.1)
@@ -227,38 +227,6 @@ class Redis(Faulty):
         return b">3\r\n$7\r\nmessage\r\n$3\r\nact\r\n$%d\r\n%s\r\n" % (len(payload), payload)
 
 
-class Mqtt(Faulty):
-    def split(self, data):
-        packets = []
-        while True:
-            length = used = 0
-            for used, byte in enumerate(data[1:5], 1):
-                length |= (byte & 0x7F) << (7 * (used - 1))
-                if byte < 0x80:
-                    break
-            else:
-                return packets, data
-            if len(data) < 1 + used + length:
-                return packets, data
-            packets.append((data[0] & 0xF0, data[1 + used:1 + used + length]))
-            data = data[1 + used + length:]
-
-    def answer(self, client, message):
-        kind, body = message
-        if kind == 0x10:
-            self.send(client, bytes([0x20, 2, 0, 5 if self.fault == "refuses" else 0]))
-        elif kind == 0x80:
-            self.send(client, bytes([0x90, 3, *body[:2], 0]))
-        elif kind == 0x30:
-            self.broadcast(json.loads(body[2 + struct.unpack(">H", body[:2])[0]:]))
-
-    @staticmethod
-    def line(activity):
-        body = b"\0\3act" + json.dumps(activity).encode()
-        assert 128 <= len(body) < 16384
-        return bytes([0x30, len(body) & 0x7F | 0x80, len(body) >> 7]) + body
-
-
 class Web(Faulty):
     """Serves WebSockets, SSE and POST. The fault affects one subscriber, which uses SSE if any does."""
 
@@ -335,7 +303,7 @@ def test_every_fault_is_found_over_http(dialect, fault, counts):
     assert {name: deliveries[name] for name in ("lost", "doubled", "out_of_order", "garbled") if deliveries[name]} == counts
 
 
-FAKES = {"nats": Nats, "redis": Redis, "mqtt": Mqtt}
+FAKES = {"nats": Nats, "redis": Redis}
 
 
 @pytest.fixture(params=FAKES)
@@ -375,12 +343,12 @@ def test_every_fault_is_found_and_counted_in_every_dialect(fake, fault, counts):
 def test_who_is_refused_says_so(fake):
     server = fake("refuses")
     _, said = load([server], dialect=server.dialect, clients=1, deadline=2, status=1)
-    assert "0x20 with code 5" in said if server.dialect == "mqtt" else "Authorization Violation" in said
+    assert "Authorization Violation" in said
 
 
 def test_another_protocol_is_a_failure(fake):
     server = fake(None)
-    other = {"nats": "mqtt", "mqtt": "redis", "redis": "nats"}[server.dialect]
+    other = {"nats": "redis", "redis": "nats"}[server.dialect]
     server.answer = lambda client, message: server.send(client, b"\x00\xff\xff\xff\xff\r\n")
     server.split = lambda data: ([data], b"")
     _, said = load([server], dialect=other, clients=1, deadline=2, status=1)
@@ -401,7 +369,7 @@ def results(values):
 
 
 def test_medians_leave_out_what_was_disturbed_if_enough_remains():
-    key = ("sat-100-1-300", "", "herald")
+    key = ("tcp-100", "", "herald")
     few = [(1.0, False), (2.0, False), (3.0, False), (50.0, True), (60.0, True)]
     assert tables.Figures(results({key: few})).median(key[0], key[2], tables.CPU) == 2.0
     many = [(1.0, False), (2.0, False), (50.0, True), (60.0, True), (70.0, True)]
