@@ -38,9 +38,10 @@ a second meanwhile.""",
     IDLE: "Three nodes hold one message, and have no clients for {size} s. The figures are for one node, including its etcd.",
     ERASE: "A user deletes messages on a quiet server, and the benchmark looks for their text in SQLite's files.",
 }
+FULL_SERVER = "These figures are for the server that responds to the searches above."
 UPGRADE = """\
-With `--earlier HERALDD`, that build fills the database, and the current server upgrades it and builds the search index in the
-background. The upgrade is measured once."""
+An earlier build has filled its database (`--earlier HERALDD`). The current server upgrades the database at its first start,
+which is measured once."""
 
 
 def row(figures: Figures, case: Case, title: str, *columns: tuple[str, float], variant: str = PLAIN) -> list[str]:
@@ -115,8 +116,9 @@ def size(figures: Figures, case: Case) -> int:
 def page(results: dict[str, Any]) -> str:
     figures = Figures(results)
     texts = {case: TEXTS[case].format(size=size(figures, case)) for case in CASES}
+    about_server = f"{FULL_SERVER}\n{UPGRADE}" if was_upgraded(figures) else FULL_SERVER
     sections = [(SEARCH, "Search", searches, texts[SEARCH]),
-                (SEARCH, "Memory and disk of a full server", full_server, UPGRADE if was_upgraded(figures) else ""),
+                (SEARCH, "Memory and disk of a full server", full_server, about_server),
                 (STORE, "Storing a message", stores, texts[STORE]), (EXPIRY, "Expiry", expiries, texts[EXPIRY]),
                 (ERASE, "Deleted text", erasure, texts[ERASE]), (IDLE, "An idle cluster node", idle_node, texts[IDLE])]
     return "\n".join([

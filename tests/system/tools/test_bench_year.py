@@ -81,6 +81,13 @@ def test_only_the_targets_compare_with_the_earlier_server():
     assert "| Search, all zh, CPU ms: 1,000 ÷ 777,000 | 0.00 (0.00 to 0.00) | ≤ 0.03 | met |" in year_page.targets(found)
 
 
+def test_a_run_without_an_earlier_server_describes_no_upgrade():
+    found = results([case.name for case in CASES], 1)
+    found["runs"] = [run | {"result": run["result"] | {"upgraded": False}} for run in found["runs"] if run["system"] == HERALD]
+    page = year_page.page(found)
+    assert year_page.FULL_SERVER in page and "upgrade" not in page.lower() and "earlier" not in page
+
+
 def test_an_update_replaces_only_its_own_cases(tmp_path):
     assert campaign.update(year_runs.CAMPAIGN, results(["store", "search", "idle"], 1), tmp_path)[1] == ["erase", "expiry"]
     merged, missing = campaign.update(year_runs.CAMPAIGN, results(["idle", "erase", "expiry"], 2), tmp_path)
