@@ -4,7 +4,7 @@
 
 Everyone keeps its data in the same file system (--data), and says that something is done when it is on the disk. The
 case `million` is Herald's alone: a roll of 1,000,000 accounts, made by `herald import`, beside one of 10,000. Searches
-compare such rolls, and the smaller one with slapd."""
+compare the same two sizes."""
 
 import contextlib
 import dataclasses
@@ -18,14 +18,15 @@ import tempfile
 import time
 
 from identity import identity_page
-from shared import peers
+from shared import earlier, peers
 from shared.campaign import LONGEST, Campaign, bound, go, processor
 from shared.case_servers import CaseServers
 from shared.common import ARGON2ID, BUILD, HERALD, LIMIT, PLAIN, ROOT, Failed, hash_bare, run_load, say
+from shared.earlier import EARLIER
 from shared.limits import limit
-from shared.servers import PATIENCE, Heraldd, heraldds, register
+from shared.servers import HERALDD, PATIENCE, Heraldd, heraldds, register
 
-SYSTEMS = (HERALD, *peers.ROLLS)
+SYSTEMS = (HERALD, EARLIER, *peers.ROLLS)
 LOOKED_UP = (HERALD, LIMIT, "redis", "etcd")
 MANY = "many"          # the variant of a case: many accounts, instead of few
 MILLION, QUICK_MILLION = 1_000_000, 20_000
@@ -60,11 +61,10 @@ CASES = [
          quick=False),
     Case("lookups-1", "lookup", "Lookups, 1 connection", connections=1, systems=LOOKED_UP, usual=False, quick=False),
     Case("creates", "create", "Creations, 100 connections"),
-    Case("creates-1", "create", "Creations, 1 connection", connections=1, systems=(HERALD, "redis"), quick=False),
+    Case("creates-1", "create", "Creations, 1 connection", connections=1, systems=(HERALD, EARLIER, "redis"), quick=False),
     Case("logins", "login", "Logins, password hashed", connections=16, systems=(HERALD, ARGON2ID),
          heraldd=("--verified-ttl", 0)),
     Case("logins-known", "login", "Logins, password cached", connections=16, systems=(HERALD,), usual=False),
-    Case("search", "search", "Searches, 16 connections", connections=16, begins="kam", systems=(HERALD, "slapd")),
     Case("million", "million", "Lookups, 1,000,000 accounts", systems=(HERALD,), variants=(PLAIN, MANY)),
     *(Case(f"search-{name}", "search", f"Searches for {begins}", connections=16, begins=begins, systems=(HERALD,),
            variants=(PLAIN, MANY), usual=name == "name", quick=name == "name")
@@ -128,8 +128,8 @@ def run_peer(system, case, folder, arguments):
         return ask(kind.dialect, server.address, server.pid, case, arguments)
 
 
-def run_herald(case, folder, arguments):
-    with herald(folder, *case.heraldd) as server:
+def run_herald(system, case, folder, arguments):
+    with herald(folder, *case.heraldd, program=arguments.earlier if system == EARLIER else HERALDD) as server:
         if case.kind != "login":
             return ask("herald", server.http, server.pid, case, arguments)
         logins = folder / "logins"
@@ -223,17 +223,11 @@ def server_with(count, case, arguments):
     return arguments.servers.get(case, count, lambda _: quiet_server(count, arguments))
 
 
-def run_search(system, case, variant, arguments):
+def run_search(case, variant, arguments):
     count = arguments.million if variant == MANY else SEARCHED
-    words = ("search", "--begins", case.begins, "--connections", case.connections, *seconds(arguments))
-    if system == HERALD:
-        server = server_with(count, case, arguments)
-        report, failure = inquire("herald", server.http, server.pid, *words)
-    else:
-        folder = arguments.rolls / f"{system}-{count}"
-        folder.mkdir(exist_ok=True)
-        with peers.peers(peers.slapd_with(people(count)), 1, folder, processor(0)) as (server,):
-            report, failure = inquire("ldap", server.address, server.pid, *words)
+    server = server_with(count, case, arguments)
+    report, failure = inquire("herald", server.http, server.pid, "search", "--begins", case.begins,
+                              "--connections", case.connections, *seconds(arguments))
     return report | ({"failure": failure} if failure else {})
 
 
@@ -252,13 +246,13 @@ def run_once(system, case, variant, arguments):
             if case.kind == "million":
                 return run_million(case, variant, arguments)
             if case.kind == "search":
-                return run_search(system, case, variant, arguments)
+                return run_search(case, variant, arguments)
             arguments.servers.close()
             if system == LIMIT:
                 return run_limit(case, arguments)
             with tempfile.TemporaryDirectory(dir=arguments.rolls, prefix="run-") as name:
-                run = run_herald if system == HERALD else lambda *words: run_peer(system, *words)
-                return run(case, pathlib.Path(name), arguments)
+                run = run_herald if system in (HERALD, EARLIER) else run_peer
+                return run(system, case, pathlib.Path(name), arguments)
     except (Failed, peers.Unavailable, OSError) as error:
         return {"failure": str(error)}
 
@@ -301,6 +295,8 @@ def disk_of(arguments):
 
 @contextlib.contextmanager
 def during(arguments):
+    if not arguments.earlier:
+        arguments.systems = [system for system in arguments.systems if system != EARLIER]
     arguments.imports = {}
     arguments.seconds = arguments.seconds or SECONDS
     with disk_of(arguments) as told, contextlib.closing(CaseServers(arguments.rolls)) as arguments.servers:
@@ -329,10 +325,12 @@ def more_options(parser):
     parser.add_argument("--million", type=int, default=None, metavar="N",
                         help=f"accounts in the large database (default {MILLION}; with --quick {QUICK_MILLION})")
     parser.add_argument("--data", metavar="DIR", help=f"directory for the servers' data (default {BUILD})")
+    earlier.add_option(parser, "to compare the cost of a creation with")
 
 
 def settle(arguments):
     """What the options leave open; whether this is all that a full measurement is."""
+    earlier.check_option(arguments)
     whole = arguments.records == 1000 and arguments.million in (None, MILLION)
     arguments.million = arguments.million or (QUICK_MILLION if arguments.quick else MILLION)
     return whole
@@ -340,7 +338,7 @@ def settle(arguments):
 
 CAMPAIGN = Campaign(
     name="identity", about=__doc__.splitlines()[0], cases=CASES, kinds=peers.ROLLS, systems=(*SYSTEMS, LIMIT),
-    quick_systems=LOOKED_UP,
+    quick_systems=(*LOOKED_UP, EARLIER),
     programs=("heraldd", "herald", "bench/inquire", "bench/bench_hash", "bench/limit_lookup"), run_once=run_once,
     brief=brief, page=lambda results: identity_page.page(results, CASES),
     targets=identity_page.targets,

@@ -1,6 +1,7 @@
 """The page of scripts/bench identity."""
 
 from shared.common import ARGON2ID, HERALD, LIMIT, PLAIN
+from shared.earlier import EARLIER
 from shared.figures import NONE, Figures, cell, judged, number, section, setting, table, verdicts, with_range
 from shared.peers import ROLLS
 
@@ -63,6 +64,9 @@ def target_rows(figures):
     for system in ("slapd", "etcd"):
         yield judged(f"creations per second, 100 connections, × {NAMES[system]}",
                      rate_ratios(figures, "creates", system), least=3)
+    for case, connections in (("creates", "100 connections"), ("creates-1", "1 connection")):
+        if ratios := figures.pairs(case, CPU, (PLAIN, HERALD), (PLAIN, EARLIER)):
+            yield judged(f"CPU of a creation, {connections}, × the earlier build", ratios, most=1.1)
     many = f"{figures.results['million']:,} accounts"
     yield judged(f"{many}: time until ready, s", figures.median("million", HERALD, READY, MANY), most=2)
     for case, title in (("million", "lookup"), *((case, f"search for {title}") for case, title in SEARCHES)):
@@ -96,9 +100,6 @@ Sixteen clients log in over TCP, with a new connection for each login. The hash 
 SIZES = """\
 Each server starts only once. `herald import` creates the accounts without passwords, and the database is in the page cache
 when the server starts. Requests begin once the account cache is loaded."""
-FINDS = """\
-Each request asks for the first 50 of 10,000 users whose username, or a word of whose full name, starts with `kam`. Herald serves
-`GET /v1/identities?begins=`. OpenLDAP serves `(|(uid=kam*)(cn=kam*)(sn=kam*))` with `index uid,cn,sn eq,subinitial`."""
 HERALD_IS_TOLD = """\
 Herald runs with `--shards 1 --hash-threads 1 --connections-per-address 0 --registers-per-minute 0`. The case that hashes every
 password adds `--verified-ttl 0`. Redis has `appendfsync always`."""
@@ -112,11 +113,10 @@ def disk(results):
 def page(results, cases):
     figures = Figures(results)
     titles = {case.name: case.title for case in cases}
-    words = {"lookups": LOOKUPS.format(records=results["records"]), "lookups-2": BASELINE, "creates": CREATES,
-             "search": FINDS}
+    words = {"lookups": LOOKUPS.format(records=results["records"]), "lookups-2": BASELINE, "creates": CREATES}
     return "\n".join([
         OPENING.format(rounds=results["rounds"], seconds=results["seconds"]),
-        *(line for name in ("lookups", "lookups-2", "lookups-1", "search", "creates", "creates-1")
+        *(line for name in ("lookups", "lookups-2", "lookups-1", "creates", "creates-1")
           for line in section(titles[name], comparison(figures, name), words.get(name, ""))),
         *section("Logins", logins(figures), LOGINS),
         *section("Database size", sizes(figures), SIZES),

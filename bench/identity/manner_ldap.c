@@ -3,7 +3,6 @@
 //
 //     bind ──► bound
 //     search below ou=people for (uid=NAME)              ──►  the entry; done
-//     search for (|(uid=BEGINNING*)(cn=BEGINNING*)(sn=BEGINNING*)), a page  ──►  entries; done, there are more
 //     add uid=NAME,ou=people: inetOrgPerson, uid, cn, sn ──►  added
 //
 // BER in the few shapes that this needs: lengths of what holds other things are always two bytes long.
@@ -24,10 +23,7 @@ enum {
     BER_SEQUENCE = 0x30,
     BER_SET = 0x31,
     BER_PASSWORD = 0x80, // in a bind
-    BER_INITIAL = 0x80,  // in a filter, as those below
-    BER_OR = 0xa1,
-    BER_EQUAL = 0xa3,
-    BER_PARTS = 0xa4,
+    BER_EQUAL = 0xa3,    // in a filter
     BIND = 0x60,
     BOUND = 0x61,
     SEARCH = 0x63,
@@ -37,7 +33,6 @@ enum {
     ADDED = 0x69
 };
 
-#define TOO_MANY 4u // for the page
 #define ID_BIND  1u
 #define ID_FIRST 2u // of the first slot
 
@@ -46,7 +41,7 @@ struct ldap {
 };
 
 static bool does(enum work work) {
-    return work == WORK_LOOKUP || work == WORK_CREATE || work == WORK_SEARCH;
+    return work == WORK_LOOKUP || work == WORK_CREATE;
 }
 
 // --- writing --------------------------------------------------------------------------------------------
@@ -108,37 +103,22 @@ static int greet(struct line *line) {
     return writer.rc;
 }
 
-static void put_beginning(struct writer *writer, const char *type, const char *text) {
-    size_t parts = put_begin(writer, BER_PARTS);
-    put_text(writer, BER_TEXT, type);
-    size_t sequence = put_begin(writer, BER_SEQUENCE);
-    put_text(writer, BER_INITIAL, text);
-    put_end(writer, sequence);
-    put_end(writer, parts);
-}
-
-static void put_filter(struct writer *writer, const char *name, bool begins) {
-    size_t filter = put_begin(writer, begins ? BER_OR : BER_EQUAL);
-    if (begins) {
-        put_beginning(writer, "uid", name);
-        put_beginning(writer, "cn", name);
-        put_beginning(writer, "sn", name);
-    } else {
-        put_text(writer, BER_TEXT, "uid");
-        put_text(writer, BER_TEXT, name);
-    }
+static void put_filter(struct writer *writer, const char *name) {
+    size_t filter = put_begin(writer, BER_EQUAL);
+    put_text(writer, BER_TEXT, "uid");
+    put_text(writer, BER_TEXT, name);
     put_end(writer, filter);
 }
 
-static void put_search(struct writer *writer, const char *name, bool begins) {
+static void put_search(struct writer *writer, const char *name) {
     size_t search = put_begin(writer, SEARCH);
     put_text(writer, BER_TEXT, PEOPLE);
-    put_number(writer, BER_ENUM, 1);                            // one level
-    put_number(writer, BER_ENUM, 0);                            // aliases are not followed
-    put_number(writer, BER_INTEGER, begins ? INQUIRY_PAGE : 0); // most entries; 0: all
-    put_number(writer, BER_INTEGER, 0);                         // nor of time
-    put(writer, BER_BOOLEAN, "", 1);                            // values, too
-    put_filter(writer, name, begins);
+    put_number(writer, BER_ENUM, 1);    // one level
+    put_number(writer, BER_ENUM, 0);    // aliases are not followed
+    put_number(writer, BER_INTEGER, 0); // no limit of entries
+    put_number(writer, BER_INTEGER, 0); // nor of time
+    put(writer, BER_BOOLEAN, "", 1);    // values, too
+    put_filter(writer, name);
     put_end(writer, put_begin(writer, BER_SEQUENCE)); // every attribute
     put_end(writer, search);
 }
@@ -170,7 +150,7 @@ static int ask(struct line *line, uint32_t slot) {
     if (line->work == WORK_CREATE)
         put_entry(&writer, name);
     else
-        put_search(&writer, name, line->work == WORK_SEARCH);
+        put_search(&writer, name);
     put_end(&writer, message);
     return writer.rc;
 }
@@ -233,15 +213,12 @@ static bool take_message(struct line *line, struct str message) {
     }
     if (slot >= line->depth || line->slots[slot].asked_ns == 0) return false;
     if (operation == ENTRY) {
-        ldap[slot].found += line->work == WORK_SEARCH || is_entry_of(held, line->slots[slot].name);
+        ldap[slot].found += is_entry_of(held, line->slots[slot].name);
         return true;
     }
     if (operation != (line->work == WORK_CREATE ? ADDED : DONE)) return false;
     const char *wrong = NULL;
-    if (line->work == WORK_SEARCH)
-        wrong =
-            number_of(code) == TOO_MANY && ldap[slot].found == INQUIRY_PAGE ? NULL : "the page is not full";
-    else if (!well)
+    if (!well)
         wrong = "refused";
     else if (line->work == WORK_LOOKUP && ldap[slot].found == 0)
         wrong = "entry not found";

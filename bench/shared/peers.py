@@ -204,10 +204,9 @@ dn: ou=people,dc=bench
 objectClass: organizationalUnit
 ou: people
 """
-SLAPD_PERSON = "objectClass: inetOrgPerson\nuid: {login}\ncn: {first} {last}\nsn: {last}\n"
 
 
-def slapd_prepare(package, config, site, people=(), entry=SLAPD_PERSON):
+def slapd_prepare(package, config, site, people=(), entry=""):
     """The two entries above all others, and (login, first name, last name) of people below them."""
     ldif = config.with_suffix(".ldif")
     with open(ldif, "w", encoding="ascii") as out:
@@ -219,13 +218,6 @@ def slapd_prepare(package, config, site, people=(), entry=SLAPD_PERSON):
     ldif.unlink()
     if done.returncode != 0:
         raise Unavailable(f"slapadd failed: {done.stderr.strip()[-500:]}")
-
-
-def slapd_with(people):
-    """One that has these people, and finds them by how their login or a name begins."""
-    index = ("uid,cn,sn eq,subinitial",)
-    return dataclasses.replace(ROLLS["slapd"], config=lambda site: slapd_config(site, index),
-                               prepare=lambda package, config, site: slapd_prepare(package, config, site, people))
 
 
 def etcd_config(site):

@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import json
 import re
+import sys
 
 import pytest
 from files import files_page
@@ -39,7 +40,9 @@ def test_a_target_with_rounds_is_missed_only_if_every_round_misses_it(ratios, bo
     (forward_auth_page, "keep-alive", "server_cpu_us", "nginx"),
     (forward_auth_page, "keep-alive", "server_cpu_us", EARLIER),
     (sign_in_page, "tokens", "server_cpu_us", "glewlwyd"),
-    (identity_page, "lookups", "server_cpu_us", "redis")])
+    (identity_page, "lookups", "server_cpu_us", "redis"),
+    (identity_page, "creates", "server_cpu_us", EARLIER),
+    (identity_page, "creates-1", "server_cpu_us", EARLIER)])
 def test_one_good_round_meets_the_target_of_each_comparison(page, case, field, peer, best, missed):
     runs = [{"case": case, "variant": "", "system": system, "result": {field: cpu, "disturbed": False}}
             for own in (200, best, 300) for system, cpu in (("herald", own), (peer, 20))]
@@ -101,3 +104,23 @@ def test_the_benchmark_of_the_user_list_fails_if_any_filter_misses_its_target(mo
 def test_both_database_sizes_alternate_in_every_round(name):
     runs = campaign.plan([case for case in identity.CASES if case.name == name], identity.SYSTEMS, 3)
     assert [variant for _, _, variant, _ in runs] == ["", "many", "many", "", "", "many"]
+
+
+@pytest.mark.parametrize("words, order", [([], ["own"] * 2), (["--earlier", sys.executable], ["own", "other", "other", "own"])])
+@pytest.mark.parametrize("name", ["creates", "creates-1"])
+def test_creations_alternate_with_an_earlier_build_only_if_it_is_given(name, words, order, tmp_path, monkeypatch):
+    started = []
+
+    def start(*_, program):
+        started.append({identity.HERALDD: "own", sys.executable: "other"}[program])
+        raise OSError("not started")
+
+    monkeypatch.setattr(identity, "herald", start)
+    monkeypatch.setattr(identity, "bound", contextlib.nullcontext)
+    monkeypatch.setattr(identity, "SYNCS", 1)
+    arguments = campaign.parse(identity.CAMPAIGN, [*words, "--cases", name, "--data", str(tmp_path)])
+    with identity.during(arguments):
+        systems = [system for system in arguments.systems if system.startswith("herald")]
+        for _, case, variant, system in campaign.plan(campaign.choose(identity.CAMPAIGN, arguments), systems, 2):
+            identity.run_once(system, case, variant, arguments)
+    assert started == order

@@ -96,9 +96,8 @@ def test_what_is_filled_is_found_and_what_is_made_is_acknowledged(keeper):
         assert clock.split(".")[1] == str(60 + made)
 
 
+@pytest.mark.parametrize("keeper", ["herald"], indirect=True)
 def test_a_search_fills_a_page_or_is_wrong(keeper):
-    if keeper.manner not in ("herald", "ldap"):
-        return
     keeper.ask("fill", records=60)
     all_well(keeper.ask("search", begins="user", **SHORT))
     report, said = keeper.ask("search", begins="user0000005", status=1, **SHORT)
@@ -265,6 +264,7 @@ def test_a_wrong_secret_is_wrong_and_says_so(start, tmp_path):
     ("login", ["--manner", "stream"], "--login FILE"),
     ("login", ["--manner", "stream", "--login", "x", "--depth", "2"], "--depth must be 1"),
     ("create", ["--manner", "redis", "--password", "x"], "--password must be omitted"),
+    ("search", ["--manner", "ldap", "--begins", "kam"], "--manner ldap does not support this --work"),
     ("search", ["--begins", "k m"], "--begins must be at most 31 lower-case letters"),
     ("lookup", ["--nonsense"], "--help"),
 ])
@@ -320,7 +320,7 @@ def test_the_page_can_be_made_of_all_cases():
                      for case in identity.CASES for variant in case.variants for system in case.systems})
     page = identity_page.page(found, identity.CASES)
     assert "not measured" not in identity_page.targets(found)
-    assert page.count("\n## ") == 9 and page.count("| baseline |") == 2
+    assert page.count("\n## ") == 8 and page.count("| baseline |") == 2
 
 
 def test_the_replicas_page_reports_the_median_of_the_ratios_within_each_round():
