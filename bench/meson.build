@@ -14,5 +14,5 @@ executable('load',
 nghttp2 = dependency('libnghttp2')
 executable('inquire',
   'identity/inquire.c', 'identity/inquirer.c', 'identity/manner_etcd.c', 'identity/manner_herald.c', 'identity/manner_ldap.c',
-  'identity/manner_redis.c', 'identity/manner_stream.c', 'identity/record.c', link_with: measuring,
+  'identity/manner_mongodb.c', 'identity/manner_redis.c', 'identity/manner_stream.c', 'identity/record.c', link_with: measuring,
   dependencies: [unoptimized, base, wire, openssl, nghttp2.as_system()])

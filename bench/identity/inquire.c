@@ -1,7 +1,7 @@
 // The program that asks for identities: `inquire --help` tells its options.
 //
 //   options ──► inquirer: connect, ask, check every answer ──► report
-//                  └── manner: Herald over HTTP, Herald's stream, Redis, LDAP, etcd
+//                  └── manner: Herald over HTTP, Herald's stream, Redis, LDAP, etcd, MongoDB
 //
 // One thread and one epoll, so that it can be given a processor of its own. It reports its own share of one:
 // a run in which that comes near to 100 % has measured this program.
@@ -21,13 +21,19 @@ static const char help[] =
     "It connects only to loopback addresses. Defaults are in parentheses.\n\n"
     "usage: inquire --server HOST:PORT,... --work WORK [OPTION...]\n\n"
     "  --server ADDRESS   servers to connect to; the connections are divided among them\n"
-    "  --manner NAME      protocol: herald (HTTP), stream (logins), redis, redis-wait, ldap, etcd,\n"
+    "  --manner NAME      protocol: herald (HTTP), stream (logins), redis, ldap, etcd, mongodb,\n"
     "                     glewlwyd, nginx (herald)\n"
     "  --work WORK        fill: create the records for lookup, then exit\n"
     "                     lookup: fetch random records; create: add new records; login: log in\n"
     "                     search: fetch a page of users by prefix (herald and ldap only)\n"
     "                     token: request client_credentials tokens (herald and glewlwyd only)\n"
     "                     check: send a proxy's checks to /forward/bench (herald and nginx only)\n"
+    "                     reverse: fetch random accounts by UUID; modify: rename each account once;\n"
+    "                     delete: delete each account (all three for herald and mongodb only)\n"
+    "  --accounts FILE    file with one LOGIN UUID line per account; fill writes it, and reverse,\n"
+    "                     modify and delete read it (herald and mongodb only)\n"
+    "  --token TEXT       Herald's admin token, for modify and delete\n"
+    "  --first N          number of the first record that fill creates (0)\n"
     "  --reconnect        open a new connection for each request\n"
     "  --connections N    number of connections (100)\n"
     "  --depth N          requests in flight per connection (1)\n"
@@ -58,33 +64,40 @@ enum {
     LOGIN,
     BEGINS,
     PASSWORD,
+    ACCOUNTS,
+    TOKEN,
+    FIRST,
     PIDS,
     JSON,
     HELP
 };
 
+// The names of enum work, followed by "fill".
+static const char *const works[] = {"lookup", "create",  "login",  "search", "token",
+                                    "check",  "reverse", "modify", "delete", "fill"};
+
 // --- options --------------------------------------------------------------------------------------------
 
 static int take_manner(struct inquirer_options *options, const char *value, struct err *err) {
-    const struct manner *all[] = {&manner_herald, &manner_stream, &manner_redis,    &manner_redis_wait,
+    const struct manner *all[] = {&manner_herald, &manner_stream, &manner_redis,    &manner_mongodb,
                                   &manner_ldap,   &manner_etcd,   &manner_glewlwyd, &manner_nginx};
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         if (strcmp(all[i]->name, value) != 0) continue;
         options->manner = all[i];
         return 0;
     }
-    return argument_wrong(err, "manner", "herald, stream, redis, redis-wait, ldap, etcd, glewlwyd or nginx");
+    return argument_wrong(err, "manner", "herald, stream, redis, ldap, etcd, mongodb, glewlwyd or nginx");
 }
 
 static int take_work(struct inquirer_options *options, const char *value, struct err *err) {
-    static const char *const works[] = {"lookup", "create", "login", "search", "token", "check", "fill"};
     for (unsigned i = 0; i < sizeof works / sizeof works[0]; i++) {
         if (strcmp(works[i], value) != 0) continue;
-        options->fill = i > WORK_CHECK;
+        options->fill = i > WORK_DELETE;
         options->work = options->fill ? WORK_CREATE : (enum work)i;
         return 0;
     }
-    return argument_wrong(err, "work", "fill, lookup, create, login, search, token or check");
+    return argument_wrong(err, "work",
+                          "fill, lookup, create, login, search, token, check, reverse, modify or delete");
 }
 
 static int take(struct inquirer_options *options, int option, const char *name, char *value,
@@ -103,6 +116,9 @@ static int take(struct inquirer_options *options, int option, const char *name, 
     case LOGIN: options->login = value; return 0;
     case BEGINS: options->begins = value; return 0;
     case PASSWORD: options->password = value; return 0;
+    case ACCOUNTS: options->accounts = value; return 0;
+    case TOKEN: options->token = value; return 0;
+    case FIRST: return argument_count(name, value, 0, 99999999, &options->first, err);
     case PIDS: return argument_pids(name, value, &options->gauge, err);
     case JSON: options->json = true; return 0;
     default: fputs(help, stdout); return 1;
@@ -124,6 +140,9 @@ static int parse(struct inquirer_options *options, int argc, char **argv, struct
                                    {"login", required_argument, NULL, LOGIN},
                                    {"begins", required_argument, NULL, BEGINS},
                                    {"password", required_argument, NULL, PASSWORD},
+                                   {"accounts", required_argument, NULL, ACCOUNTS},
+                                   {"token", required_argument, NULL, TOKEN},
+                                   {"first", required_argument, NULL, FIRST},
                                    {"pid", required_argument, NULL, PIDS},
                                    {"json", no_argument, NULL, JSON},
                                    {"help", no_argument, NULL, HELP},
@@ -147,6 +166,10 @@ static int parse(struct inquirer_options *options, int argc, char **argv, struct
         return argument_wrong(err, "begins", "at most 31 lower-case letters and digits");
     if (options->password != NULL && options->manner != &manner_herald)
         return argument_wrong(err, "password", "omitted with this --manner");
+    if (work_uses_uuid(options->work) && options->accounts == NULL)
+        return err_set(err, ERR_INVALID, "--accounts FILE is required");
+    if (options->accounts != NULL && !options->manner->does(WORK_REVERSE))
+        return argument_wrong(err, "accounts", "omitted with this --manner");
     options->once |= options->manner->once;
     if (options->once && options->depth > 1)
         return argument_wrong(err, "depth", "1 with this --manner or --reconnect");
@@ -156,8 +179,7 @@ static int parse(struct inquirer_options *options, int argc, char **argv, struct
 // --- report ---------------------------------------------------------------------------------------------
 
 static const char *work_name(const struct inquirer_options *options) {
-    static const char *const names[] = {"lookup", "create", "login", "search", "token", "check"};
-    return options->fill ? "fill" : names[options->work];
+    return options->fill ? "fill" : works[options->work];
 }
 
 static void report_json(const struct inquirer_options *options, const struct inquirer_report *report,
@@ -184,6 +206,10 @@ static void report_json(const struct inquirer_options *options, const struct inq
         print_json_number("server_cpu_seconds", cpu);
         print_json_number("server_cpu_share", print_ratio(cpu, seconds));
         print_json_number("server_cpu_us", print_ratio(cpu * 1e6, (double)report->measured)); // each
+        printf(",\"process_cpu_seconds\":["); // in the order of --pid
+        for (size_t i = 0; i < options->gauge.count; i++)
+            printf("%s%.6f", i > 0 ? "," : "", to->server_cpu[i] - from->server_cpu[i]);
+        printf("]");
         print_json_count("server_rss_before", report->before.servers_rss);
         print_json_count("server_rss", to->servers_rss);
     }

@@ -38,13 +38,19 @@ static void name_next(struct inquirer *inquirer, struct inquiry *inquiry) {
             &inquirer->credentials[inquirer->next_credential++ % inquirer->credential_count];
         memcpy(inquiry->name, one->name, sizeof inquiry->name);
         inquiry->secret = one->secret;
+    } else if (work_uses_uuid(options->work)) {
+        if (options->work == WORK_REVERSE)
+            number = (uint32_t)dice_below(&inquirer->dice, inquirer->credential_count);
+        memcpy(inquiry->name, inquirer->credentials[number].name, sizeof inquiry->name);
+        str_copy(str_of(inquirer->credentials[number].secret), inquiry->uuid, sizeof inquiry->uuid);
     } else if (options->work == WORK_SEARCH) {
         snprintf(inquiry->name, sizeof inquiry->name, "%s", options->begins);
     } else if (options->work == WORK_CREATE && !options->fill) {
         snprintf(inquiry->name, sizeof inquiry->name, "made%08x%08u", inquirer->run, number);
         inquiry->secret = options->password;
     } else {
-        if (!options->fill) number = (uint32_t)dice_below(&inquirer->dice, options->records);
+        number =
+            options->fill ? options->first + number : (uint32_t)dice_below(&inquirer->dice, options->records);
         snprintf(inquiry->name, sizeof inquiry->name, "user%08u", number);
     }
 }
@@ -90,6 +96,7 @@ void line_answered(struct line *line, uint32_t slot, const char *wrong, struct s
     }
     if (wrong == NULL) {
         report->right++;
+        if (inquirer->created != NULL) fprintf(inquirer->created, "%s %s\n", inquiry->name, inquiry->uuid);
         if (inquirer->measure_ns != 0 && inquiry->asked_ns >= inquirer->measure_ns)
             histogram_add(&report->latency, inquirer->now_ns - inquiry->asked_ns);
     } else if (report->wrong++ == 0) {
@@ -200,22 +207,24 @@ static void go_on(struct inquirer *inquirer, uint64_t end_ns, bool to_the_last) 
 static int measure(struct inquirer *inquirer, struct err *err) {
     const struct inquirer_options *options = inquirer->options;
     struct inquirer_report *report = inquirer->report;
-    inquirer->budget = options->fill ? options->records : FOREVER;
-    if (!options->fill) {
+    // These kinds of work send one request for each account, however long that takes.
+    bool counted = options->fill || options->work == WORK_MODIFY || options->work == WORK_DELETE;
+    inquirer->budget = options->fill ? options->records : counted ? inquirer->credential_count : FOREVER;
+    if (!counted) {
         begin(inquirer);
         go_on(inquirer, after(options->warmup), false);
     }
     if (gauge_read(&options->gauge, &report->from, err) != 0) return -1;
     uint64_t right = report->right;
     inquirer->measure_ns = report->from.at_ns;
-    if (options->fill) begin(inquirer);
+    if (counted) begin(inquirer);
     // What is to be filled takes as long as it takes, while something happens.
-    for (uint64_t answers = 0; options->fill && inquirer->under_way > 0 && !inquirer->failed;) {
+    for (uint64_t answers = 0; counted && inquirer->under_way > 0 && !inquirer->failed;) {
         answers = report->right + report->wrong;
         go_on(inquirer, after(options->deadline), true);
         if (answers == report->right + report->wrong) break;
     }
-    if (!options->fill) go_on(inquirer, after(options->seconds), false);
+    if (!counted) go_on(inquirer, after(options->seconds), false);
     report->measured = report->right - right;
     if (gauge_read(&options->gauge, &report->to, err) != 0) return -1;
     inquirer->budget = 0;
@@ -226,8 +235,7 @@ static int measure(struct inquirer *inquirer, struct err *err) {
 
 // --- life -----------------------------------------------------------------------------------------------
 
-static int read_credentials(struct inquirer *inquirer, struct err *err) {
-    const char *path = inquirer->options->login;
+static int read_credentials(struct inquirer *inquirer, const char *path, const char *form, struct err *err) {
     struct credential one;
     FILE *file = fopen(path, "re");
     int result = 0;
@@ -244,8 +252,19 @@ static int read_credentials(struct inquirer *inquirer, struct err *err) {
     }
     fclose(file);
     if (result == 0 && inquirer->credential_count == 0)
-        return err_set(err, ERR_INVALID, "%s has no USERNAME PASSWORD line", path);
+        return err_set(err, ERR_INVALID, "%s has no %s line", path, form);
     return result;
+}
+
+static int open_files(struct inquirer *inquirer, struct err *err) {
+    const struct inquirer_options *options = inquirer->options;
+    if (work_uses_uuid(options->work))
+        return read_credentials(inquirer, options->accounts, "LOGIN UUID", err);
+    if (options->fill && options->accounts != NULL) {
+        inquirer->created = fopen(options->accounts, "we");
+        if (inquirer->created == NULL) return err_system(err, errno, "cannot write %s", options->accounts);
+    }
+    return options->login != NULL ? read_credentials(inquirer, options->login, "USERNAME PASSWORD", err) : 0;
 }
 
 static int find_places(struct inquirer *inquirer, struct err *err) {
@@ -269,6 +288,7 @@ static int open_lines(struct inquirer *inquirer) {
                               .depth = options->depth,
                               .work = options->work,
                               .credential = inquirer->credentials,
+                              .token = options->token,
                               .owner = inquirer};
         line->slots = calloc(options->depth, sizeof *line->slots);
         if (line->slots == NULL) return -1;
@@ -297,7 +317,7 @@ int inquirer_run(const struct inquirer_options *options, struct inquirer_report 
     inquirer.run = (uint32_t)gauge_now_ns() ^ (uint32_t)getpid();
     dice_seed(&inquirer.dice, 1); // the same names in the same order for everyone
     if (result == 0) result = find_places(&inquirer, err);
-    if (result == 0 && options->login != NULL) result = read_credentials(&inquirer, err);
+    if (result == 0) result = open_files(&inquirer, err);
     if (result == 0 && open_lines(&inquirer) != 0) result = err_set(err, ERR_MEMORY, "out of memory");
     if (result == 0) result = gauge_read(&options->gauge, &report->before, err);
     if (result == 0) result = gather(&inquirer, err);
@@ -306,6 +326,8 @@ int inquirer_run(const struct inquirer_options *options, struct inquirer_report 
         *err = inquirer.err;
         result = -1;
     }
+    if (inquirer.created != NULL && fclose(inquirer.created) != 0 && result == 0)
+        result = err_system(err, errno, "cannot write %s", options->accounts);
     close_all(&inquirer);
     return result;
 }

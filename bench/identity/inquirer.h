@@ -12,6 +12,8 @@
 #include "base/dice.h"
 #include "base/err.h"
 
+#include <stdio.h>
+
 #define INQUIRER_DETAIL 120
 #define INQUIRER_PLACES 8
 
@@ -23,8 +25,11 @@ struct inquirer_options {
     bool once; // Each request has its own connection.
     uint32_t connections, depth;
     uint32_t records; // that there are, or that `fill` makes
+    uint32_t first;   // the number of the first record that `fill` creates
     double seconds, warmup, deadline;
     const char *login;    // a file of "NAME SECRET" lines
+    const char *accounts; // a file of "LOGIN UUID" lines, which `fill` writes
+    const char *token;    // an admin token, or NULL
     const char *begins;   // what is searched for
     const char *password; // of those who are made; NULL: none
     struct gauge gauge;
@@ -46,7 +51,8 @@ struct inquirer {
     uint32_t place_count;
     struct connections connections;
     struct line *lines;
-    struct credential *credentials;
+    FILE *created;                  // --accounts during `fill`, or NULL
+    struct credential *credentials; // the lines of --login, or of --accounts with the UUID as the secret
     uint32_t credential_count, next_credential;
     struct dice dice;
     uint32_t run;        // names of this run

@@ -19,7 +19,25 @@
 #define INQUIRY_SUFFIX  "dc=bench"           // of a directory
 #define RECORD_CALLED   "The person called " // before the name: the full name
 
-enum work { WORK_LOOKUP, WORK_CREATE, WORK_LOGIN, WORK_SEARCH, WORK_TOKEN, WORK_CHECK };
+#define RECORD_RENAMED "renamed-" // WORK_MODIFY puts this before the login
+#define INQUIRY_UUID   37         // bytes of a UUID as text, with its NUL
+
+enum work {
+    WORK_LOOKUP,
+    WORK_CREATE,
+    WORK_LOGIN,
+    WORK_SEARCH,
+    WORK_TOKEN,
+    WORK_CHECK,
+    WORK_REVERSE,
+    WORK_MODIFY,
+    WORK_DELETE
+};
+
+// Whether the requests of this work address an account by its UUID.
+static inline bool work_uses_uuid(enum work work) {
+    return work == WORK_REVERSE || work == WORK_MODIFY || work == WORK_DELETE;
+}
 
 struct credential {
     char name[INQUIRY_NAME], secret[512];
@@ -27,6 +45,7 @@ struct credential {
 
 struct inquiry {
     char name[INQUIRY_NAME]; // whose; of a search: what it begins with
+    char uuid[INQUIRY_UUID]; // For WORK_CREATE, the manner sets it before it reports the response.
     const char *secret;      // of a login, or of who is made; NULL: none
     uint64_t asked_ns;       // 0: this slot is free
 };
@@ -41,6 +60,7 @@ struct line {
     uint32_t oldest; // where answers come in order: the slot of the next one
     struct inquiry *slots;
     const struct credential *credential; // the first line of --login, or NULL
+    const char *token;                   // of --token, or NULL
     void *state_of_manner;               // its `open` makes it
     void *owner;
 };
@@ -63,14 +83,14 @@ struct manner {
     size_t (*take)(struct line *line, const char *data, size_t len);
 };
 
-extern const struct manner manner_herald;     // HTTP/1.1: GET and POST /v1/identities
-extern const struct manner manner_glewlwyd;   // HTTP/1.1: its token endpoint
-extern const struct manner manner_nginx;      // HTTP/1.1: any request gets 200
-extern const struct manner manner_stream;     // LOGIN of seed 004
-extern const struct manner manner_redis;      // GET, SET
-extern const struct manner manner_redis_wait; // the same, and a replica has it
-extern const struct manner manner_ldap;       // search, add
-extern const struct manner manner_etcd;       // Range, Put over gRPC
+extern const struct manner manner_herald;   // HTTP/1.1: GET and POST /v1/identities
+extern const struct manner manner_glewlwyd; // HTTP/1.1: its token endpoint
+extern const struct manner manner_nginx;    // HTTP/1.1: any request gets 200
+extern const struct manner manner_stream;   // LOGIN of seed 004
+extern const struct manner manner_redis;    // GET, SET
+extern const struct manner manner_mongodb;  // find, insert, update and delete in OP_MSG
+extern const struct manner manner_ldap;     // search, add
+extern const struct manner manner_etcd;     // Range, Put over gRPC
 
 // For `take`. wrong: NULL if the answer is right, else what is not. what: more about that.
 void line_ready(struct line *line);

@@ -3,6 +3,9 @@
 //     GET /v1/identities?login=NAME           ──►  200 and the identity
 //     GET /v1/identities?begins=BEGINNING     ──►  200 and a page of identities, behind which there are more
 //     POST /v1/identities {"login","name"}    ──►  201 and the identity: it is on the disk
+//     GET /v1/identities/UUID                 ──►  200 and the identity
+//     PATCH /v1/identities/UUID {"login"}     ──►  200 and the renamed identity
+//     DELETE /v1/identities/UUID              ──►  204
 //     POST /oauth/token                       ──►  200 and an access token; Glewlwyd differs only in the path
 //     GET /forward/bench                      ──►  200 and the cookie's user; nginx sends only the status
 #include "inquiry.h"
@@ -12,6 +15,7 @@
 #include <strings.h>
 
 #define HEAD_END   "\r\n\r\n"
+#define NO_CONTENT "HTTP/1.1 204"
 #define LENGTH     "\r\ncontent-length:"
 #define LENGTH_LEN (sizeof LENGTH - 1)
 
@@ -64,7 +68,22 @@ static int request_check(struct line *line, uint32_t slot) {
     return rc | buf_append_text(out, line->once ? "\r\nConnection: close" HEAD_END : HEAD_END);
 }
 
+static int request_by_uuid(struct line *line, uint32_t slot) {
+    const struct inquiry *account = &line->slots[slot];
+    struct buf *out = &line->connection.out;
+    const char *method = line->work == WORK_MODIFY ? "PATCH" : line->work == WORK_DELETE ? "DELETE" : "GET";
+    int rc = buf_printf(out, "%s /v1/identities/%s HTTP/1.1\r\nHost: 127.0.0.1", method, account->uuid);
+    if (line->work != WORK_REVERSE && line->token != NULL)
+        rc |= buf_printf(out, "\r\nAuthorization: Bearer %s", line->token);
+    if (line->work != WORK_MODIFY) return rc | buf_append_text(out, HEAD_END);
+    char body[2 * INQUIRY_NAME];
+    int len = snprintf(body, sizeof body, "{\"login\":\"" RECORD_RENAMED "%s\"}", account->name);
+    return rc | buf_printf(out, "\r\nContent-Type: application/json\r\nContent-Length: %d" HEAD_END "%s", len,
+                           body);
+}
+
 static int ask(struct line *line, uint32_t slot) {
+    if (work_uses_uuid(line->work)) return request_by_uuid(line, slot);
     if (line->work == WORK_CHECK) return request_check(line, slot);
     if (line->work == WORK_TOKEN) return request_token(line, slot, "/oauth/token");
     const char *name = line->slots[slot].name;
@@ -105,7 +124,14 @@ static bool read_length(struct str head, size_t *length) {
     return false;
 }
 
+static const char *take_uuid(struct inquiry *account, struct str body) {
+    if (!str_take_prefix(&body, "{\"uuid\":\"") || body.len < INQUIRY_UUID) return "the response has no UUID";
+    str_copy((struct str){body.ptr, INQUIRY_UUID - 1}, account->uuid, sizeof account->uuid);
+    return NULL;
+}
+
 static const char *check(const struct line *line, struct str head, struct str body) {
+    if (line->work == WORK_DELETE) return str_starts_with(head, NO_CONTENT) ? NULL : "refused";
     const char *name = line->slots[line->oldest].name;
     const char *status = line->work == WORK_CREATE ? "HTTP/1.1 201" : "HTTP/1.1 200";
     if (strncmp(head.ptr, status, strlen(status)) != 0) return "refused";
@@ -116,20 +142,22 @@ static const char *check(const struct line *line, struct str head, struct str bo
         return record_has(body, "\"access_token\":\"", "", "") ? NULL : "the response has no access token";
     if (line->work == WORK_SEARCH)
         return record_has(body, "],\"next\":\"", "", "") ? NULL : "the page is not full";
-    if (!record_has(body, "\"login\":\"", name, "\"")) return "the response is for another user";
-    return NULL;
+    const char *before = line->work == WORK_MODIFY ? "\"login\":\"" RECORD_RENAMED : "\"login\":\"";
+    if (!record_has(body, before, name, "\"")) return "the response is for another user";
+    return line->work == WORK_CREATE ? take_uuid(&line->slots[line->oldest], body) : NULL;
 }
 
 typedef const char *check_function(const struct line *line, struct str head, struct str body);
 
 static size_t take_checked(struct line *line, const char *data, size_t len, check_function *verify) {
-    size_t taken = 0, length = 0;
+    size_t taken = 0;
     while (taken < len) {
         const char *at = data + taken, *end = memmem(at, len - taken, HEAD_END, 4);
         if (end == NULL) break;
         struct str head = {at, (size_t)(end - at) + 2}, body = {end + 4, 0};
-        if (head.len < 12 || strncmp(at, "HTTP/1.1 ", 9) != 0 || !read_length(head, &length))
-            return INQUIRY_GARBLED;
+        size_t length = 0;
+        if (head.len < 12 || strncmp(at, "HTTP/1.1 ", 9) != 0) return INQUIRY_GARBLED;
+        if (!read_length(head, &length) && !str_starts_with(head, NO_CONTENT)) return INQUIRY_GARBLED;
         size_t whole = head.len + 2 + length;
         if (whole > len - taken) break;
         body.len = length;

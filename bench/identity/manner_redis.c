@@ -2,7 +2,6 @@
 //
 //     GET name         ──►  $length ⏎ record ⏎
 //     SET name record  ──►  +OK ⏎
-//     WAIT 1 0         ──►  :1 ⏎       in the manner redis-wait, behind each SET: a replica has it, too
 #include "inquiry.h"
 
 #include <stdlib.h>
@@ -10,7 +9,6 @@
 
 struct redis {
     struct buf record; // of a name
-    bool waits;
 };
 
 static bool does(enum work work) {
@@ -20,12 +18,6 @@ static bool does(enum work work) {
 static int open_line(struct line *line) {
     line->state_of_manner = calloc(1, sizeof(struct redis));
     return line->state_of_manner != NULL ? 0 : -1;
-}
-
-static int open_waiting(struct line *line) {
-    if (open_line(line) != 0) return -1;
-    ((struct redis *)line->state_of_manner)->waits = line->work == WORK_CREATE;
-    return 0;
 }
 
 static void close_line(struct line *line) {
@@ -43,8 +35,7 @@ static int ask(struct line *line, uint32_t slot) {
     buf_truncate(record, 0);
     if (record_write(record, name) != 0) return -1;
     return buf_printf(out, "*3\r\n$3\r\nSET\r\n$%zu\r\n%s\r\n$%zu\r\n", strlen(name), name, record->len) |
-           buf_append_str(out, buf_str(record)) | buf_append_text(out, "\r\n") |
-           (redis->waits ? buf_append_text(out, "*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$1\r\n0\r\n") : 0);
+           buf_append_str(out, buf_str(record)) | buf_append_text(out, "\r\n");
 }
 
 static const char *check(struct line *line, struct str value) {
@@ -56,7 +47,6 @@ static const char *check(struct line *line, struct str value) {
 
 static size_t take(struct line *line, const char *data, size_t len) {
     size_t taken = 0;
-    bool waits = ((const struct redis *)line->state_of_manner)->waits;
     while (taken < len) {
         const char *at = data + taken, *end = memchr(at, '\n', len - taken);
         if (end == NULL) break;
@@ -74,9 +64,8 @@ static size_t take(struct line *line, const char *data, size_t len) {
                                                          : "not acknowledged",
                                first);
         } else if (strchr("+-$:", at[0]) != NULL) {
-            bool done = line->work == WORK_CREATE && str_equal_text(first, waits ? ":1\r\n" : "+OK\r\n");
-            if (!waits || !str_equal_text(first, "+OK\r\n"))
-                line_answered_next(line, done ? NULL : "refused", first);
+            bool done = line->work == WORK_CREATE && str_equal_text(first, "+OK\r\n");
+            line_answered_next(line, done ? NULL : "refused", first);
         } else
             return INQUIRY_GARBLED;
         taken += whole;
@@ -86,5 +75,3 @@ static size_t take(struct line *line, const char *data, size_t len) {
 
 const struct manner manner_redis = {
     .name = "redis", .does = does, .open = open_line, .close = close_line, .ask = ask, .take = take};
-const struct manner manner_redis_wait = {
-    .name = "redis-wait", .does = does, .open = open_waiting, .close = close_line, .ask = ask, .take = take};
