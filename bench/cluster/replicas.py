@@ -1,55 +1,36 @@
-"""scripts/bench replicas: compares account creation and lookups in a Herald cluster with replicated etcd and Redis.
+"""scripts/bench replicas: compares account operations and failover in a Herald cluster and a MongoDB replica set.
 
-    all nodes of the measured system ──► core 0        inquire, and the idle nodes of the other systems ──► core 1
+    all nodes of the measured system ──► core 0        inquire, and the idle nodes of the other system ──► core 1
 
-The systems of a creation case stay up for all of its rounds. All systems keep their data in the same file system."""
+Both systems stay up for all cases, and keep their data in the same file system."""
 
 import contextlib
-import dataclasses
 import functools
 import http.client
 import os
 import pathlib
+import re
+import signal
 import socket
+import subprocess
+import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
-from cluster.members import MEMBERS, PATIENCE, PORT, Members
-from cluster.replica_cases import ALL_NODES, ALONE, CASES, LEADER, SYSTEMS, Case
+from cluster.members import MEMBERS, PATIENCE, Members
+from cluster.replica_cases import CASES, ELECTION_MS, FAILOVER, MONGODB, MONGODB_FAST, READS, SYSTEMS, WRITES, Case
+from cluster.replica_mongodb import DEFAULT_ELECTION_MS, ReplicaSet, find_mongod, retry
 from cluster.replicas_page import page, targets
-from identity.identity import disk_of, herald, inquire
-from shared import peers
-from shared.campaign import Campaign, bound, go, processor
+from identity.identity import disk_of, inquire
+from shared.campaign import Campaign, bound, go, parse, processor
 from shared.case_servers import CaseServers
-from shared.common import HERALD, Failed, cpu_seconds
+from shared.common import BUILD, HERALD, ROOT, Failed, cpu_seconds, memory_bytes, told
 
-SECONDS = 1.25
+SECONDS = 1
 WARMUP = 0.3
-
-
-@dataclasses.dataclass
-class Node:
-    address: str                # where clients connect
-    pids: list[int]             # the server, followed by its child processes
-    metrics: str = ""           # the address or Unix socket at which its etcd serves /metrics, if it has an etcd
-
-
-@dataclasses.dataclass
-class Deployment:
-    manner: str                 # the protocol, for `inquire --manner`
-    nodes: list[Node]
-
-    @property
-    def pids(self) -> list[int]:
-        return [pid for node in self.nodes for pid in node.pids]
-
-    def inquire(self, nodes: list[Node], *words: Any, **options: Any) -> dict[str, Any]:
-        report, failure = inquire(self.manner, ",".join(node.address for node in nodes), ",".join(map(str, self.pids)),
-                                  *words, **options)
-        if failure:
-            raise Failed(failure)
-        return dict(report)
+TAIL = 0.2                      # seconds after the last response in which the third node and etcd finish their writes
+CALM = 2.5                      # seconds before a kill; longer than MongoDB's heartbeat interval
 
 
 # --- processes --------------------------------------------------------------------------------------------------
@@ -66,122 +47,205 @@ def move_to_core(pids: list[int], core: int) -> None:
                 os.sched_setaffinity(int(thread), {core})
 
 
-def is_leader(node: Node) -> bool:
-    with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
-        if node.metrics.startswith("/"):
-            connection.sock = socket.socket(socket.AF_UNIX)
-            connection.sock.settimeout(PATIENCE)
-            connection.sock.connect(node.metrics)
-        else:
-            host, port = node.metrics.split(":")
-            connection.sock = socket.create_connection((host, int(port)), PATIENCE)
-        connection.request("GET", "/metrics")
-        return b"\netcd_server_is_leader 1\n" in connection.getresponse().read()
-
-
-def choose_nodes(deployment: Deployment, case: Case) -> list[Node]:
-    """Returns the nodes that receive the requests. A system without etcd accepts writes only on its first node."""
-    if case.through == ALL_NODES:
-        return deployment.nodes
-    for node in deployment.nodes:
-        if not node.metrics or is_leader(node) == (case.through == LEADER):
-            return [node]
-    raise Failed("etcd has no leader")
+def bytes_written(pids: list[int]) -> int:
+    return sum(int(re.findall(r"\nwrite_bytes: (\d+)", pathlib.Path(f"/proc/{pid}/io").read_text(encoding="ascii"))[0])
+               for pid in pids)
 
 
 # --- systems ----------------------------------------------------------------------------------------------------
 
+class HeraldCluster:
+    """Three Herald nodes with the methods of ReplicaSet. Nodes count from 0 here, and from 1 in Members."""
+
+    manner = "herald"
+
+    def __init__(self, folder: pathlib.Path, prefix: Sequence[str] = ()) -> None:
+        self.members = Members(folder / "nodes", prefix)
+        self.options: list[str] = []  # for inquire
+
+    def data(self, node: int) -> pathlib.Path:
+        return self.members.folder / str(node + 1) / "data"
+
+    def start(self) -> None:
+        self.members.do("up", str(MEMBERS))
+        added = subprocess.run([ROOT / BUILD / "herald", "admin", "token", "add", "bench", "--data", self.data(0)],
+                               capture_output=True, text=True, check=False)
+        if added.returncode != 0:
+            raise Failed(f"cannot create an admin token: {added.stderr.strip()}")
+        self.options = ["--token", added.stdout.split()[-1]]
+
+    def close(self) -> None:
+        self.members.do("down")
+
+    def heal(self) -> None:
+        self.members.do("heal")
+
+    def address(self, node: int) -> str:
+        return f"127.0.0.1:{self.members.port + 10 * (node + 1) + 1}"
+
+    def pids(self, node: int) -> list[int]:
+        """Returns heraldd, followed by its etcd."""
+        pid = self.members.pid(node + 1)
+        return [pid, *children(pid)]
+
+    def leader(self) -> int:
+        def find() -> int:
+            for node in range(MEMBERS):
+                with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
+                    connection.sock = socket.socket(socket.AF_UNIX)
+                    connection.sock.settimeout(PATIENCE)
+                    connection.sock.connect(str(self.data(node) / "cluster" / "http.sock"))
+                    connection.request("GET", "/metrics")
+                    if b"\netcd_server_is_leader 1\n" in connection.getresponse().read():
+                        return node
+            raise Failed("etcd has no leader")
+        return retry(find)
+
+    def checkpoint(self) -> None:
+        """Does nothing, because SQLite and etcd write their checkpoints during the run."""
+
+    def await_write(self, without: int) -> None:
+        self.members.next_create(without + 1)
+
+
+class Deployment:
+    """A running system and the accounts that it has."""
+
+    def __init__(self, cluster: HeraldCluster | ReplicaSet, folder: pathlib.Path) -> None:
+        self.cluster = cluster
+        self.readable, self.writable = folder / "readable", folder / "writable"  # files for inquire --accounts
+        self.created = 0
+
+    def nodes(self, first: int = 0) -> list[list[int]]:
+        """Returns the process IDs of each node."""
+        return [self.cluster.pids((first + node) % MEMBERS) for node in range(MEMBERS)]
+
+    def pids(self) -> list[int]:
+        return [pid for node in self.nodes() for pid in node]
+
+    def inquire(self, work: str, clients: int, accounts: pathlib.Path, *words: Any) -> dict[str, Any]:
+        """Sends the requests to the leader. The report lists the leader's processes first."""
+        leader = self.cluster.leader()
+        pids = ",".join(str(pid) for node in self.nodes(leader) for pid in node)
+        report, failure = inquire(self.cluster.manner, self.cluster.address(leader), pids, work, "--connections", clients,
+                                  "--accounts", accounts, *self.cluster.options, *words)
+        if failure:
+            raise Failed(failure)
+        return dict(report)
+
+    def create(self, count: int, accounts: pathlib.Path, clients: int = max(WRITES)) -> dict[str, Any]:
+        self.created += count
+        return self.inquire("fill", clients, accounts, "--first", self.created - count, "--records", count)
+
+
 @contextlib.contextmanager
-def herald_cluster(folder: pathlib.Path) -> Iterator[Deployment]:
-    cluster = Members(folder, processor(0))
+def deploy(system: str, records: int, folder: pathlib.Path) -> Iterator[Deployment]:
+    cluster = HeraldCluster(folder, processor(0)) if system == HERALD else ReplicaSet(folder, processor(0))
     try:
-        cluster.do("up", str(MEMBERS))
-        yield Deployment("herald", [
-            Node(f"127.0.0.1:{PORT + 10 * number + 1}", [cluster.pid(number), *children(cluster.pid(number))],
-                 str(folder / str(number) / "data" / "cluster" / "http.sock")) for number in range(1, MEMBERS + 1)])
+        cluster.start()
+        deployment = Deployment(cluster, folder)
+        deployment.create(records, deployment.readable)
+        yield deployment
     finally:
-        cluster.do("down")
+        cluster.close()
 
 
-@contextlib.contextmanager
-def herald_standalone(folder: pathlib.Path) -> Iterator[Deployment]:
-    with herald(folder) as server:
-        yield Deployment("herald", [Node(server.http, [server.pid])])
+# --- measurements -----------------------------------------------------------------------------------------------
+
+def measure_writes(deployment: Deployment, case: Case, count: int) -> dict[str, Any]:
+    def settled_bytes() -> tuple[int, int]:
+        """Returns the bytes written so far, before and after a checkpoint."""
+        time.sleep(TAIL)
+        written = bytes_written(deployment.pids())
+        deployment.cluster.checkpoint()
+        return written, bytes_written(deployment.pids())
+
+    if case.kind != "create":
+        deployment.create(count, deployment.writable)
+    _, before = settled_bytes()
+    report = (deployment.create(count, deployment.writable, case.clients) if case.kind == "create" else
+              deployment.inquire(case.kind, case.clients, deployment.writable))
+    after, with_checkpoint = settled_bytes()
+    return report | {"bytes": (after - before) / count, "bytes_with_checkpoint": (with_checkpoint - before) / count}
 
 
-@contextlib.contextmanager
-def peer_cluster(system: str, folder: pathlib.Path) -> Iterator[Deployment]:
-    kind, count = peers.REPLICATED[system]
-    with peers.peers(kind, count, folder, processor(0)) as servers:
-        deployment = Deployment(kind.dialect, [Node(server.address, [server.pid], server.address if system == "etcd" else "")
-                                               for server in servers])
-        end = time.monotonic() + PATIENCE
-        while inquire(kind.dialect, servers[0].address, servers[0].pid, "fill", "--records", 1, patience=PATIENCE)[1]:
-            if time.monotonic() > end:
-                raise Failed(f"{system} accepts no writes {PATIENCE:.0f} s after starting")
-        yield deployment
+def measure(deployment: Deployment, idle_pids: list[int], case: Case, arguments: Any) -> dict[str, Any]:
+    seconds = arguments.seconds or SECONDS
+    began, idle_before = time.monotonic(), sum(map(cpu_seconds, idle_pids))
+    if case.kind in READS:
+        report = deployment.inquire(case.kind, case.clients, deployment.readable, "--records", arguments.records,
+                                    "--seconds", seconds, "--warmup", WARMUP)
+    else:
+        report = measure_writes(deployment, case, max(case.clients, round(WRITES[case.clients] * seconds)))
+    idle_cores = (sum(map(cpu_seconds, idle_pids)) - idle_before) / (time.monotonic() - began)
+    return report | {"node_rss": max(sum(memory_bytes(pid, "VmRSS") for pid in node) for node in deployment.nodes()),
+                     "others_cpu": max(0, report["others_cpu"] - idle_cores)}
 
 
-@contextlib.contextmanager
-def deploy(system: str, case: Case, records: int, folder: pathlib.Path) -> Iterator[Deployment]:
-    start = {HERALD: herald_cluster, ALONE: herald_standalone}.get(system, functools.partial(peer_cluster, system))
-    with start(folder) as deployment:
-        if case.kind == "lookup":
-            deployment.inquire(choose_nodes(deployment, case), "fill", "--records", records, patience=None)
-        yield deployment
+def measure_failover(cluster: HeraldCluster | ReplicaSet, system: str) -> dict[str, Any]:
+    if isinstance(cluster, ReplicaSet) and system == MONGODB_FAST:
+        cluster.set_election_timeout(ELECTION_MS)
+    time.sleep(CALM)
+    leader = cluster.leader()
+    pids, began = cluster.pids(leader), time.monotonic()
+    try:
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):  # etcd exits with its heraldd.
+                os.kill(pid, signal.SIGKILL)
+        cluster.await_write(without=leader)
+        return {"failover_seconds": time.monotonic() - began}
+    finally:
+        cluster.heal()
+        if isinstance(cluster, ReplicaSet):
+            cluster.set_election_timeout(DEFAULT_ELECTION_MS)
 
 
 # --- the mode ---------------------------------------------------------------------------------------------------
 
-def measure(deployment: Deployment, idle_pids: list[int], case: Case, arguments: Any) -> dict[str, Any]:
-    nodes = choose_nodes(deployment, case)
-    began, node_before, idle_before = time.monotonic(), cpu_seconds(nodes[0].pids[0]), sum(map(cpu_seconds, idle_pids))
-    report = deployment.inquire(
-        nodes, case.kind, "--connections", case.connections, "--records", arguments.records,
-        "--seconds", arguments.seconds or (1 if arguments.quick else SECONDS), "--warmup", WARMUP,
-        *(["--password", case.password] if case.password else []))
-    idle_cores = (sum(map(cpu_seconds, idle_pids)) - idle_before) / (time.monotonic() - began)
-    return report | {"own_cpu_us": (cpu_seconds(nodes[0].pids[0]) - node_before) * 1e6 / report["answers"]["asked"],
-                     "others_cpu": max(0, report["others_cpu"] - idle_cores)}
-
-
 def run_once(system: str, case: Case, _variant: str, arguments: Any) -> dict[str, Any]:
-    # Lookups can saturate the load generator, so no idle system may share its core.
-    lifetime = (case, system) if case.kind == "lookup" else case
+    name = HERALD if system == HERALD else MONGODB
     try:
         with bound():
-            deployment = arguments.servers.get(lifetime, system, functools.partial(deploy, system, case, arguments.records))
-            idle_pids = [pid for other in arguments.servers.running.values() if other is not deployment for pid in other.pids]
+            deployment = arguments.servers.get(None, name, functools.partial(deploy, name, arguments.records))
+            idle_pids = [pid for other in arguments.servers.running.values() if other is not deployment for pid in other.pids()]
             move_to_core(idle_pids, 1)  # The heartbeats of an idle cluster also take CPU time.
-            move_to_core(deployment.pids, 0)
-            return measure(deployment, idle_pids, case, arguments)
-    except (Failed, peers.Unavailable, OSError) as error:
+            move_to_core(deployment.pids(), 0)
+            cluster = deployment.cluster
+            result = measure_failover(cluster, system) if case == FAILOVER else measure(deployment, idle_pids, case, arguments)
+            return result | {"debug_build": isinstance(cluster, ReplicaSet) and cluster.is_debug_build()}
+    except (Failed, OSError) as error:
         return {"failure": str(error)}
 
 
 def brief(result: dict[str, Any]) -> str:
-    return ("{per_second:,.0f}/s, {server_cpu_us:.1f} us CPU per request, ".format(**result) +
-            "p50 {p50:.3f} p99 {p99:.3f} ms".format(**result["latency"]))
+    if "failover_seconds" in result:
+        return f"writes resumed after {result['failover_seconds']:.2f} s"
+    return "{per_second:,.0f}/s, {server_cpu_us:.1f} us CPU per request".format(**result)
 
 
 def more_options(parser: Any) -> None:
-    parser.add_argument("--records", type=int, default=1000, metavar="N", help="number of records to look up (default 1000)")
+    parser.add_argument("--records", type=int, default=5000, metavar="N", help="number of accounts to look up (default 5000)")
     parser.add_argument("--data", metavar="DIR", help="directory for the servers' data (default build-bench)")
 
 
 @contextlib.contextmanager
 def during(arguments: Any) -> Iterator[dict[str, Any]]:
+    version = told([find_mongod(), "--version"]).removeprefix("db version v")
     with disk_of(arguments) as disk, contextlib.closing(CaseServers(arguments.rolls)) as arguments.servers:
-        yield disk
+        yield disk | {"packages": {MONGODB: f"MongoDB {version}"}}
 
 
 CAMPAIGN = Campaign(
-    name="replicas", about=(__doc__ or "").splitlines()[0], cases=CASES,
-    kinds={name: kind for name, (kind, _) in peers.REPLICATED.items()}, systems=SYSTEMS, quick_systems=SYSTEMS,
-    programs=("heraldd", "herald", "bench/inquire"), run_once=run_once, brief=brief,
-    page=page, targets=targets,
-    more_options=more_options, during=during, seconds=SECONDS)
+    name="replicas", about=(__doc__ or "").splitlines()[0], cases=CASES, kinds={}, systems=SYSTEMS, quick_systems=SYSTEMS,
+    programs=("heraldd", "herald", "bench/inquire"), run_once=run_once, brief=brief, page=page, targets=targets,
+    more_options=more_options, during=during, rounds=5, seconds=SECONDS)
 
 
 def main(words: list[str]) -> int:
+    try:
+        if not parse(CAMPAIGN, words).report:
+            find_mongod()  # Fail before the build, which takes minutes.
+    except Failed as failure:
+        print(f"scripts/bench: {failure}", file=sys.stderr)
+        return 1
     return int(go(CAMPAIGN, words))

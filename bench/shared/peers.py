@@ -146,7 +146,6 @@ class Site:
     number: int = 0               # of the servers of its cluster
     cluster: tuple = ()           # the ports that these have for each other
     spare: int = 0                # a free port, for whatever it needs one
-    first: int = 0                # the port of the first server of its cluster
     folder: object = ""           # for its data
     root: object = ""             # where its package is unpacked
 
@@ -177,12 +176,6 @@ def redis_durable_config(site):
     """Every change is on the disk before it is acknowledged; the log is not written anew meanwhile."""
     return ["bind 127.0.0.1", f"port {site.port}", f"dir {site.folder}", 'save ""', "appendonly yes",
             "appendfsync always", "auto-aof-rewrite-percentage 0", *REDIS_ALWAYS]
-
-
-def redis_replicated_config(site):
-    """The same twice: the second one has what the first one has."""
-    return [*redis_durable_config(site), "repl-diskless-sync-delay 0",
-            *([f"replicaof 127.0.0.1 {site.first}"] if site.number else [])]
 
 
 def slapd_config(site, index=("uid eq",)):
@@ -256,13 +249,6 @@ ROLLS = {kind.name: kind for kind in [
 ]}
 
 
-# For scripts/bench replicas: rolls that survive a machine; how many there are of each.
-REPLICATED = {
-    "redis": (Kind("redis", "redis-server", "redis-wait", redis_replicated_config), 2),
-    "etcd": (ROLLS["etcd"], 3),
-}
-
-
 # For scripts/bench rooms. By default JetStream acknowledges a message before it is on disk.
 JETSTREAM = {kind.name: kind for kind in [
     Kind("js-always", "nats-server", "jetstream", lambda site: jetstream_config(site, "sync_interval: always"), ("-c",)),
@@ -319,7 +305,7 @@ def peers(kind, count, folder, prefix=(), package=None):
         for number, port in enumerate(ports[:count]):
             data = pathlib.Path(folder).resolve() / f"{kind.name}{number}"
             data.mkdir(mode=0o700, exist_ok=True)
-            site = Site(port, number, tuple(others) if count > 1 else (), ports[count], ports[0], data, package.root)
+            site = Site(port, number, tuple(others) if count > 1 else (), ports[count], data, package.root)
             running.append(Running(kind, package, folder, site, prefix))
         for one in running:
             one.wait()

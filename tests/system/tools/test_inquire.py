@@ -5,11 +5,9 @@ import contextlib
 import dataclasses
 import json
 import socket
-import subprocess
 
 import pytest
-from cluster import replicas, replicas_page
-from herald_harness import Deadline, Host, Http, eventually, new_name, new_secret
+from herald_harness import Deadline, Host, Http, new_name, new_secret
 from herald_harness.bench_inquire import INQUIRE, SHORT, all_well, inquire, package_of
 from identity import identity, identity_page
 from shared import campaign, limits, peers
@@ -117,20 +115,6 @@ def test_several_servers_have_the_same_part_of_the_connections(start):
             user = one["login"], "wonderland"
             assert http.request("PATCH", f"/v1/identities/{one['uuid']}", {"name": "x"}, user=user).status == 200
     assert sum(clocks) == made and min(clocks) > 0
-
-
-@pytest.mark.parametrize("system", peers.REPLICATED)
-def test_what_several_servers_have_is_acknowledged(system, tmp_path):
-    kind, count = peers.REPLICATED[system]
-    with peers.peers(kind, count, tmp_path, package=package_of(system, kind)) as servers:
-        command = [INQUIRE, "--server", servers[0].address, "--manner", kind.dialect, "--work", "fill", "--records", "1"]
-        eventually(lambda: subprocess.run(command, capture_output=True, check=False).returncode == 0,
-                   "they have found each other")
-        all_well(inquire(servers[0].address, "create", manner=kind.dialect, **SHORT))
-        servers[-1].process.kill()
-        if system == "redis":  # nobody else has it now, and that is not taken for an answer
-            report, said = inquire(servers[0].address, "create", status=1, manner=kind.dialect, deadline=2, **SHORT)
-            assert report["answers"]["right"] == 0 and "missing" in said
 
 
 def test_answers_are_understood_however_they_come(keeper):
@@ -257,7 +241,7 @@ def test_a_wrong_secret_is_wrong_and_says_so(start, tmp_path):
 @pytest.mark.parametrize("work, words, what", [
     ("lookup", ["--connections", "0"], "--connections must be a number from 1"),
     ("lookup", ["--seconds", "long"], "--seconds must be a number"),
-    ("guess", [], "--work must be fill, lookup, create, login, search, token or check"),
+    ("guess", [], "--work must be fill, lookup, create, login, search, token, check, reverse, modify or delete"),
     ("lookup", ["--manner", "rude"], "--manner must be herald, stream"),
     ("login", [], "--manner herald does not support this --work"),
     ("lookup", ["--manner", "stream"], "--manner stream does not support this --work"),
@@ -266,6 +250,8 @@ def test_a_wrong_secret_is_wrong_and_says_so(start, tmp_path):
     ("create", ["--manner", "redis", "--password", "x"], "--password must be omitted"),
     ("search", ["--manner", "ldap", "--begins", "kam"], "--manner ldap does not support this --work"),
     ("search", ["--begins", "k m"], "--begins must be at most 31 lower-case letters"),
+    ("delete", [], "--accounts FILE is required"),
+    ("fill", ["--manner", "redis", "--accounts", "x"], "--accounts must be omitted"),
     ("lookup", ["--nonsense"], "--help"),
 ])
 def test_wrong_options_are_told(work, words, what):
@@ -321,16 +307,6 @@ def test_the_page_can_be_made_of_all_cases():
     page = identity_page.page(found, identity.CASES)
     assert "not measured" not in identity_page.targets(found)
     assert page.count("\n## ") == 8 and page.count("| baseline |") == 2
-
-
-def test_the_replicas_page_reports_the_median_of_the_ratios_within_each_round():
-    found = results({(case.name, "", system): (1000, 10) for case in replicas.CASES for system in case.systems})
-    for herald, etcd in ((300, 100), (2400, 3000)):
-        found["runs"] += results({("creates", "", "herald"): (herald, 10), ("creates", "", "etcd"): (etcd, 10)})["runs"]
-    targets = replicas_page.targets(found)
-    assert "not measured" not in targets and "(rounds: 1.00 3.00 0.80) | 1.00 | ≥ 2 | **not met** |" in targets
-    page = replicas_page.page(found)
-    assert "| 1.00 (0.80 to 3.00) |" in page and all(case.title in page for case in replicas.CASES)
 
 
 def test_what_is_a_full_measurement_and_what_is_a_part():
