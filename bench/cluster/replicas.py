@@ -36,8 +36,11 @@ CALM = 2.5                      # seconds before a kill; longer than MongoDB's h
 # --- processes --------------------------------------------------------------------------------------------------
 
 def children(pid: int) -> list[int]:
-    return [int(child) for task in pathlib.Path(f"/proc/{pid}/task").iterdir()
-            for child in (task / "children").read_text(encoding="ascii").split()]
+    found: list[int] = []
+    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has exited.
+            found += map(int, (task / "children").read_text(encoding="ascii").split())
+    return found
 
 
 def move_to_core(pids: list[int], core: int) -> None:
