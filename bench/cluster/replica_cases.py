@@ -4,8 +4,9 @@ import dataclasses
 
 from shared.common import HERALD, PLAIN
 
-MONGODB, MONGODB_FAST = "mongodb", "mongodb-fast"  # The second is the same replica set with Herald's election timeout.
-SYSTEMS = (HERALD, MONGODB, MONGODB_FAST)
+MONGODB = "mongodb"
+SYSTEMS = (HERALD, MONGODB)
+DEFAULT_ELECTION_MS = 10_000    # MongoDB's default election timeout
 ELECTION_MS = 500               # the election timeout of Herald's etcd; see src/cluster/members/member_start.c
 OPERATIONS = {"lookup": "Lookup", "reverse": "Reverse lookup", "create": "Create", "modify": "Modify", "delete": "Delete"}
 READS = ("lookup", "reverse")
@@ -20,7 +21,8 @@ class Case:
     kind: str                   # a key of OPERATIONS, or "failover"
     title: str
     clients: int = 1
-    systems: tuple[str, ...] = (HERALD, MONGODB)
+    systems: tuple[str, ...] = SYSTEMS
+    election_ms: int = DEFAULT_ELECTION_MS  # MongoDB's election timeout during a failover
     usual: bool = True          # whether it runs without --all
     quick: bool = False         # whether it runs with --quick
     variants: tuple[str, ...] = (PLAIN,)
@@ -29,5 +31,6 @@ class Case:
 
 WORKLOADS = [Case(f"{kind}-{clients}", kind, f"{title}, {clients} client{'s' if clients > 1 else ''}", clients, quick=clients > 1)
              for kind, title in OPERATIONS.items() for clients in WRITES]
-FAILOVER = Case("failover", "failover", "Failover", systems=SYSTEMS)
-CASES = [*WORKLOADS, FAILOVER]  # Failover is last, because a restart resets a node's memory.
+FAILOVERS = [Case("failover", "failover", "Herald's timeout", election_ms=ELECTION_MS),
+             Case("failover-default", "failover", "MongoDB's default timeout", systems=(MONGODB,))]
+CASES = [*WORKLOADS, *FAILOVERS]  # Failovers are last, because a restart resets a node's memory.

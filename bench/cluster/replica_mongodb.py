@@ -16,7 +16,6 @@ from shared.common import Failed
 from shared.peers import free_ports
 
 CACHE_GB = 0.25                 # the smallest WiredTiger cache that mongod accepts
-DEFAULT_ELECTION_MS = 10_000
 OP_MSG = 2013
 DOUBLE, STRING, DOCUMENT, ARRAY, BINARY = 1, 2, 3, 4, 5  # BSON's types
 OBJECT_ID, BOOL, DATE, NULL, INT32, TIMESTAMP, INT64 = 7, 8, 9, 10, 16, 17, 18
@@ -170,13 +169,12 @@ class ReplicaSet:
             command(port, {"fsync": 1})
 
     def set_election_timeout(self, milliseconds: int) -> None:
-        def reconfigure() -> None:
-            port = self.ports[self.leader()]
-            config = command(port, {"replSetGetConfig": 1})["config"]
-            if config["settings"]["electionTimeoutMillis"] != milliseconds:
-                config["settings"]["electionTimeoutMillis"] = milliseconds
-                command(port, {"replSetReconfig": config | {"version": config["version"] + 1}})
-        retry(reconfigure)
+        port = self.ports[self.leader()]
+        config = command(port, {"replSetGetConfig": 1})["config"]
+        before, config["settings"]["electionTimeoutMillis"] = config["settings"]["electionTimeoutMillis"], milliseconds
+        if before != milliseconds:
+            command(port, {"replSetReconfig": config | {"version": config["version"] + 1}})
+            time.sleep(1.2 * before / 1000)  # A running election timer keeps the old timeout, plus a random part.
 
     def await_write(self, without: int) -> None:
         """Waits until a node other than `without` has created an account."""

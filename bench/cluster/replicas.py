@@ -19,8 +19,8 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from cluster.members import MEMBERS, PATIENCE, Members
-from cluster.replica_cases import CASES, ELECTION_MS, FAILOVER, MONGODB, MONGODB_FAST, READS, SYSTEMS, WRITES, Case
-from cluster.replica_mongodb import DEFAULT_ELECTION_MS, ReplicaSet, find_mongod, retry
+from cluster.replica_cases import CASES, FAILOVERS, MONGODB, READS, SYSTEMS, WRITES, Case
+from cluster.replica_mongodb import ReplicaSet, find_mongod, retry
 from cluster.replicas_page import page, targets
 from identity.identity import disk_of, inquire
 from shared.campaign import Campaign, bound, go, parse, processor
@@ -185,9 +185,9 @@ def measure(deployment: Deployment, idle_pids: list[int], case: Case, arguments:
                      "others_cpu": max(0, report["others_cpu"] - idle_cores)}
 
 
-def measure_failover(cluster: HeraldCluster | ReplicaSet, system: str) -> dict[str, Any]:
-    if isinstance(cluster, ReplicaSet) and system == MONGODB_FAST:
-        cluster.set_election_timeout(ELECTION_MS)
+def measure_failover(cluster: HeraldCluster | ReplicaSet, case: Case) -> dict[str, Any]:
+    if isinstance(cluster, ReplicaSet):
+        cluster.set_election_timeout(case.election_ms)
     time.sleep(CALM)
     leader = cluster.leader()
     pids, began = cluster.pids(leader), time.monotonic()
@@ -199,22 +199,19 @@ def measure_failover(cluster: HeraldCluster | ReplicaSet, system: str) -> dict[s
         return {"failover_seconds": time.monotonic() - began}
     finally:
         cluster.heal()
-        if isinstance(cluster, ReplicaSet):
-            cluster.set_election_timeout(DEFAULT_ELECTION_MS)
 
 
 # --- the mode ---------------------------------------------------------------------------------------------------
 
 def run_once(system: str, case: Case, _variant: str, arguments: Any) -> dict[str, Any]:
-    name = HERALD if system == HERALD else MONGODB
     try:
         with bound():
-            deployment = arguments.servers.get(None, name, functools.partial(deploy, name, arguments.records))
+            deployment = arguments.servers.get(None, system, functools.partial(deploy, system, arguments.records))
             idle_pids = [pid for other in arguments.servers.running.values() if other is not deployment for pid in other.pids()]
             move_to_core(idle_pids, 1)  # The heartbeats of an idle cluster also take CPU time.
             move_to_core(deployment.pids(), 0)
             cluster = deployment.cluster
-            result = measure_failover(cluster, system) if case == FAILOVER else measure(deployment, idle_pids, case, arguments)
+            result = measure_failover(cluster, case) if case in FAILOVERS else measure(deployment, idle_pids, case, arguments)
             return result | {"debug_build": isinstance(cluster, ReplicaSet) and cluster.is_debug_build()}
     except (Failed, OSError) as error:
         return {"failure": str(error)}

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import Any
 
-from cluster.replica_cases import ELECTION_MS, FAILOVER, MONGODB, MONGODB_FAST, READS, WORKLOADS, WRITES, Case
-from cluster.replica_mongodb import CACHE_GB, DEFAULT_ELECTION_MS
+from cluster.replica_cases import FAILOVERS, MONGODB, READS, SYSTEMS, WORKLOADS, WRITES, Case
+from cluster.replica_mongodb import CACHE_GB
 from identity.identity_page import CPU, MIB, P99, RATE, disk
 from shared.common import HERALD, PLAIN
 from shared.figures import Figures, cell, judged, section, setting, table, verdicts, with_range
@@ -12,9 +12,6 @@ from shared.figures import Figures, cell, judged, section, setting, table, verdi
 MOST = 0.5                      # the target for CPU time and for memory, as a multiple of MongoDB's
 MEMORY, BYTES, CHECKPOINTED = ("node_rss",), ("bytes",), ("bytes_with_checkpoint",)
 KIB = 2**-10
-PAIR = (HERALD, MONGODB)
-TIMEOUTS = {HERALD: ("Herald", ELECTION_MS), MONGODB: ("MongoDB, default timeout", DEFAULT_ELECTION_MS),
-            MONGODB_FAST: ("MongoDB, Herald's timeout", ELECTION_MS)}
 
 OPENING = """\
 # A Herald cluster compared with a MongoDB replica set
@@ -40,7 +37,7 @@ once a minute, so its first column and the ratio usually include none. Its secon
 the run. MongoDB's cost under a steady load lies between the two."""
 FAILOVER_TEXT = """\
 The leader of an idle cluster gets `kill -9`, in Herald together with its etcd. A client then tries to create an account on the
-other two nodes until one acknowledges the write. Only `electionTimeoutMillis` differs between MongoDB's rows."""
+other two nodes until one acknowledges the write. The rows differ in MongoDB's `electionTimeoutMillis`."""
 METHOD = """\
 - The same load generator sends all requests to the leader: MongoDB's primary, or the Herald node whose etcd leads. Each client
   has one connection and one request in flight. The idle system shares the load generator's core.
@@ -77,14 +74,16 @@ def targets(results: dict[str, Any]) -> str:
 
 
 def compared(figures: Figures, case: Case, path: tuple[str, ...], scale: float = 1) -> list[str]:
-    return [case.title, *(cell(figures, case.name, system, path, scale=(scale,)) for system in PAIR),
+    return [case.title, *(cell(figures, case.name, system, path, scale=(scale,)) for system in SYSTEMS),
             with_range(ratios(figures, case, path))]
 
 
 def failover_rows(figures: Figures) -> Iterator[list[str]]:
-    for system, (title, timeout) in TIMEOUTS.items():
-        if seconds := figures.values(FAILOVER.name, system, ("failover_seconds",)):
-            yield [title, f"{timeout / 1000:g}", with_range(seconds) + figures.marks(FAILOVER.name, system)]
+    for case in FAILOVERS:
+        if figures.has(case.name):
+            yield [f"{case.title} of {case.election_ms / 1000:g} s",
+                   *(with_range(figures.values(case.name, system, ("failover_seconds",))) + figures.marks(case.name, system)
+                     for system in SYSTEMS)]
 
 
 def page(results: dict[str, Any]) -> str:
@@ -98,7 +97,7 @@ def page(results: dict[str, Any]) -> str:
         OPENING.format(rounds=results["rounds"]), *warnings(results),
         *part("CPU time per operation", CPU_TEXT,
               ["Herald, µs", "MongoDB, µs", "ratio", "Herald, requests/s · p99 ms", "MongoDB, requests/s · p99 ms"],
-              [[*compared(figures, case, CPU), *(cell(figures, case.name, system, RATE, P99) for system in PAIR)]
+              [[*compared(figures, case, CPU), *(cell(figures, case.name, system, RATE, P99) for system in SYSTEMS)]
                for case in cases]),
         *part("Memory per node", MEMORY_TEXT, ["Herald, MiB", "MongoDB, MiB", "ratio"],
               [compared(figures, case, MEMORY, MIB) for case in cases]),
@@ -106,7 +105,7 @@ def page(results: dict[str, Any]) -> str:
               ["Herald, KiB", "MongoDB, KiB", "ratio", "MongoDB with a checkpoint, KiB"],
               [[*compared(figures, case, BYTES, KIB), cell(figures, case.name, MONGODB, CHECKPOINTED, scale=(KIB,))]
                for case in cases if case.kind not in READS]),
-        *part("Failover", FAILOVER_TEXT, ["election timeout, s", "time until writes resume, s"], list(failover_rows(figures))),
+        *part("Failover: time until writes resume", FAILOVER_TEXT, ["Herald, s", "MongoDB, s"], list(failover_rows(figures))),
         "## Workload", "",
         METHOD.format(records=results["records"], seconds=seconds, few=WRITES[1] * seconds, many=WRITES[32] * seconds,
                       cache=CACHE_GB),

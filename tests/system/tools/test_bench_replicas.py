@@ -7,7 +7,7 @@ import uuid
 
 import pytest
 from cluster import replica_mongodb, replicas, replicas_page
-from cluster.replica_cases import CASES, ELECTION_MS, MONGODB_FAST
+from cluster.replica_cases import CASES, ELECTION_MS, FAILOVERS
 from herald_harness import Host, Http, admin
 from herald_harness.bench_inquire import INQUIRE, SHORT, all_well, inquire
 from shared.common import ROOT, Failed
@@ -95,9 +95,9 @@ def test_a_replica_set_runs_every_operation_and_fails_over(tmp_path):
         check_account_operations(cluster.address(leader), tmp_path / "accounts", logins, manner="mongodb")
         with pytest.raises(Failed, match="duplicate key"):
             run({"insert": "accounts", "documents": [{"login": "ann"}, {"login": "ann"}]})
-        killed = cluster.processes[leader]
-        assert replicas.measure_failover(cluster, MONGODB_FAST)["failover_seconds"] > 0
-        assert killed.returncode == -9 and cluster.leader() in range(3)
+        processes = list(cluster.processes.values())  # The new timeout can cause an election, so any node may be killed.
+        assert replicas.measure_failover(cluster, FAILOVERS[0])["failover_seconds"] > 0
+        assert [process.poll() for process in processes].count(-9) == 1 and cluster.leader() in range(3)
 
 
 # --- the mode ---------------------------------------------------------------------------------------------------
@@ -139,7 +139,7 @@ def test_a_target_is_missed_only_if_every_round_misses_it(figure, title):
 def test_the_page_shows_every_case_and_both_of_mongodbs_timeouts():
     page = replicas_page.page(results({("delete-32", "bytes"): (2, 4)}))
     assert all(case.title in page for case in CASES) and "| 3.00 (2.00 to 4.00) |" in page
-    assert "| MongoDB, default timeout | 10 | 1.00" in page and "| MongoDB, Herald's timeout | 0.5 | 1.00" in page
+    assert "default timeout of 10 s | – | 1.00" in page and "Herald's timeout of 0.5 s | 0.40 (0.40 to 0.40) | 1.00" in page
 
 
 @pytest.mark.parametrize("write", [replicas_page.page, replicas_page.targets])
