@@ -1,5 +1,5 @@
-// Search filters. The input is one BER element. Each term gets an arbitrary truth value and cost, and a filter that
-// matches must then have a true term in its plan, or a search would miss the entry.
+// Search filters. The input is one BER element. Each term holds for an arbitrary set of keys, and may have an index. Every
+// key that matches the filter must then be in one of the windows, or a search would miss its entry.
 #include "ldap/filter.h"
 
 #include <stdlib.h>
@@ -10,40 +10,50 @@ static void check(bool holds) {
     if (!holds) abort();
 }
 
-static uint32_t cost(const struct filter_node *term, void *context) {
-    (void)context;
-    static const uint32_t costs[] = {FILTER_COST_NOTHING, FILTER_COST_LOOKUP, FILTER_COST_LIST,
-                                     FILTER_COST_SCAN};
-    return costs[term->attribute % 4];
-}
+#define KEYS (2 * WINDOW_KEYS + 9)
 
 static bool holds(const struct filter_node *term, void *context) {
-    const struct filter *filter = context;
-    if (term->type != FILTER_SUBSTRINGS) check(filter_term_accepts(filter, term, filter_value(filter, term)));
-    return filter_term_accepts(filter, term, STR("ann")) && cost(term, NULL) != FILTER_COST_NOTHING;
+    return (*(const uint64_t *)context * 7 + term->value_len) % (1 + term->attribute % 5 * term->value_len) ==
+           0;
 }
 
-static bool has_true_term(struct filter *filter, const struct buf *terms) {
-    for (size_t at = 0; at < terms->len; at += sizeof(uint32_t)) {
-        uint32_t offset;
-        memcpy(&offset, terms->data + at, sizeof offset);
-        check(offset < filter_root(filter)->size);
-        if (holds(filter_root(filter) + offset, filter)) return true;
+// Terms of one attribute in four have no index, and those of another add their keys in descending order.
+static bool add_term(const struct filter_node *term, struct window *window, void *context) {
+    const struct filter *filter = context;
+    struct str prefix = filter_prefix(filter, term), value = filter_value(filter, term);
+    if (term->type != FILTER_SUBSTRINGS) check(filter_term_accepts(filter, term, value));
+    if (prefix.len > 0) check(!filter_term_accepts(filter, term, (struct str){prefix.ptr, prefix.len - 1}));
+    if (term->attribute % 4 == 0) return false;
+    for (uint64_t i = 1; i <= KEYS; i++) {
+        uint64_t key = term->attribute % 4 == 1 ? KEYS + 1 - i : i;
+        if (holds(term, &key) && !window_add(window, key) && term->attribute % 4 != 1) break;
     }
-    return false;
+    return true;
+}
+
+static void check_windows(struct filter *filter) {
+    struct window window = {0};
+    do {
+        window_init(&window, window.until);
+        filter_narrow(filter, add_term, filter, &window);
+        unsigned at = 0;
+        for (uint64_t key = window.after + 1; key <= window.until && key <= KEYS; key++) {
+            bool is_listed = at < window.count && window.keys[at] == key;
+            check(is_listed || !filter_matches(filter, holds, &key));
+            at += is_listed;
+        }
+        check(at == window.count);
+    } while (window.until != window.after && window.until != WINDOW_END);
 }
 
 static void check_filter(struct str element, bool in_unix) {
     struct codec *codec = codec_open();
     struct filter filter = {.in_unix = in_unix};
-    struct buf terms = {0};
     check(codec != NULL);
     if (filter_parse(&filter, codec, element) == FILTER_PARSED) {
         check(filter_root(&filter)->size * sizeof(struct filter_node) == filter.nodes.len);
-        bool indexed = filter_plan(&filter, cost, NULL, &terms) == 1;
-        if (filter_matches(&filter, holds, &filter) && indexed) check(has_true_term(&filter, &terms));
+        check_windows(&filter);
     }
-    buf_free(&terms);
     filter_free(&filter);
     codec_close(codec);
 }

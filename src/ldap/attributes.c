@@ -322,7 +322,7 @@ enum normalized attribute_normalize(enum attribute attribute, struct str value, 
         if (!uuid_parse(value, &uuid)) return NORMALIZED_INVALID;
         break;
     case SYNTAX_OID:
-        for (unsigned i = 0; i < object_class_count(true); i++)
+        for (unsigned i = 0; i < object_class_count(true) && value.len > 0 && value.ptr[0] <= '9'; i++)
             if (str_equal_text(value, classes[i].oid)) value = str_of(classes[i].name);
         break;
     default: break;

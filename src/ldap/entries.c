@@ -85,16 +85,38 @@ static int append_folded(const char *login, struct buf *out) {
     return string_normalize(str_of(login), 0, out) == NORMALIZED ? 0 : -1;
 }
 
-static void list_member(struct view *view, const struct account *account, struct member_list *list) {
-    if (view_allocated(view, append_folded(account->login, &list->logins)))
-        (void)view_allocated(view, buf_append_text(&list->logins, "\n"));
+static void list_member(struct view *view, struct str name, struct member_list *list) {
+    if (view_allocated(view, string_normalize(name, 0, &list->logins) == NORMALIZED ? 0 : -1))
+        (void)view_allocated(view, buf_append(&list->logins, "\n", 1));
 }
 
-static bool on_member(const struct account *account, const struct membership *membership, void *context) {
+struct member_reader {
+    struct view *view;
+    struct member_list *list;
+    unsigned left;
+};
+
+static bool sees_account_at(struct view *view, uint64_t key) {
+    struct account account;
+    return view_found(view, store_account_at(view->store, key, &account, &view->err)) &&
+           view_sees_account(view, &account);
+}
+
+static bool on_member(const struct member_name *member, void *context) {
     struct member_reader *reader = context;
-    reader->list->after = membership->joined;
-    if (view_sees_account(reader->view, account)) list_member(reader->view, account, reader->list);
-    return !reader->view->failed;
+    reader->list->after = member->key;
+    if ((member->qualifies && !blocked_any_overdue()) || sees_account_at(reader->view, member->key))
+        list_member(reader->view, member->name, reader->list);
+    return --reader->left > 0 && !reader->view->failed;
+}
+
+// Lets the query recognize most admitted members, which then need no query of their own.
+static void qualify_admitted(const struct app_settings *settings, const struct uuid *group,
+                             struct member_query *query) {
+    query->all_qualify = (settings->flags & APP_EVERYONE) != 0;
+    for (unsigned i = 0; i < settings->group_count; i++)
+        query->all_qualify |= memcmp(&settings->groups[i], group, sizeof *group) == 0;
+    if (!query->all_qualify && settings->group_count > 0) query->other = settings->groups[0];
 }
 
 void entry_read_members(struct view *view, const struct entry *group, struct member_list *list) {
@@ -106,16 +128,16 @@ void entry_read_members(struct view *view, const struct entry *group, struct mem
     }
     if (list->complete) return;
     if (view->user != NULL) { // A user sees no other members, so they are not read.
-        if (!is_unix && sees_group(view, &group->group)) list_member(view, view->user, list);
+        if (!is_unix && sees_group(view, &group->group)) list_member(view, str_of(view->user->login), list);
         list->complete = true;
         return;
     }
-    struct member_reader reader = {view, list};
-    int count = is_unix ? unix_read_members(view, &group->posix, list, MEMBERS_PER_STEP)
-                        : store_members(view->store, &group->group.uuid, list->after, MEMBERS_PER_STEP,
-                                        on_member, &reader, &view->err);
-    (void)view_found(view, count);
-    list->complete = count < MEMBERS_PER_STEP;
+    // The private group of a Unix user has no members, because no group has the key of an account.
+    struct member_query query = {.group = created, .after = list->after, .unix_names = is_unix};
+    struct member_reader reader = {view, list, MEMBERS_PER_STEP};
+    qualify_admitted(&view->app->settings, is_unix ? &group->posix.owner : &group->group.uuid, &query);
+    (void)view_found(view, store_member_names(view->store, &query, on_member, &reader, &view->err));
+    list->complete = reader.left > 0;
 }
 
 // --- values -----------------------------------------------------------------------------------------------
@@ -328,13 +350,13 @@ static bool is_mismatch(struct value_sink *sink, struct str value) {
 // Tests `memberOf` of a user or `member` of a group with a lookup, however many values the attribute has.
 static bool is_linked(struct view *view, const struct entry *entry, struct str dn) {
     struct dn_target target = dn_locate_with_aliases(view->base, dn);
-    struct entry other;
-    if (target.kind != (entry->kind == DN_USER ? DN_GROUP : DN_USER) || !entry_find(view, &target, &other))
-        return false;
-    const struct entry *user = entry->kind == DN_USER ? entry : &other;
-    const struct entry *group = entry->kind == DN_USER ? &other : entry;
-    if (user == &other && !entry_is_visible(view, user)) return false;
-    return view_found(view, store_is_member(view->store, &group->group.uuid, &user->account, &view->err));
+    struct entry user;
+    if (entry->kind == DN_USER)
+        return target.kind == DN_GROUP &&
+               view_found(view, store_is_member_of_named(view->store, entry->account.created, target.name,
+                                                         &view->err));
+    return target.kind == DN_USER && entry_find(view, &target, &user) && entry_is_visible(view, &user) &&
+           view_found(view, store_is_member(view->store, &entry->group.uuid, &user.account, &view->err));
 }
 
 bool entry_satisfies(struct view *view, const struct entry *entry, const struct filter *filter,

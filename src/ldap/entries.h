@@ -11,6 +11,7 @@
 
 #include "ldap/dn.h"
 #include "ldap/filter.h"
+#include "store/directory/index_lists.h"
 #include "store/directory/unix_entries.h"
 #include "store/signin/apps.h"
 
@@ -38,14 +39,9 @@ bool view_allocated(struct view *view, int rc);
 // The visible members of one group. Reading a large group takes several steps.
 struct member_list {
     uint64_t group; // its `created` revision, or 0 for none
-    uint64_t after; // the cursor of store_members
+    uint64_t after; // the key of the last member that was read
     bool complete;
     struct buf logins; // case-folded, each followed by a newline
-};
-
-struct member_reader {
-    struct view *view;
-    struct member_list *list;
 };
 
 struct entry {

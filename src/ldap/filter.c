@@ -22,6 +22,12 @@ struct str filter_value(const struct filter *filter, const struct filter_node *n
     return (struct str){node->value_len > 0 ? filter->values.data + node->value_at : "", node->value_len};
 }
 
+struct str filter_prefix(const struct filter *filter, const struct filter_node *term) {
+    if (term->type == FILTER_SUBSTRINGS && term[1].type == FILTER_INITIAL)
+        return filter_value(filter, term + 1);
+    return term->type == FILTER_EQUAL ? filter_value(filter, term) : STR("");
+}
+
 // --- parsing ----------------------------------------------------------------------------------------------
 
 static uint32_t node_count(const struct filter *filter) {
@@ -41,6 +47,7 @@ static enum filter_parsed add_node(struct filter *filter, enum filter_type type,
                                .size = 1,
                                .value_at = (uint32_t)value_at,
                                .value_len = (uint32_t)(filter->values.len - value_at)};
+    if (type == FILTER_EQUAL) filter->equated |= attribute_bit(attribute);
     if (type != FILTER_EQUAL && type != FILTER_UNDEFINED) filter->listed |= attribute_bit(attribute);
     return buf_append(&filter->nodes, &node, sizeof node) == 0 ? FILTER_PARSED : FILTER_NO_MEMORY;
 }
@@ -170,7 +177,7 @@ static enum filter_parsed parse_next(struct filter *filter, struct codec *codec,
 static void clear(struct filter *filter) {
     buf_truncate(&filter->nodes, 0);
     buf_truncate(&filter->values, 0);
-    filter->listed = 0;
+    filter->listed = filter->equated = 0;
 }
 
 enum filter_parsed filter_parse(struct filter *filter, struct codec *codec, struct str element) {
@@ -245,51 +252,40 @@ bool filter_matches(const struct filter *filter, bool (*holds)(const struct filt
     return evaluate(filter_root(filter), holds, context) == IS_TRUE;
 }
 
-// --- choosing indexes -------------------------------------------------------------------------------------
+// --- combining indexes ------------------------------------------------------------------------------------
 
-struct planner {
-    const struct filter_node *root;
-    uint32_t (*cost)(const struct filter_node *term, void *context);
-    void *context;
-    struct buf *terms;
-    bool failed;
-};
+// Testing this many candidates costs about as much as reading a further index.
+#define FEW_CANDIDATES 8
 
-// Appends the terms that cover `node` and returns their cost. An OR needs the terms of all its children, and an
-// AND only those of its cheapest child.
-static uint64_t cover(struct planner *planner, const struct filter_node *node) {
-    struct buf *terms = planner->terms;
-    size_t start = terms->len;
-    uint64_t total = FILTER_COST_NOTHING;
-    switch (node->type) {
-    case FILTER_UNDEFINED: return FILTER_COST_NOTHING;
-    case FILTER_NOT: return FILTER_COST_SCAN;
-    case FILTER_OR: FOR_CHILDREN(child, node) total += cover(planner, child); return total;
-    case FILTER_AND:
-        total = FILTER_COST_SCAN;
-        FOR_CHILDREN(child, node) {
-            size_t end = terms->len;
-            uint64_t cost = cover(planner, child);
-            size_t added = terms->len - end;
-            if (cost < total && added > 0) memmove(terms->data + start, terms->data + end, added);
-            buf_truncate(terms, cost < total ? start + added : end);
-            if (cost < total) total = cost;
-        }
-        return total;
-    default: break;
+static void narrow(const struct filter_node *node, filter_index *index, void *context, struct window *window);
+
+static void narrow_all(const struct filter_node *node, filter_index *index, void *context,
+                       struct window *window) {
+    struct window common, each;
+    window_init(&common, window->after);
+    window_close(&common);
+    FOR_CHILDREN(child, node) {
+        window_init(&each, window->after);
+        narrow(child, index, context, &each);
+        window_intersect(&common, &each);
+        if (common.until == WINDOW_END && common.count <= FEW_CANDIDATES) break;
     }
-    uint32_t offset = (uint32_t)(node - planner->root);
-    total = planner->cost(node, planner->context);
-    if (total != FILTER_COST_NOTHING && total < FILTER_COST_SCAN &&
-        buf_append(terms, &offset, sizeof offset) != 0)
-        planner->failed = true;
-    return total;
+    window_unite(window, &common);
+}
+
+static void narrow(const struct filter_node *node, filter_index *index, void *context,
+                   struct window *window) {
+    if (node->type == FILTER_UNDEFINED || window->until == window->after) return;
+    if (node->type == FILTER_AND) {
+        narrow_all(node, index, context, window);
+    } else if (node->type == FILTER_OR) {
+        FOR_CHILDREN(child, node) narrow(child, index, context, window);
+    } else if (node->type == FILTER_NOT || !index(node, window, context)) {
+        window_close(window);
+    }
 }
 // NOLINTEND(misc-no-recursion)
 
-int filter_plan(const struct filter *filter, uint32_t (*cost)(const struct filter_node *term, void *context),
-                void *context, struct buf *terms) {
-    struct planner planner = {.root = filter_root(filter), .cost = cost, .context = context, .terms = terms};
-    uint64_t total = cover(&planner, planner.root);
-    return planner.failed ? -1 : total < FILTER_COST_SCAN;
+void filter_narrow(const struct filter *filter, filter_index *index, void *context, struct window *window) {
+    narrow(filter_root(filter), index, context, window);
 }

@@ -1,9 +1,10 @@
-// Search filters (RFC 4511, section 4.5.1.7): parsing, three-valued evaluation, and the choice of indexes. There
-// is no I/O here. A parsed filter is an array of nodes in prefix order, with the root first.
+// Search filters (RFC 4511, section 4.5.1.7): parsing, three-valued evaluation, and the combination of indexes.
+// There is no I/O here. A parsed filter is an array of nodes in prefix order, with the root first.
 #pragma once
 
 #include "ldap/attributes.h"
 #include "ldap/codec.h"
+#include "ldap/window.h"
 
 #define FILTER_DEPTH_MAX 32 // levels of nesting, including the innermost term
 
@@ -53,8 +54,9 @@ struct filter_node {
 // A zeroed filter is valid. Parsing reuses its memory.
 struct filter {
     struct buf nodes, values;
-    uint64_t listed; // the attributes in terms other than equality, which need the list of all values
-    bool in_unix;    // The caller sets it before parsing, if the filter is for the entries below ou=unix.
+    uint64_t listed;  // the attributes in terms other than equality, which need the list of all values
+    uint64_t equated; // the attributes in equality terms
+    bool in_unix;     // The caller sets it before parsing, if the filter is for the entries below ou=unix.
 };
 void filter_free(struct filter *filter);
 
@@ -65,6 +67,8 @@ enum filter_parsed filter_equality(struct filter *filter, struct str attribute, 
 
 const struct filter_node *filter_root(const struct filter *filter);
 struct str filter_value(const struct filter *filter, const struct filter_node *node);
+// Returns the text with which every value that satisfies the term starts, which may be empty.
+struct str filter_prefix(const struct filter *filter, const struct filter_node *term);
 
 // A term is a node that tests an attribute. Returns whether a normalized value satisfies it.
 bool filter_term_accepts(const struct filter *filter, const struct filter_node *term, struct str value);
@@ -72,15 +76,7 @@ bool filter_term_accepts(const struct filter *filter, const struct filter_node *
 bool filter_matches(const struct filter *filter, bool (*holds)(const struct filter_node *term, void *context),
                     void *context);
 
-// The cost of finding the entries that satisfy a term.
-enum {
-    FILTER_COST_NOTHING = 0, // No entry can satisfy it.
-    FILTER_COST_LOOKUP = 1,
-    FILTER_COST_LIST = 1000,
-    FILTER_COST_SCAN = INT32_MAX, // There is no index.
-};
-// Chooses indexed terms such that every match of the filter satisfies at least one of them, and appends their
-// offsets from the root to `terms` as uint32_t. Returns 1 on success, 0 if all entries must be scanned, and -1
-// when out of memory.
-int filter_plan(const struct filter *filter, uint32_t (*cost)(const struct filter_node *term, void *context),
-                void *context, struct buf *terms);
+// Adds at least the keys of the entries that satisfy a term to the window. Returns false if the term has no index.
+typedef bool filter_index(const struct filter_node *term, struct window *window, void *context);
+// Adds at least the keys of the entries that match the filter to the window, or closes it if the indexes cannot tell.
+void filter_narrow(const struct filter *filter, filter_index *index, void *context, struct window *window);

@@ -4,23 +4,20 @@
 //
 // A search covers either those entries or their counterparts below ou=unix, so that no client finds a user twice.
 //
-// For users and groups, filter_plan chooses indexed terms, and the search visits the candidates of one term after
-// another. An entry that also satisfies an earlier term is skipped, so no set of sent entries is needed. Without
-// an index, the search scans in the order of creation.
+// Users and groups are visited in the order of their keys, and indexes only skip some of them (candidates.h).
 #include "ldap/searches.h"
 
 #include "base/log.h"
 #include "base/timing.h"
-#include "ldap/unix_subtree.h"
+#include "ldap/candidates.h"
 
 #include <endian.h>
 #include <stdlib.h>
 
-#define BATCH       32 // candidates that are read from the database at a time
 #define COOKIE_SIZE 32
 #define KEPT_BYTES  ((size_t)64 * 1024) // A larger list of members is freed when its search ends.
 
-// Cookies carry these numbers to nodes of other releases, so ou=unix itself comes last.
+// Cookies carry these numbers to nodes of other releases.
 enum stage {
     STAGE_BASE,
     STAGE_PEOPLE,
@@ -48,8 +45,7 @@ static const struct {
 
 struct search_cursor {
     uint64_t stage;
-    uint64_t term;  // an index into ldap_search.terms
-    uint64_t after; // the cursor of the store's list
+    uint64_t after; // Entries up to this key are done.
     uint64_t sent;  // entries on all pages so far
 };
 
@@ -65,8 +61,7 @@ struct ldap_search {
     uint64_t size_limit, page_end; // values of cursor.sent at which to stop, or 0
     uint64_t deadline_ms;          // or 0
     struct search_cursor cursor;
-    struct buf terms; // of the current stage, from filter_plan
-    bool planned, scans;
+    struct candidates candidates; // of the current stage
     struct member_list members;
     bool finished;
     struct ldap_response response;
@@ -84,7 +79,6 @@ void ldap_search_close(struct ldap_search *search) {
     buf_free(&search->base);
     buf_free(&search->name);
     filter_free(&search->filter);
-    buf_free(&search->terms);
     buf_free(&search->members.logins);
     buf_free(&search->matched);
     free(search);
@@ -105,10 +99,16 @@ static bool finish(struct ldap_search *search, enum ldap_code code, const char *
     return false;
 }
 
+// A cookie has four numbers: the stage, zero, `after` and `sent`. Before 0.6.0, equality terms changed the order of
+// results. The cookies of such filters have a mark in `sent`, so that each release refuses those of the other.
+static uint64_t cookie_mark(const struct ldap_search *search) {
+    return (search->filter.equated & ~ATTRIBUTE_BIT(objectClass)) != 0 ? UINT64_C(1) << 32 : 0;
+}
+
 static bool finish_page(struct ldap_search *search) {
     const struct search_cursor *cursor = &search->cursor;
-    const uint64_t fields[] = {htobe64(cursor->stage), htobe64(cursor->term), htobe64(cursor->after),
-                               htobe64(cursor->sent)};
+    const uint64_t fields[] = {htobe64(cursor->stage), 0, htobe64(cursor->after),
+                               htobe64(cursor->sent | cookie_mark(search))};
     memcpy(search->cookie_bytes, fields, COOKIE_SIZE);
     (void)finish(search, CODE_SUCCESS, NULL);
     search->cookie = (struct str){search->cookie_bytes, COOKIE_SIZE};
@@ -116,12 +116,13 @@ static bool finish_page(struct ldap_search *search) {
 }
 
 // A forged cookie can only skip entries, because every entry is checked before it is sent.
-static bool read_cookie(struct str cookie, struct search_cursor *cursor) {
+static bool read_cookie(struct ldap_search *search, struct str cookie) {
+    struct search_cursor *cursor = &search->cursor;
     uint64_t fields[COOKIE_SIZE / sizeof(uint64_t)];
     if (cookie.len != COOKIE_SIZE) return false;
     memcpy(fields, cookie.ptr, COOKIE_SIZE);
-    *cursor = (struct search_cursor){be64toh(fields[0]), be64toh(fields[1]), be64toh(fields[2]),
-                                     be64toh(fields[3])};
+    *cursor = (struct search_cursor){be64toh(fields[0]), be64toh(fields[2]),
+                                     be64toh(fields[3]) ^ cookie_mark(search)};
     return cursor->stage < STAGE_END && cursor->after <= INT64_MAX && cursor->sent <= INT32_MAX;
 }
 
@@ -154,7 +155,7 @@ static bool begin(struct ldap_search *search, struct view *view, const struct ld
     search->scope = SCOPE_BASE;
     search->cursor = (struct search_cursor){0};
     search->members.group = 0;
-    search->finished = search->planned = false;
+    search->finished = false;
     enum normalized result = locate_base(search, view, request->name);
     (void)view_allocated(view, result == NORMALIZED_NO_MEMORY);
     if (result != NORMALIZED)
@@ -175,7 +176,7 @@ static bool take_filter(struct ldap_search *search, struct view *view, enum filt
 static void start_page(struct ldap_search *search, const struct ldap_request *request) {
     if (request->search.page_size == 0) // The client gives up the search.
         (void)finish(search, CODE_SUCCESS, NULL);
-    else if (request->search.cookie.len > 0 && !read_cookie(request->search.cookie, &search->cursor))
+    else if (request->search.cookie.len > 0 && !read_cookie(search, request->search.cookie))
         (void)finish(search, CODE_UNWILLING_TO_PERFORM,
                      "the paging cookie is not valid; start the search again");
     search->page_end = search->cursor.sent + (uint64_t)request->search.page_size;
@@ -202,6 +203,7 @@ void ldap_search_start(struct ldap_search *search, struct view *view, struct cod
         search->selected |= attribute_selection(item, search->filter.in_unix);
     search->page_end = 0;
     if (search->paged) start_page(search, request);
+    candidates_reset(&search->candidates, search->cursor.after);
 }
 
 // --- the base of the search -------------------------------------------------------------------------------
@@ -252,19 +254,6 @@ static bool holds(const struct filter_node *term, void *context) {
     return entry_satisfies(candidate->view, candidate->entry, &candidate->search->filter, term);
 }
 
-static const struct filter_node *term_at(const struct ldap_search *search, uint64_t index) {
-    uint32_t offset;
-    memcpy(&offset, search->terms.data + index * sizeof offset, sizeof offset);
-    return filter_root(&search->filter) + offset;
-}
-
-static bool is_duplicate(struct candidate *candidate) {
-    const struct ldap_search *search = candidate->search;
-    for (uint64_t i = 0; search->planned && i < search->cursor.term; i++)
-        if (holds(term_at(search, i), candidate)) return true;
-    return false;
-}
-
 static bool is_spent(const struct search_step *step) {
     return step->view->failed || step->out->len > step->out_most || timing_now_us() >= step->until_us;
 }
@@ -283,8 +272,7 @@ static bool read_members(struct ldap_search *search, struct search_step *step, s
 static bool offer(struct ldap_search *search, struct search_step *step, struct entry *entry) {
     struct candidate candidate = {search, step->view, entry};
     if (!read_members(search, step, entry, search->filter.listed)) return false;
-    if (!filter_matches(&search->filter, holds, &candidate) || !entry_is_visible(step->view, entry) ||
-        is_duplicate(&candidate))
+    if (!filter_matches(&search->filter, holds, &candidate) || !entry_is_visible(step->view, entry))
         return true;
     if (search->size_limit > 0 && search->cursor.sent >= search->size_limit)
         return finish(search, CODE_SIZE_LIMIT_EXCEEDED, NULL);
@@ -296,171 +284,30 @@ static bool offer(struct ldap_search *search, struct search_step *step, struct e
     return true;
 }
 
-// --- finding candidates -----------------------------------------------------------------------------------
-
-static uint32_t cost_of(const struct filter_node *term, void *context) {
-    const struct candidate *sample = context;
-    uint64_t bit = attribute_bit(term->attribute);
-    if ((entry_attributes(sample->entry->kind) & bit) == 0) return FILTER_COST_NOTHING;
-    if (term->type != FILTER_EQUAL) return FILTER_COST_SCAN;
-    if (bit == ATTRIBUTE_BIT(objectClass))
-        return holds(term, context) ? FILTER_COST_SCAN : FILTER_COST_NOTHING;
-    if (bit & (ATTRIBUTE_BIT(uid) | ATTRIBUTE_BIT(cn) | ATTRIBUTE_BIT(mail) | ATTRIBUTE_BIT(entryUUID) |
-               ATTRIBUTE_BIT(entryDN) | UNIX_NUMBERS))
-        return FILTER_COST_LOOKUP;
-    return bit & (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf)) ? FILTER_COST_LIST : FILTER_COST_SCAN;
-}
-
-static void plan(struct ldap_search *search, struct view *view, enum dn_kind kind) {
-    const struct entry any = {.kind = kind}; // All entries of one kind have the same object classes.
-    struct candidate sample = {search, view, &any};
-    buf_truncate(&search->terms, 0);
-    // A user's own groups are the only candidates, so no index can narrow them further.
-    int indexed = view->user != NULL ? 0 : filter_plan(&search->filter, cost_of, &sample, &search->terms);
-    (void)view_allocated(view, indexed < 0);
-    search->scans = indexed != 1;
-    search->planned = true;
-}
-
-// Candidates are copied out of the store's list, because testing them runs other queries.
-struct candidates {
-    enum dn_kind kind;
-    unsigned count;
-    struct entry entries[BATCH];
-    uint64_t cursors[BATCH];
-};
-
-static bool add_account(const struct account *account, void *context) {
-    struct candidates *batch = context;
-    batch->entries[batch->count] = (struct entry){.kind = DN_USER, .account = *account};
-    batch->cursors[batch->count++] = account->created;
-    return true;
-}
-
-static bool add_member(const struct account *account, const struct membership *membership, void *context) {
-    struct candidates *batch = context;
-    (void)add_account(account, batch);
-    batch->cursors[batch->count - 1] = membership->joined;
-    return true;
-}
-
-static bool add_group(const struct group *group, void *context) {
-    struct candidates *batch = context;
-    batch->entries[batch->count] = (struct entry){.kind = DN_GROUP, .group = *group};
-    batch->cursors[batch->count++] = group->created;
-    return true;
-}
-
-static bool add_group_of(const struct group *group, const struct membership *membership, void *context) {
-    (void)membership;
-    return add_group(group, context);
-}
-
-static bool add_unix(const struct unix_entry *entry, void *context) {
-    struct candidates *batch = context;
-    batch->entries[batch->count] = (struct entry){.kind = batch->kind, .posix = *entry};
-    batch->cursors[batch->count++] = entry->position;
-    return true;
-}
-
-// Finds the only entry that can have this value of a unique attribute.
-static bool look_up(struct view *view, enum dn_kind kind, enum attribute attribute, struct str value,
-                    struct entry *entry) {
-    char fold[CHANGE_EMAIL_MAX + 1];
-    struct uuid uuid;
-    uint64_t number;
-    if (memchr(value.ptr, '\0', value.len) != NULL) return false;
-    if (attribute == ATTRIBUTE_entryDN) {
-        struct dn_target target = dn_locate(view->base, value);
-        return target.kind == kind && entry_find(view, &target, entry);
-    }
-    if (attribute == ATTRIBUTE_uid || attribute == ATTRIBUTE_cn)
-        return entry_find(view, &(struct dn_target){.kind = kind, .name = value}, entry);
-    *entry = (struct entry){.kind = kind};
-    if (attribute_bit(attribute) & UNIX_NUMBERS)
-        return text_parse_u64(value, &number) &&
-               view_found(view, store_unix_numbered(view->store, number, &entry->posix, &view->err));
-    if (attribute == ATTRIBUTE_mail)
-        return str_copy(value, fold, sizeof fold) &&
-               view_found(view, store_find_verified(view->store, fold, &entry->account, &view->err));
-    return uuid_parse(value, &uuid) &&
-           view_found(view, kind == DN_USER
-                                ? store_find_uuid(view->store, &uuid, &entry->account, NULL, &view->err)
-                                : store_group(view->store, &uuid, &entry->group, &view->err));
-}
-
-// Lists the members of the group that `dn` names, or the groups of the user.
-static void list_linked(struct view *view, enum dn_kind kind, struct str dn, uint64_t after,
-                        struct candidates *batch) {
-    struct dn_target target = dn_locate_with_aliases(view->base, dn);
-    struct entry other;
-    if (target.kind != (kind == DN_USER ? DN_GROUP : DN_USER) || !entry_find(view, &target, &other) ||
-        !entry_is_visible(view, &other))
-        return;
-    (void)view_found(view, kind == DN_USER ? store_members(view->store, &other.group.uuid, after, BATCH,
-                                                           add_member, batch, &view->err)
-                                           : store_groups_of(view->store, &other.account.uuid, after, BATCH,
-                                                             add_group_of, batch, &view->err));
-}
-
-static void fetch(const struct ldap_search *search, struct view *view, enum dn_kind kind,
-                  struct candidates *batch) {
-    uint64_t after = search->cursor.after;
-    struct unix_entry user;
-    batch->kind = kind;
-    batch->count = 0;
-    if (view->user != NULL) {
-        (void)view_found(view, store_groups_of(view->store, &view->user->uuid, after, BATCH, add_group_of,
-                                               batch, &view->err));
-        return;
-    }
-    if (search->scans && kind >= DN_UNIX) {
-        (void)view_found(view,
-                         store_unix_entries(view->store, NULL, after, BATCH, add_unix, batch, &view->err));
-        return;
-    }
-    if (search->scans) {
-        (void)view_found(view, kind == DN_USER
-                                   ? store_accounts(view->store, after, BATCH, add_account, batch, &view->err)
-                                   : store_groups(view->store, after, BATCH, add_group, batch, &view->err));
-        return;
-    }
-    const struct filter_node *term = term_at(search, search->cursor.term);
-    struct str value = filter_value(&search->filter, term);
-    if (term->attribute == ATTRIBUTE_unix_memberUid) {
-        if (unix_find_user(view, value, &user))
-            (void)view_found(
-                view, store_unix_entries(view->store, &user, after, BATCH, add_unix, batch, &view->err));
-    } else if (attribute_bit(term->attribute) & (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf))) {
-        list_linked(view, kind, value, after, batch);
-    } else if (after == 0 && look_up(view, kind, term->attribute, value, &batch->entries[0])) {
-        batch->cursors[0] = 1;
-        batch->count = 1;
-    }
-}
-
 // --- stages -----------------------------------------------------------------------------------------------
 
 // The functions that visit a stage return true once it is complete.
 static bool visit_stored(struct ldap_search *search, struct search_step *step, enum dn_kind kind) {
     struct search_cursor *cursor = &search->cursor;
-    struct candidates batch;
-    if (!search->planned) plan(search, step->view, kind);
-    uint64_t sources = search->scans ? 1 : search->terms.len / sizeof(uint32_t);
-    while (cursor->term < sources) {
-        fetch(search, step->view, kind, &batch);
-        for (unsigned i = 0; i < batch.count; i++) {
-            if (!offer(search, step, &batch.entries[i])) return false;
-            cursor->after = batch.cursors[i];
-            if (i + 1 < batch.count && is_spent(step)) return false;
+    const struct window *window = &search->candidates.window;
+    struct known_entry known;
+    known.key = 0;
+    do {
+        if (cursor->after == window->until)
+            candidates_advance(&search->candidates, step->view, &search->filter, kind, &known);
+        for (unsigned i = 0; i < window->count; i++) {
+            uint64_t key = window->keys[i];
+            if (key <= cursor->after) continue;
+            // A cookie must not contain the key of an earlier candidate, which may be hidden from the client.
+            cursor->after = key - 1;
+            if (candidate_load(step->view, kind, key, &known) && !offer(search, step, &known.entry))
+                return false;
+            cursor->after = key;
+            if (i + 1 < window->count && is_spent(step)) return false;
         }
-        if (batch.count < BATCH) {
-            cursor->term++;
-            cursor->after = 0;
-        }
-        if (cursor->term < sources && is_spent(step)) return false;
-    }
-    return true;
+        cursor->after = window->until;
+    } while (window->until != WINDOW_END && !is_spent(step));
+    return window->until == WINDOW_END;
 }
 
 static bool visit(struct ldap_search *search, struct search_step *step, enum stage stage) {
@@ -486,7 +333,7 @@ const struct ldap_response *ldap_search_step(struct ldap_search *search, struct 
         (void)finish(search, CODE_TIME_LIMIT_EXCEEDED, NULL);
     while (!search->finished && !step->view->failed && visit(search, step, (enum stage)cursor->stage)) {
         *cursor = (struct search_cursor){.stage = cursor->stage + 1, .sent = cursor->sent};
-        search->planned = false;
+        candidates_reset(&search->candidates, 0);
         if (cursor->stage == STAGE_END) (void)finish(search, CODE_SUCCESS, NULL);
     }
     return outcome(search, step->view);

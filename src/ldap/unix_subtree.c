@@ -31,21 +31,6 @@ bool unix_has_member(struct view *view, const struct unix_entry *group, struct s
     return view_found(view, store_is_member(view->store, &group->owner, &account, &view->err));
 }
 
-static bool on_member(const struct unix_entry *user, void *context) {
-    struct member_reader *reader = context;
-    reader->list->after = user->position;
-    if (sees_user(reader->view, user))
-        (void)view_allocated(reader->view, buf_printf(&reader->list->logins, "%s\n", user->fields.name));
-    return !reader->view->failed;
-}
-
-int unix_read_members(struct view *view, const struct unix_entry *group, struct member_list *list,
-                      unsigned limit) {
-    if (!group->fields.is_group) return 0;
-    return store_unix_entries(view->store, group, list->after, limit, on_member,
-                              &(struct member_reader){view, list}, &view->err);
-}
-
 // Leaves out colons and control characters, which would break a line in the format of /etc/passwd.
 static int write_gecos(const char *name, struct buf *out) {
     int rc = 0;

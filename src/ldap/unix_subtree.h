@@ -17,9 +17,6 @@ bool unix_entry_is_visible(struct view *view, const struct entry *entry);
 // Finds the user with this Unix name. Returns false unless the client may see the user.
 bool unix_find_user(struct view *view, struct str name, struct unix_entry *user);
 bool unix_has_member(struct view *view, const struct unix_entry *group, struct str name);
-// Reads up to `limit` further members into `list`. Returns how many it has examined.
-int unix_read_members(struct view *view, const struct unix_entry *group, struct member_list *list,
-                      unsigned limit);
 // Appends the values of one of the attributes above, separated by newlines. memberUid needs entry->members.
 void unix_write_values(struct view *view, const struct entry *entry, enum attribute attribute,
                        struct buf *out);

@@ -5,6 +5,7 @@
 #include "store/damage_private.h"
 #include "store/directory/cache.h"
 #include "store/directory/directory.h"
+#include "store/directory/index_lists.h"
 #include "store/disk.h"
 #include "store/files/file_bytes.h"
 #include "store/files/file_unlink.h"
@@ -84,6 +85,8 @@ int fold_owner(struct store *store, const char *fold, uint64_t *created, struct 
 // `created` of the one row that a statement finds by a uuid. 1, 0, -1.
 int uuid_owner(struct store *store, enum statement which, const struct uuid *uuid, uint64_t *created,
                struct err *err);
+// Calls `each` with the first column of each row, as the lists of index_lists.h do, and ends the run.
+int give_keys(struct row row, key_callback *each, void *context, struct err *err);
 // All rows of a list of accounts.
 int give_accounts(struct row *row, bool (*each)(const struct account *account, void *context), void *context,
                   struct err *err);

@@ -209,8 +209,7 @@ static const struct {
      "  tokenize=\"ascii tokenchars '!\"\"#$%&''()*+,-./:;<=>?@[\\]^_`{|}~'\","
      "  prefix='1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16');"
      // Of as many parts one is made, four times as many as usual: less is written again.
-     "INSERT INTO found (found, rank) VALUES ('automerge', 16);",
-     search_fill},
+     "INSERT INTO found (found, rank) VALUES ('automerge', 16);"},
     {6, SIGNIN_MIGRATION},
     // Stored room messages (messages.h, rooms.h).
     {7,
@@ -348,15 +347,12 @@ static const struct {
     {16, SITE_PASSWORDS_MIGRATION},
     // Indexes the accounts with half-width or full-width forms again, because search_fold replaces those. The digest
     // does not cover the words of the index, so this needs no batch level.
-    {17,
-     "DELETE FROM found WHERE rowid IN "
-     "(SELECT created FROM accounts WHERE fold || name GLOB '*[\uff01-\uffee]*');",
-     search_fill},
+    {17, "DELETE FROM found WHERE rowid IN "
+         "(SELECT created FROM accounts WHERE fold || name GLOB '*[\uff01-\uffee]*');"},
     // Batch level 15 changes no table. This version keeps nodes without that level from joining.
     // It also indexes the names with a curly apostrophe again.
     {18,
-     "DELETE FROM found WHERE rowid IN (SELECT created FROM accounts WHERE instr(fold || name, '\u2019'));",
-     search_fill},
+     "DELETE FROM found WHERE rowid IN (SELECT created FROM accounts WHERE instr(fold || name, '\u2019'));"},
     // The state behind batch level 16.
     {19, MODERATION_MIGRATION},
     {20, "CREATE INDEX accounts_disabled ON accounts (disabled) WHERE disabled;"},
@@ -393,6 +389,8 @@ static const struct {
     {30, TEMPORARY_ROOMS_MIGRATION},
     // The state behind batch level 28.
     {31, DELETED_ACCOUNTS_MIGRATION},
+    // The indexes of LDAP searches. search_fill reads today's tables, so it also runs here for versions 5, 17 and 18.
+    {32, INDEX_LISTS_MIGRATION, search_fill},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

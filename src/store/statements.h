@@ -6,6 +6,7 @@
 #include "store/directory/attributes_sql.h"
 #include "store/directory/erasure_sql.h"
 #include "store/directory/groups_sql.h"
+#include "store/directory/index_lists_sql.h"
 #include "store/directory/last_active_sql.h"
 #include "store/directory/privacy_sql.h"
 #include "store/directory/unix_sql.h"
@@ -88,6 +89,7 @@ enum {
     ERASURE_STATEMENTS(X)                                                                                    \
     FILE_STATEMENTS(X)                                                                                       \
     GROUP_STATEMENTS(X)                                                                                      \
+    INDEX_LIST_STATEMENTS(X)                                                                                 \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
     FOLLOW_STATEMENTS(X)                                                                                     \

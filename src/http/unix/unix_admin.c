@@ -208,7 +208,7 @@ static bool list_entry(const struct unix_entry *entry, void *context) {
     json_begin_object(&page->json, NULL);
     unix_write(&page->json, entry);
     json_end_object(&page->json);
-    page->last = entry->position;
+    page->last = entry->fields.number;
     return true;
 }
 
@@ -217,7 +217,7 @@ bool unix_list_entries(struct store *store, struct unix_selector selector, struc
     struct unix_entry selected = {0}, entry;
     bool all = selector.user.ptr == NULL && selector.group.ptr == NULL;
     if (!all && !find_owner(store, selector, &selected, refusal)) return false;
-    int count = all ? store_unix_entries(store, NULL, page->last, page->limit, list_entry, page, NULL)
+    int count = all ? store_unix_entries(store, page->last, page->limit, list_entry, page, NULL)
                     : store_unix_of(store, &selected.owner, &entry, NULL);
     // An imported account can have the UUID of a group.
     if (!all && count == 1 && entry.fields.is_group == selected.fields.is_group)

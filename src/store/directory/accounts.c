@@ -47,6 +47,21 @@ int store_find_uuid(struct store *store, const struct uuid *uuid, struct account
     return take_account(&row, account, credential, NULL, err);
 }
 
+// Reading one column and then the cache costs a third as much as reading the whole account.
+static bool find_cached_at(struct store *store, uint64_t key, struct account *account) {
+    char fold[sizeof((struct holding *)0)->fold];
+    struct row row = ROW_BEGIN(store, STATEMENT_FOLD_AT, AS_NATURAL(key));
+    bool has_fold = row_next(&row, NULL) == 1 && row_text(&row, 0, fold, sizeof fold);
+    row_end(&row);
+    return has_fold && cache_find(store->cache, fold, account) && account->created == key;
+}
+
+int store_account_at(struct store *store, uint64_t key, struct account *account, struct err *err) {
+    if (store->cache && !store->writer && find_cached_at(store, key, account)) return 1;
+    struct row row = ROW_BEGIN(store, STATEMENT_ACCOUNT_AT, AS_NATURAL(key));
+    return take_account(&row, account, NULL, NULL, err);
+}
+
 int holding_find(struct store *store, const struct uuid *uuid, struct holding *holding, struct err *err) {
     struct row row = ROW_BEGIN(store, STATEMENT_FIND_UUID, AS_ID(uuid));
     return take_account(&row, &holding->account, &holding->credential, holding->fold, err);

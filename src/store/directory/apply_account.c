@@ -231,7 +231,7 @@ static int modify_account(struct store *store, const struct change *change, cons
         attributes_write(store, account->created, before->attributes, account->attributes, err) != 0)
         return -1;
     if ((change->sets & (CHANGE_SETS_LOGIN | CHANGE_SETS_NAME)) == 0 &&
-        strcmp(before->name, account->name) == 0)
+        strcmp(before->name, account->name) == 0 && strcmp(before->attributes, account->attributes) == 0)
         return 0;
     return search_change(store, account,
                          change->sets & CHANGE_SETS_LOGIN ? change->login.fold : holding->fold, err);

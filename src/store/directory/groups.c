@@ -44,6 +44,11 @@ int store_group_named(struct store *store, const char *fold, struct group *group
     return take_group(&row, group, err);
 }
 
+int store_group_at(struct store *store, uint64_t key, struct group *group, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_GROUP_AT, AS_NATURAL(key));
+    return take_group(&row, group, err);
+}
+
 int store_group_or_general(struct store *store, const struct uuid *uuid, struct group *group,
                            struct err *err) {
     if (!room_is_general(uuid)) return store_group(store, uuid, group, err);

@@ -3,6 +3,9 @@
 //   "Jürgen Meyer-Schmidt", "JSchmidt" ──► jschmidt jurgen meyer-schmidt schmidt ──► table `found`
 //   table `found` ──"schm"*──► accounts
 //
+// LDAP also searches the attributes, such as a stored last name. Their further words are indexed after ATTRIBUTE_MARK,
+// so that other searches do not find them.
+//
 // This file derives the words from the account. SQLite's full-text search splits them at spaces and has
 // prefix indexes for up to SEARCH_LETTERS letters, so the time for a page does not depend on the number of
 // accounts.
@@ -24,6 +27,9 @@
 #define SEARCH_LATE 512u
 // The members of a room up to this size are scanned, because the index may find many more accounts.
 #define SCANNED_MEMBERS_MAX 200u
+
+// This is a no-break space, which no folded text contains.
+#define ATTRIBUTE_MARK "\xc2\xa0"
 
 static uint64_t found_until(uint64_t clock) {
     return clock - clock % SEARCH_LATE;
@@ -158,13 +164,27 @@ static int write_words(struct str fold, struct str name, struct buf *out) {
     return rc;
 }
 
+// Writes everything that the index has for an account. `attributes` is a list (wire/user_attributes.h).
+static int write_indexed_words(struct str fold, struct str name, struct str attributes, struct buf *out) {
+    struct buf plain = {0};
+    struct str rest, word;
+    int rc = write_words(fold, name, out);
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT && attributes.len > 0; each++)
+        rc |= search_fold(user_list_get(attributes, each), &plain) | buf_append(&plain, " ", 1);
+    for (rest = buf_str(&plain); rc == 0 && search_next_word(&rest, &word);)
+        if (!one_begins(buf_str(out), word))
+            rc = buf_append_text(out, ATTRIBUTE_MARK) | buf_append_str(out, word) | buf_append(out, " ", 1);
+    buf_free(&plain);
+    return rc;
+}
+
 // --- the index table ---------------------------------------------------------------------------------------
 
 int search_change(struct store *store, const struct account *account, const char *fold, struct err *err) {
     struct buf words = {0};
     int rc = 0;
     if (account->created > found_until(store->meta.clock)) return 0;
-    if (write_words(str_of(fold), str_of(account->name), &words) != 0) {
+    if (write_indexed_words(str_of(fold), str_of(account->name), str_of(account->attributes), &words) != 0) {
         rc = err_set(err, ERR_MEMORY, "out of memory");
     } else {
         rc = STORE_RUN(store, STATEMENT_SEARCH_CHANGE, err, AS_NATURAL(account->created),
@@ -181,17 +201,19 @@ int search_drop(struct store *store, uint64_t created, struct err *err) {
 
 static int fill_one(struct row *from, sqlite3_stmt *insert, struct buf *words, struct err *err) {
     struct row to = {.store = from->store, .statement = insert};
-    struct str fold, name;
-    if (!row_str(from, 1, &fold) || !row_str(from, 2, &name)) return row_damaged(from, err);
+    struct str fold, name, attributes;
+    if (!row_str(from, 1, &fold) || !row_str(from, 2, &name) || !row_str(from, 3, &attributes))
+        return row_damaged(from, err);
     buf_truncate(words, 0);
-    if (write_words(fold, name, words) != 0) return err_set(err, ERR_MEMORY, "out of memory");
+    if (write_indexed_words(fold, name, attributes, words) != 0)
+        return err_set(err, ERR_MEMORY, "out of memory");
     ROW_BIND(&to, AS_NUMBER(row_number(from, 0)), AS_STR(buf_str(words)));
     return row_run(&to, err);
 }
 
 #define ACCOUNTS_WHERE(condition)                                                                            \
-    "SELECT created, fold, name FROM accounts WHERE created > ?1 AND created <= ?2 " condition               \
-    " ORDER BY created"
+    "SELECT created, fold, name, " ATTRIBUTES_OF_ACCOUNT                                                     \
+    " FROM accounts WHERE created > ?1 AND created <= ?2 " condition " ORDER BY created"
 
 // Adds the accounts that `query` selects among those created at database revisions in (after, until] to the search
 // index. It prepares its own SQL statements, because a schema migration calls it before the store's statements are
@@ -264,12 +286,14 @@ struct question {
     int rc;
 };
 
-static int question_read(struct question *question, struct str begins) {
-    struct str rest;
-    if (search_fold(begins, &question->plain) != 0) return -1;
-    rest = buf_str(&question->plain);
+static void question_split(struct question *question, struct str rest) {
     while (question->count < SEARCH_WORDS && search_next_word(&rest, &question->words[question->count]))
         question->count++;
+}
+
+static int question_read(struct question *question, struct str begins) {
+    if (search_fold(begins, &question->plain) != 0) return -1;
+    question_split(question, buf_str(&question->plain));
     return 0;
 }
 
@@ -281,16 +305,20 @@ static int question_read_email(struct question *question, struct str begins) {
     return fold_case_and_width(word, &question->email);
 }
 
-// Builds the full-text query: "anna schm" becomes "anna"* "schm"*.
-static int question_write(const struct question *question, struct buf *out) {
+static int write_prefix_term(const char *before, struct str word, struct buf *out) {
+    int rc = buf_append_text(out, before);
+    for (size_t at = 0; at < word.len && rc == 0; at++)
+        rc = word.ptr[at] == '"' ? buf_append_text(out, "\"\"") : buf_append(out, word.ptr + at, 1);
+    return rc | buf_append_text(out, "\"*");
+}
+
+// Builds the full-text query: "anna schm" becomes ("anna"*) AND ("schm"*).
+static int question_write(const struct question *question, bool with_attributes, struct buf *out) {
     int rc = 0;
-    for (unsigned i = 0; i < question->count && rc == 0; i++) {
-        struct str word = question->words[i];
-        rc = buf_append(out, "\"", 1);
-        for (size_t at = 0; at < word.len && rc == 0; at++)
-            rc = buf_append(out, "\"\"", word.ptr[at] == '"' ? 2 : 0) |
-                 buf_append(out, word.ptr + at, word.ptr[at] != '"');
-        rc |= buf_append_text(out, "\"* ");
+    for (unsigned i = 0; i < question->count; i++) {
+        rc |= write_prefix_term(i == 0 ? "(\"" : " AND (\"", question->words[i], out);
+        if (with_attributes) rc |= write_prefix_term(" OR \"" ATTRIBUTE_MARK, question->words[i], out);
+        rc |= buf_append_text(out, ")");
     }
     return rc;
 }
@@ -313,12 +341,16 @@ static bool email_fits(struct question *question, const struct account *account)
     return fits;
 }
 
+static bool words_fit(const struct question *question, struct str words) {
+    unsigned fitting = 0;
+    while (fitting < question->count && one_begins(words, question->words[fitting])) fitting++;
+    return fitting == question->count;
+}
+
 static bool account_fits(struct question *question, const struct account *account) {
     struct buf words = {0};
-    bool fits = true;
     question->rc = write_words(str_of(account->login), str_of(account->name), &words);
-    for (unsigned i = 0; i < question->count && question->rc == 0 && fits; i++)
-        fits = one_begins(buf_str(&words), question->words[i]);
+    bool fits = question->rc != 0 || words_fit(question, buf_str(&words));
     buf_free(&words);
     return fits || email_fits(question, account);
 }
@@ -387,7 +419,7 @@ static int search(struct store *store, struct question *question, struct str beg
     bool scans = room != NULL && room->number != ROOM_GENERAL && room->members <= SCANNED_MEMBERS_MAX;
     int count = 0;
     if (!text_is_utf8(begins)) return 0;
-    if (question_read(question, begins) != 0 || question_write(question, &match) != 0 ||
+    if (question_read(question, begins) != 0 || question_write(question, false, &match) != 0 ||
         (with_email && question_read_email(question, begins) != 0))
         count = err_set(err, ERR_MEMORY, "out of memory");
     else if (question->count > 0 && question->left > 0)
@@ -422,4 +454,77 @@ int store_search_members(struct store *store, const struct room_view *room, stru
                                 .last = after,
                                 .left = limit};
     return search(store, &question, begins, false, err);
+}
+
+// --- candidates for LDAP -----------------------------------------------------------------------------------
+
+// In a longer name, a further mark can come before the marks at the end of this text, so they are no prefix of it.
+static struct str without_final_marks(struct str text) {
+    size_t end = 0;
+    for (size_t at = 0; at < text.len;) {
+        struct glyph glyph = glyph_next((struct str){text.ptr + at, text.len - at});
+        at += glyph.len;
+        if (!glyph_is_reordered(glyph.character)) end = at;
+    }
+    return (struct str){text.ptr, end};
+}
+
+struct key_reader {
+    key_callback *each;
+    void *context;
+    uint64_t last;
+    bool stopped;
+};
+
+static bool give_key(uint64_t key, void *context) {
+    struct key_reader *reader = context;
+    reader->last = key;
+    reader->stopped = !reader->each(key, reader->context);
+    return !reader->stopped;
+}
+
+static int give_unindexed(struct store *store, const struct question *question, struct key_reader *reader,
+                          struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_UNINDEXED_NAMES, AS_NATURAL(reader->last));
+    struct buf words = {0};
+    int more = 0;
+    for (struct str names; !reader->stopped && more >= 0 && (more = row_next(&row, err)) == 1;) {
+        buf_truncate(&words, 0);
+        if (!row_str(&row, 1, &names))
+            more = row_damaged(&row, err);
+        else if (search_fold(names, &words) != 0)
+            more = err_set(err, ERR_MEMORY, "out of memory");
+        else if (words_fit(question, buf_str(&words)))
+            (void)give_key(row_natural(&row, 0), reader);
+    }
+    row_end(&row);
+    buf_free(&words);
+    return more < 0 ? -1 : 0;
+}
+
+// Like `find`, this reads the database revision first.
+static int find_keys(struct store *store, const struct question *question, struct str match,
+                     struct key_reader *reader, struct err *err) {
+    struct store_meta meta;
+    if (meta_read(store, &meta, err) != 0 ||
+        give_keys(ROW_BEGIN(store, STATEMENT_KEYS_BY_NAME, AS_STR(match), AS_NATURAL(reader->last)), give_key,
+                  reader, err) < 0)
+        return -1;
+    if (reader->last < found_until(meta.clock)) reader->last = found_until(meta.clock);
+    return give_unindexed(store, question, reader, err) == 0 ? 1 : -1;
+}
+
+int store_keys_by_name(struct store *store, struct str prefix, uint64_t after, key_callback *each,
+                       void *context, struct err *err) {
+    struct question question = {0};
+    struct buf match = {0};
+    int rc = search_fold(prefix, &question.plain);
+    question_split(&question, without_final_marks(buf_str(&question.plain)));
+    if (rc != 0 || question_write(&question, true, &match) != 0)
+        rc = err_set(err, ERR_MEMORY, "out of memory");
+    else if (question.count > 0)
+        rc = find_keys(store, &question, buf_str(&match), &(struct key_reader){each, context, after}, err);
+    buf_free(&question.plain);
+    buf_free(&match);
+    return rc;
 }

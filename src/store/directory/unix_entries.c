@@ -8,15 +8,14 @@ static int next_entry(struct row *row, struct unix_entry *entry, struct err *err
     int found = row_next(row, err);
     if (found != 1) return found;
     *entry = (struct unix_entry){
-        .position = row_natural(row, 0),
-        .holder = row_natural(row, 1),
-        .fields = {.is_group = row_number(row, 3) != 0, .number = (uint32_t)row_natural(row, 4)},
-        .disabled = row_number(row, 10) != 0};
-    bool whole = row_id(row, 2, &entry->owner) && row_text(row, 5, fields->name, sizeof fields->name) &&
-                 row_text(row, 6, fields->home, sizeof fields->home) &&
-                 row_text(row, 7, fields->shell, sizeof fields->shell) &&
-                 row_text(row, 8, entry->label, sizeof entry->label) &&
-                 row_text(row, 9, entry->full_name, sizeof entry->full_name);
+        .holder = row_natural(row, 0),
+        .fields = {.is_group = row_number(row, 2) != 0, .number = (uint32_t)row_natural(row, 3)},
+        .disabled = row_number(row, 9) != 0};
+    bool whole = row_id(row, 1, &entry->owner) && row_text(row, 4, fields->name, sizeof fields->name) &&
+                 row_text(row, 5, fields->home, sizeof fields->home) &&
+                 row_text(row, 6, fields->shell, sizeof fields->shell) &&
+                 row_text(row, 7, entry->label, sizeof entry->label) &&
+                 row_text(row, 8, entry->full_name, sizeof entry->full_name);
     return whole ? 1 : row_damaged(row, err);
 }
 
@@ -66,13 +65,10 @@ int store_unix_is_recorded(struct store *store, const struct unix_entry *entry, 
     return row_exists(&row, err);
 }
 
-int store_unix_entries(struct store *store, const struct unix_entry *of, uint64_t after, unsigned limit,
+int store_unix_entries(struct store *store, uint64_t after, unsigned limit,
                        bool (*each)(const struct unix_entry *entry, void *context), void *context,
                        struct err *err) {
-    enum statement which = STATEMENT_UNIX_ENTRIES;
-    if (of != NULL) which = of->fields.is_group ? STATEMENT_UNIX_MEMBERS : STATEMENT_UNIX_GROUPS_OF;
-    struct row row = ROW_BEGIN(store, which, AS_NATURAL(of != NULL ? of->holder : 0), AS_NATURAL(after),
-                               AS_NATURAL(limit));
+    struct row row = ROW_BEGIN(store, STATEMENT_UNIX_ENTRIES, AS_NATURAL(after), AS_NATURAL(limit));
     struct unix_entry entry;
     int count = 0, more;
     while ((more = next_entry(&row, &entry, err)) == 1) {

@@ -13,7 +13,6 @@
 struct unix_entry {
     struct uuid owner;
     struct unix_fields fields;
-    uint64_t position; // the cursor of the list that returned the entry
     // The remaining fields describe the owner. They are zero unless the entry is active.
     uint64_t holder;                 // its `created`
     char label[LOGIN_MAX_BYTES + 1]; // its login, or the group's name
@@ -34,9 +33,8 @@ int store_unix_at(struct store *store, uint64_t revision, struct unix_entry *ent
 // Returns 1 if the owner has or had an entry with the same name, number and home, 0 if not, and -1 on error.
 int store_unix_is_recorded(struct store *store, const struct unix_entry *entry, struct err *err);
 
-// Lists active entries: all of them by number if `of` is NULL, and otherwise a group's members or an account's groups.
-// A member has only its position, holder, owner, Unix name and `disabled`.
-int store_unix_entries(struct store *store, const struct unix_entry *of, uint64_t after, unsigned limit,
+// Lists the active entries with a number above `after`, by number.
+int store_unix_entries(struct store *store, uint64_t after, unsigned limit,
                        bool (*each)(const struct unix_entry *entry, void *context), void *context,
                        struct err *err);
 // Like store_members, for the members who have no entry.

@@ -26,15 +26,12 @@
 
 #define UNIX_DIGEST_QUERIES "SELECT * FROM unix_entries ORDER BY revision", "SELECT * FROM unix_numbering"
 
-#define UNIX_SELECT(position, tables)                                                                        \
-    "SELECT " position                                                                                       \
-    ", holder, owner, is_group, number, u.name, home, shell, coalesce(a.login, g.name, ''), "                \
-    "ifnull(a.name, ''), a.disabled FROM " tables " LEFT JOIN accounts a ON a.created = holder "             \
+#define UNIX_ROW                                                                                             \
+    "SELECT holder, owner, is_group, number, u.name, home, shell, coalesce(a.login, g.name, ''), "           \
+    "ifnull(a.name, ''), a.disabled FROM unix_entries u LEFT JOIN accounts a ON a.created = holder "         \
     "LEFT JOIN groups g ON g.created = holder WHERE "
-#define UNIX_ROW       UNIX_SELECT("number", "unix_entries u")
-#define UNIX_ACTIVE    UNIX_ROW "+holder NOT NULL AND "
-#define UNIX_LATEST    " ORDER BY holder IS NULL, retired, revision DESC LIMIT 1"
-#define UNIX_GROUP_ROW UNIX_SELECT("grp", "membership CROSS JOIN unix_entries u ON holder = grp")
+#define UNIX_ACTIVE UNIX_ROW "+holder NOT NULL AND "
+#define UNIX_LATEST " ORDER BY holder IS NULL, retired, revision DESC LIMIT 1"
 #define UNIX_FIRST_FREE                                                                                      \
     "WITH RECURSIVE tried (n) AS (SELECT next FROM unix_numbering UNION ALL SELECT n + 1 FROM tried "        \
     "WHERE EXISTS (SELECT 1 FROM unix_entries WHERE number = n)) SELECT max(n) FROM tried"
@@ -50,14 +47,7 @@
     X(UNIX_LATEST_AT_HOME, true, UNIX_ROW "home = ?1" UNIX_LATEST)                                           \
     X(UNIX_RECORDED, true,                                                                                   \
       "SELECT 1 FROM unix_entries WHERE owner = ?1 AND number = ?2 AND name = ?3 AND home = ?4")             \
-    X(UNIX_ENTRIES, true, UNIX_ACTIVE "number > ?2 ORDER BY number LIMIT ?3")                                \
-    /* This reads only indexes, because the rows of 20,000 users exceed a reader's page cache. */            \
-    X(UNIX_MEMBERS, true,                                                                                    \
-      "SELECT joined, holder, owner, 0, 0, name, '', '', '', '', EXISTS (SELECT 1 FROM accounts "            \
-      "INDEXED BY accounts_disabled WHERE disabled AND disabled = 1 AND created = holder) "                  \
-      "FROM membership CROSS JOIN unix_entries INDEXED BY unix_member ON holder = account "                  \
-      "WHERE grp = ?1 AND joined > ?2 ORDER BY joined LIMIT ?3")                                             \
-    X(UNIX_GROUPS_OF, true, UNIX_GROUP_ROW "account = ?1 AND grp > ?2 ORDER BY grp LIMIT ?3")                \
+    X(UNIX_ENTRIES, true, UNIX_ACTIVE "number > ?1 ORDER BY number LIMIT ?2")                                \
     X(UNIX_MISSING, true,                                                                                    \
       "SELECT " ACCOUNT_COLUMNS                                                                              \
       "secret_hash IS NOT NULL, joined, muted, moderator, restarted FROM membership "                        \

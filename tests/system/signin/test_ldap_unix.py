@@ -60,7 +60,7 @@ def test_a_host_finds_admitted_users_and_their_groups_by_name_number_and_member(
             "(objectClass=posixAccount)": "alee bob", "(objectClass=posixGroup)": "ops alee bob devs",
             "(&(uidNumber=20001)(objectClass=posixAccount)(uid=*)(&(uidNumber=*)(!(uidNumber=0))))": "bob",
             "(&(gidNumber=20001)(objectClass=posixGroup))": "bob", "(|(cn=devs)(gidNumber=20003))": "devs",
-            "(&(memberuid=alee)(objectClass=posixGroup)(cn=*)(!(gidNumber=0)))": "devs ops", "(memberUid=*)": "ops devs",
+            "(&(memberuid=alee)(objectClass=posixGroup)(cn=*)(!(gidNumber=0)))": "ops devs", "(memberUid=*)": "ops devs",
             "(&(cn=ops)(memberUid=bob))": "", "(memberUid=b*)": "devs", "(memberUid>=b)": "devs", "(gidNumber<=10000)": "ops",
             "(sshPublicKey=*)": "alee", "(|(uid=ann)(uid=dora)(uid=devs)(uidNumber=3000)(memberUid=devs)(uid=))": "",
             "(|(cn=carl)(gidNumber=20002)(memberUid=carl)(uidNumber=x)(uidNumber=4294987296))": ""}.items():

@@ -1,1 +1,3 @@
-test('ldap stale_hosts', executable('ldap_stale_hosts', 'stale_hosts.c', dependencies: [ldap, cmocka]), suite: 'unit')
+foreach name : ['candidates', 'stale_hosts']
+  test('ldap ' + name, executable('ldap_' + name, name + '.c', dependencies: [ldap, cmocka]), suite: 'unit', timeout: 120)
+endforeach

@@ -52,6 +52,36 @@ static void both_apostrophes_match_also_in_the_index_of_schema_17(void **state) 
     assert_int_equal(count_found(place->store, "o’b"), 2);
 }
 
+static bool accept_key(uint64_t key, void *count) {
+    (void)key;
+    ++*(int *)count;
+    return true;
+}
+
+static int count_keys(struct store *store, const char *prefix) {
+    int count = 0;
+    assert_int_equal(store_keys_by_name(store, str_of(prefix), 0, accept_key, &count, NULL), 1);
+    return count;
+}
+
+static void a_migration_indexes_a_last_name_outside_the_full_name(void **state) {
+    struct place *place = *state;
+    struct change create = change_creating("nora", 1);
+    create.attributes = STR("last_name=van der Veen\n");
+    assert_true(str_copy(STR("Nora"), create.name, sizeof create.name));
+    assert_done(place->store, &create, NULL);
+    grow_old(place->store);
+    const char *sql =
+        "INSERT OR REPLACE INTO found (rowid, words) VALUES (1, 'nora '); PRAGMA user_version = 31";
+    assert_int_equal(store_exec(place->store, sql, NULL), 0);
+    assert_int_equal(count_keys(place->store, "van der V"), 0);
+    undo_migrations_after_31(place->store);
+    place_reopen(place);
+    assert_int_equal(count_keys(place->store, "van der V"), 1);
+    assert_int_equal(count_found(place->store, "veen"), 0);
+    assert_int_equal(count_found(place->store, "nora"), 1);
+}
+
 static void a_full_width_query_finds_an_email_address(void **state) {
     struct place *place = *state;
     struct change change = change_of(CHANGE_MODIFY, 1);
@@ -66,6 +96,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         STORY(a_migration_renews_the_words_of_indexed_accounts),
         STORY(both_apostrophes_match_also_in_the_index_of_schema_17),
+        STORY(a_migration_indexes_a_last_name_outside_the_full_name),
         STORY(a_full_width_query_finds_an_email_address),
     };
     return cmocka_run_group_tests_name("account_search", tests, NULL, NULL);

@@ -13,7 +13,12 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_31(struct store *store) {
+    assert_int_equal(store_exec(store, "DROP INDEX membership_account", NULL), 0);
+}
+
 static inline void undo_migrations_after_30(struct store *store) {
+    undo_migrations_after_31(store);
     const char *of_deleted_accounts = "DROP TABLE deleted_accounts; DROP INDEX former_logins_uuid;"
                                       "ALTER TABLE former_logins DROP COLUMN reserved";
     assert_int_equal(store_exec(store, of_deleted_accounts, NULL), 0);

@@ -1,4 +1,4 @@
-// Disabling and deleting an account must not scan tables that grow with the organization.
+// LDAP searches, and disabling and deleting an account, must not scan tables that grow with the organization.
 #include "chat.h"
 #include "signin_changes.h"
 
@@ -11,7 +11,7 @@ static bool is_small(const char *source) {
     return false;
 }
 
-static void assert_no_scan(struct store *store, const char *sql) {
+static void assert_no_scan(struct store *store, const char *sql, bool may_sort) {
     sqlite3_stmt *plan;
     bool scans = false;
     char *explain = sqlite3_mprintf("EXPLAIN QUERY PLAN %s", sql);
@@ -19,10 +19,11 @@ static void assert_no_scan(struct store *store, const char *sql) {
     while (sqlite3_step(plan) == SQLITE_ROW) {
         const char *step = (const char *)sqlite3_column_text(plan, 3);
         scans |= strncmp(step, "SCAN ", 5) == 0 && !is_small(step + 5);
+        scans |= !may_sort && strstr(step, "TEMP B-TREE") != NULL;
     }
     sqlite3_finalize(plan);
     sqlite3_free(explain);
-    if (scans) fail_msg("this statement scans a table: %s", sql);
+    if (scans) fail_msg("this statement scans or sorts a table: %s", sql);
 }
 
 // Returns whether the statement has run since the last call.
@@ -49,10 +50,25 @@ static void disabling_and_deleting_a_user_uses_indexes(void **state) {
         done(store, changes[i]);
     }
     for (unsigned i = 0; i < STATEMENT_END; i++)
-        if (has_run(store->statements[i])) assert_no_scan(store, sqlite3_sql(store->statements[i]));
+        if (has_run(store->statements[i])) assert_no_scan(store, sqlite3_sql(store->statements[i]), true);
+}
+
+// A search reads only the first rows of these lists, so sorting them would cost as much as a scan.
+static void lists_of_keys_and_members_come_from_an_index_in_order(void **state) {
+    static const enum statement lists[] = {
+        STATEMENT_KEYS_ACCOUNTS,     STATEMENT_KEYS_GROUPS,      STATEMENT_KEYS_UNIX,
+        STATEMENT_KEYS_MEMBERS,      STATEMENT_KEYS_GROUPS_OF,   STATEMENT_PREFIX_EMAIL,
+        STATEMENT_PREFIX_GROUP_NAME, STATEMENT_PREFIX_UNIX_NAME, STATEMENT_MEMBER_LOGINS,
+        STATEMENT_MEMBER_UNIX_NAMES, STATEMENT_UNINDEXED_NAMES};
+    struct store *store = store_of(state);
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        assert_int_equal(statement_prepare(store, lists[i]), SQLITE_OK);
+        assert_no_scan(store, sqlite3_sql(store->statements[lists[i]]), false);
+    }
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {CHAT_TEST(disabling_and_deleting_a_user_uses_indexes)};
+    const struct CMUnitTest tests[] = {CHAT_TEST(disabling_and_deleting_a_user_uses_indexes),
+                                       CHAT_TEST(lists_of_keys_and_members_come_from_an_index_in_order)};
     return cmocka_run_group_tests_name("query_plans", tests, NULL, NULL);
 }

@@ -1,0 +1,181 @@
+"""Indexes change neither the entries that an LDAP search returns nor their order. A filter that is negated twice uses none."""
+
+from contextlib import closing
+
+import pytest
+from herald_harness import Http, Server
+from herald_harness.dice import new_dice
+from herald_harness.directory import BASE, OPTIONS, PEOPLE, Directory, Ldap, group_dn, paging, search_request, user_dn
+from herald_harness.http import control
+from herald_harness.unix import UNIX
+
+USERS = 300     # Several windows of candidates. The last users are too new for the index of names.
+GROUPS = {"staff": 0.8, "stars": 0.6, "Ärzte": 0.1, "arts and crafts": 0.05, "empty": 0}    # the share of users in each
+# The Arabic name has a vowel mark that normalization moves in front of the mark of the first letter.
+WORDS = ["Ann", "Anna", "Änne", "A\u0308nne", "ann-marie", "Müller", "Muller", "Straße", "strasse", "O’Neil", "O'Neil", "Łukasz", "van der Veen",
+         "\u0623\u064e\u062d\u0645\u062f", "ﾔﾏﾀﾞ", "ヤマダ", "ＡＮＮ", "김각", "李", "Wolfeschlegelsteinhausenberger", '"Q"', "no\u00a0break",
+         "zero\u200bwidth", "ΟΔΥΣΣΕΥΣ"]
+
+
+def escaped(value):
+    return "".join(f"\\{ord(character):02x}" if character in "*()\\" else character for character in value)
+
+
+def connect(directory, credentials):
+    client = Ldap(directory.server)
+    assert client.bind(*credentials) == 0
+    return closing(client)
+
+
+def add_unix(server, **fields):
+    answer = control(server, command="unix_add", body=fields)
+    assert answer["ok"], answer
+
+
+def random_names(dice):
+    """The first and the last name are stored or not, and are a part of the full name or not."""
+    first, last, other = (dice.choice(WORDS) for _ in range(3))
+    return dice.choice([{"name": f"{first} {last}"}, {"first_name": first, "last_name": last}, {"name": other, "last_name": last},
+                        {"name": f"{other}  {last}", "first_name": first}, {"last_name": last}, {"name": ""}])
+
+
+@pytest.fixture(scope="module")
+def directory(tmp_path_factory):
+    server = Server(tmp_path_factory.mktemp("indexes") / "data", **OPTIONS)
+    made, dice = Directory(server), new_dice()
+    made.add_groups(*GROUPS)
+    with Http(server) as http:
+        def send(method, path, body):
+            answer = http.request(method, path, body, token=made.token, check=False)
+            assert answer.status < 300, answer
+            return answer.json if answer.body else None
+
+        for number in range(USERS):
+            login = f"{dice.choice(['ann', 'Änne', 'mu', 'z'])}{number}"
+            made.users[login] = send("POST", "/v1/identities", {
+                "login": login, **random_names(dice), "email": f"{dice.choice(['Ann', 'änne', 'z'])}.{number}@example.org",
+                "email_verified": dice.random() < 0.8, "disabled": dice.random() < 0.1})["uuid"]
+            for group in (group for group, share in GROUPS.items() if dice.random() < share):
+                send("PUT", f"/v1/groups/{made.groups[group]}/members/{made.users[login]}", {})
+            if number % 2 == 0:
+                add_unix(server, user=made.users[login], name=f"{dice.choice(['ann', 'st'])}{number}")
+        for login in dice.sample(sorted(made.users), 40):
+            send("PATCH", f"/v1/identities/{made.users[login]}", random_names(dice))
+    for group in "stars", "staff":
+        add_unix(server, group=made.groups[group], name=f"{group}x")
+    made.app = made.add_app("mail", groups=["staff"])
+    made.hosts = made.add_app("hosts", groups=["staff"], directory=False, unix=True)
+    made.everyone = made.add_app("wiki", everyone=True, unix=True)
+    yield made
+    server.finish()
+
+
+def random_filter(dice, entries, depth):
+    """Builds terms from the values of `entries`, some of which the searching application does not see."""
+    if depth > 0 and dice.random() < 0.8:
+        operator = dice.choice("&&|||!")
+        return f"({operator}{''.join(random_filter(dice, entries, depth - 1) for _ in range(1 if operator == '!' else dice.randrange(1, 4)))})"
+    name, values = dice.choice(list(dice.choice(entries).items()))
+    value = dice.choice(values)
+    if name in ("displayName", "givenName", "sn") and dice.random() < 0.3:
+        name = dice.choice(["displayName", "givenName", "sn", "cn", "mail"])
+    value = dice.choice([value, value, value.upper()])
+    start = value[:dice.randrange(1, len(value) + 1)]
+    if name in ("memberOf", "member", "uniqueMember", "objectClass", "entryUUID", "uidNumber", "gidNumber"):
+        return f"({name}={escaped(value)})"
+    return f"({name}={dice.choice(['{0}', '{1}*', '{1}*', '{2}*', '{2}*{3}', '*{3}']).format(*map(escaped, (value, start, value[0], value[-1])))})"
+
+
+def paged(client, query, base, size):
+    pages = [client.ask(search_request(query, "1.1", base=base), paging(size))]
+    while pages[-1].cookie:
+        pages.append(client.ask(search_request(query, "1.1", base=base), paging(size, pages[-1].cookie)))
+    assert all(len(page.entries) == size for page in pages[:-1]), query
+    return [entry for page in pages for entry in page.entries]
+
+
+@pytest.mark.parametrize("base, count", [(BASE, 250), (UNIX, 80)], ids=["people", "unix"])
+def test_random_filters_return_the_entries_of_a_scan_in_its_order(directory, base, count):
+    dice, sizes = new_dice(), []
+    with connect(directory, directory.everyone) as everyone:
+        found = everyone.search("(cn=*)", "*", "entryUUID", base=base).entries
+    entries = [attributes for dn, attributes in found for _ in range(20 if "ou=groups" in dn and base == BASE else 1)]
+    with connect(directory, directory.app if base == BASE else directory.hosts) as app:
+        assert len(app.search("(cn=*)", "1.1", base=base).entries) < len(found)
+        for _ in range(count):
+            query = random_filter(dice, entries, dice.randrange(3))
+            scanned = app.search(f"(!(!{query}))", "1.1", base=base).entries
+            assert len({dn for dn, _ in scanned}) == len(scanned), query
+            assert app.search(query, "1.1", base=base).entries == scanned, query
+            assert paged(app, query, base, 1 + len(scanned) // dice.randrange(1, 6)) == scanned, query
+            sizes.append(len(scanned))
+    assert sum(size > 0 for size in sizes) > count / 4
+
+
+def test_every_prefix_of_every_name_finds_its_users(directory):
+    with connect(directory, directory.everyone) as app:
+        users = app.search("(uid=*)", "displayName", "givenName", "sn", base=PEOPLE).entries
+        for word in WORDS:
+            for name in "displayName", "givenName", "sn":
+                owners = {dn for dn, attributes in users if attributes.get(name, [""])[0].startswith(word)}
+                # A prefix that ends before a combining accent does not match the composed letter.
+                for end in (end for end in range(1, len(word) + 1) if word[end:end + 1] != "\u0308"):
+                    query = f"({name}={escaped(word[:end])}*)"
+                    assert owners <= {dn for dn, _ in app.search(query, "1.1", base=PEOPLE).entries}, query
+
+
+def test_a_group_lists_the_users_whom_the_application_sees(directory):
+    with connect(directory, directory.app) as app, connect(directory, directory.hosts) as host:
+        unix_names = {entry["uid"][0] for _, entry in host.search("(uid=*)", "uid", base=UNIX).entries}
+        for group in "staff", "stars":
+            members = [dn for dn, _ in app.search(f"(!(!(memberOf={group_dn(group)})))", "1.1", base=PEOPLE).entries]
+            assert app.search(f"(cn={group})", "member").entries == [(group_dn(group), {"member": members})]
+            numbers = {"".join(filter(str.isdigit, dn)) for dn in members}
+            listed = host.search(f"(cn={group}x)", "memberUid", base=UNIX).entries[0][1]["memberUid"]
+            assert sorted(listed) == sorted(name for name in unix_names if name.lstrip("anst") in numbers)
+
+
+def test_paging_continues_when_the_smaller_of_two_groups_becomes_the_larger(start):
+    directory = Directory(start(**OPTIONS))
+    directory.add_groups("a", "b")
+    for login in "ann", "bob", "cem", "dan", "eve":
+        directory.add_user(login, signs_in=False)
+    for group, logins in ("a", "ann bob cem"), ("b", "dan cem bob ann"):
+        for login in logins.split():
+            directory.set_member("PUT", group, login)
+    request = search_request(f"(&(memberOf={group_dn('a')})(memberOf={group_dn('b')}))", "1.1")
+    with connect(directory, directory.add_app("mail", everyone=True)) as app:
+        first = app.ask(request, paging(1))
+        directory.set_member("DELETE", "b", "dan")
+        directory.set_member("PUT", "a", "eve")
+        assert first.names + app.ask(request, paging(9, first.cookie)).names == ["ann", "bob", "cem"]
+
+
+def test_a_paging_cookie_does_not_reveal_whether_a_hidden_user_matches(start):
+    directory = Directory(start(**OPTIONS))
+    directory.add_groups("staff")
+    directory.add_user("ann", "staff", signs_in=False)
+    directory.add_user("hidden", signs_in=False, name="Secret Person", email="secret@example.org")
+    directory.add_user("bob", "staff", signs_in=False)
+    with connect(directory, directory.add_app("mail", groups=["staff"])) as app:
+        pages = [app.ask(search_request(f"(|(entryDN={user_dn('ann')})(uid=bob){guess})", "1.1"), paging(1))
+                 for guess in ("(sn=nobody)", "(sn=pers*)", "(mail=secret*)", "(uid=hidden)")]
+    assert pages[0].cookie and {(*page.names, page.cookie) for page in pages} == {("ann", pages[0].cookie)}
+
+
+def test_a_cookie_of_release_0_5_continues_a_scan_but_no_search_that_had_another_order(directory):
+    """That release accepts a cookie only if its last number, the count of sent entries, fits into 31 bits."""
+    first_user = b"".join(number.to_bytes(8) for number in (3, 0, 0, 0))
+    with connect(directory, directory.everyone) as app:
+        for query, is_shared in ("(objectClass=person)", True), ("(uid=ann*)", True), (f"(memberOf={group_dn('staff')})", False):
+            assert app.ask(search_request(query, "1.1"), paging(1, first_user)).code == (0 if is_shared else 53)
+            assert (int.from_bytes(app.ask(search_request(query, "1.1"), paging(1)).cookie[24:]) < 2**31) == is_shared
+
+
+def test_a_stored_last_name_is_found_over_ldap_but_not_by_the_search_for_users(directory):
+    login = next(iter(directory.users))
+    with connect(directory, directory.everyone) as app:
+        directory.change_user(login, name="Nick", last_name="Official", disabled=False)
+        directory.change_user(login, name="Nick", last_name="Married")
+        assert [len(app.search(f"(sn={prefix}*)", "1.1").entries) for prefix in ("offi", "marr")] == [0, 1]
+    assert [len(directory.request("GET", f"/v1/identities?begins={prefix}")["identities"]) for prefix in ("marr", "nick")] == [0, 1]
