@@ -34,6 +34,10 @@ struct store {
     struct room_settings room_settings;
     bool history_changed, knows_room_settings;
     struct index_writer *index; // the writer's state for message_index.c
+    struct {
+        size_t len;
+        char keys[4096]; // each after a comma
+    } outdated;          // the accounts that await search_flush
     struct file_writer file_writer;
     struct unlinking unlinking;
     // Whether the table `former_logins` has rows. The writer checks that once in a transaction.
@@ -125,8 +129,9 @@ apply_function privacy_permit;
 // --- search.c: by which words an account is found ------------------------------------------------------------
 // Created accounts are found as the clock goes on: whoever moves it calls search_follow with what it was before.
 int search_follow(struct store *store, uint64_t before, struct err *err);
-int search_change(struct store *store, const struct account *account, const char *fold, struct err *err);
-int search_drop(struct store *store, uint64_t created, struct err *err);
+// Notes that an account's words have changed, or that it is being deleted. search_flush then updates the index.
+int search_outdate(struct store *store, uint64_t created, struct err *err);
+int search_flush(struct store *store, struct err *err);
 int search_fill(struct store *store,
                 struct err *err); // For migrations: adds the accounts that the index lacks.
 

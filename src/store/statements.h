@@ -73,6 +73,11 @@ enum {
 #define ACCOUNT_VALUES            ACCOUNT_FIELDS(ACCOUNT_VALUE)
 #define ACCOUNT_ROW               ACCOUNT_COLUMNS "secret_hash IS NOT NULL, secret_key, secret_hash, fold FROM accounts "
 
+#define SEARCH_SOURCE(condition)                                                                             \
+    "SELECT created, fold, name, " ATTRIBUTES_OF_ACCOUNT " FROM accounts WHERE " condition " ORDER BY "      \
+    "created"
+#define OUTDATED_KEYS "(SELECT value FROM json_each('[' || substr(?1, 2) || ']'))"
+
 // A connection prepares each statement at its first use. The second column marks those that a reader may use.
 #define STATEMENTS(X)                                                                                        \
     ATTRIBUTE_STATEMENTS(X)                                                                                  \
@@ -168,8 +173,12 @@ enum {
       "(SELECT created FROM accounts INDEXED BY accounts_email WHERE email_fold IS NOT NULL AND "            \
       "instr(email_fold, ?4) AND created > ?2 AND created <= ?5 ORDER BY created LIMIT ?3)) "                \
       "ORDER BY created")                                                                                    \
-    X(SEARCH_CHANGE, false, "INSERT OR REPLACE INTO found (rowid, words) VALUES (?1, ?2)")                   \
-    X(SEARCH_DROP, false, "DELETE FROM found WHERE rowid = ?1")                                              \
+    X(SEARCH_NEW, false, SEARCH_SOURCE("created > ?1 AND created <= ?2"))                                    \
+    X(SEARCH_MISSING, false,                                                                                 \
+      SEARCH_SOURCE("created <= ?1 AND created NOT IN (SELECT id FROM found_docsize)"))                      \
+    X(SEARCH_CHANGED, false, SEARCH_SOURCE("created IN " OUTDATED_KEYS))                                     \
+    X(SEARCH_ADD, false, "INSERT INTO found (rowid, words) VALUES (?1, ?2)")                                 \
+    X(SEARCH_DROP, false, "DELETE FROM found WHERE rowid IN " OUTDATED_KEYS)                                 \
     X(SEARCH_TIDY, false, "INSERT INTO found (found, rank) VALUES ('merge', 64)") /* pages */                \
     X(ACCOUNT_OWNER, true, "SELECT created FROM accounts WHERE uuid = ?1")                                   \
     X(SETTING_PUT, false,                                                                                    \

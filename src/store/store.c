@@ -319,7 +319,9 @@ static int forget_old_rows(struct store *store, struct err *err) {
 // What is forgotten depends on the state alone, so it does not matter where batches end.
 int store_commit(struct store *store, struct err *err) {
     if (store->changed && (forget_old_rows(store, err) != 0 || keep_meta(store, err) != 0)) goto fail;
-    if (history_commit(store, err) != 0 || message_index_flush(store, err) != 0) goto fail;
+    if (history_commit(store, err) != 0 || message_index_flush(store, err) != 0 ||
+        search_flush(store, err) != 0)
+        goto fail;
     if (file_writer_sync(&store->file_writer, store->directory, err) != 0) goto fail;
     struct row row = ROW_BEGIN(store, STATEMENT_COMMIT);
     row.rc = wal_buffer_commit(row.statement);
@@ -350,6 +352,7 @@ int store_settle(struct store *store, struct err *err) {
 }
 
 void store_rollback(struct store *store) {
+    store->outdated.len = 0;
     message_index_discard(store);
     file_writer_discard(&store->file_writer);
     // After some failures SQLite has rolled back by itself. A rollback of its own cannot fail for good: what

@@ -233,8 +233,7 @@ static int modify_account(struct store *store, const struct change *change, cons
     if ((change->sets & (CHANGE_SETS_LOGIN | CHANGE_SETS_NAME)) == 0 &&
         strcmp(before->name, account->name) == 0 && strcmp(before->attributes, account->attributes) == 0)
         return 0;
-    return search_change(store, account,
-                         change->sets & CHANGE_SETS_LOGIN ? change->login.fold : holding->fold, err);
+    return search_outdate(store, account->created, err);
 }
 
 static void end_whole(struct answer *answer) {
@@ -302,7 +301,7 @@ static int drop_account(struct store *store, const struct change *change, const 
     uint64_t created = account->created;
     if (attributes_write(store, created, account->attributes, "", err) != 0 ||
         last_active_drop(store, created, err) != 0 || account_history_drop(store, created, err) != 0 ||
-        search_drop(store, created, err) != 0 || groups_leave(store, created, err) != 0 ||
+        search_outdate(store, created, err) != 0 || groups_leave(store, created, err) != 0 ||
         sessions_end(store, change, account, err) != 0 || credentials_drop_all(store, created, err) != 0 ||
         unix_entry_end(store, created, err) != 0 || room_joins_drop_account(store, &account->uuid, err) != 0)
         return -1;

@@ -76,7 +76,7 @@ static int blank_names(struct store *store, const struct uuid *user, struct err 
     if (STORE_RUN(store, STATEMENT_ERASURE_OF_EVENTS, err, AS_ID(user)) != 0 ||
         STORE_RUN(store, STATEMENT_ACCOUNT_EVENTS_ERASE_ACTOR, err, AS_ID(user)) != 0)
         return -1;
-    return STORE_RUN(store, STATEMENT_ERASURE_OF_WORDS, err);
+    return search_flush(store, err) == 0 ? STORE_RUN(store, STATEMENT_ERASURE_OF_WORDS, err) : -1;
 }
 
 enum outcome apply_user_erase(struct store *store, const struct change *change, struct answer *answer,

@@ -14,12 +14,15 @@
 //
 //   accounts  1 ────── in `found` ──────┤├─ newer: scanned one by one ─┤ current revision
 //
-// The boundary depends only on the revision, so it is the same on every node of a cluster.
+// The boundary depends only on the revision, so it is the same on every node of a cluster. The accounts that a
+// transaction changes or deletes are also updated in bulk, at its commit.
 #include "base/glyph.h"
 #include "store/directory/account_list.h"
 #include "store/internal.h"
 #include "store/messages/room_members.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 // New accounts are indexed once every this many database revisions, so a search scans fewer unindexed
@@ -180,60 +183,22 @@ static int write_indexed_words(struct str fold, struct str name, struct str attr
 
 // --- the index table ---------------------------------------------------------------------------------------
 
-int search_change(struct store *store, const struct account *account, const char *fold, struct err *err) {
+// Adds the accounts that `from` returns, and ends that run. They must be in order of creation, because SQLite starts a new
+// segment of the index for each step back.
+static int fill(struct row from, struct err *err) {
     struct buf words = {0};
-    int rc = 0;
-    if (account->created > found_until(store->meta.clock)) return 0;
-    if (write_indexed_words(str_of(fold), str_of(account->name), str_of(account->attributes), &words) != 0) {
-        rc = err_set(err, ERR_MEMORY, "out of memory");
-    } else {
-        rc = STORE_RUN(store, STATEMENT_SEARCH_CHANGE, err, AS_NATURAL(account->created),
-                       AS_STR(buf_str(&words)));
+    int more;
+    for (struct str fold, name, attributes; (more = row_next(&from, err)) == 1; buf_truncate(&words, 0)) {
+        if (!row_str(&from, 1, &fold) || !row_str(&from, 2, &name) || !row_str(&from, 3, &attributes))
+            more = row_damaged(&from, err);
+        else if (write_indexed_words(fold, name, attributes, &words) != 0)
+            more = err_set(err, ERR_MEMORY, "out of memory");
+        else
+            more = STORE_RUN(from.store, STATEMENT_SEARCH_ADD, err, AS_NUMBER(row_number(&from, 0)),
+                             AS_STR(buf_str(&words)));
+        if (more != 0) break;
     }
-    buf_free(&words);
-    return rc;
-}
-
-int search_drop(struct store *store, uint64_t created, struct err *err) {
-    if (created > found_until(store->meta.clock)) return 0;
-    return STORE_RUN(store, STATEMENT_SEARCH_DROP, err, AS_NATURAL(created));
-}
-
-static int fill_one(struct row *from, sqlite3_stmt *insert, struct buf *words, struct err *err) {
-    struct row to = {.store = from->store, .statement = insert};
-    struct str fold, name, attributes;
-    if (!row_str(from, 1, &fold) || !row_str(from, 2, &name) || !row_str(from, 3, &attributes))
-        return row_damaged(from, err);
-    buf_truncate(words, 0);
-    if (write_indexed_words(fold, name, attributes, words) != 0)
-        return err_set(err, ERR_MEMORY, "out of memory");
-    ROW_BIND(&to, AS_NUMBER(row_number(from, 0)), AS_STR(buf_str(words)));
-    return row_run(&to, err);
-}
-
-#define ACCOUNTS_WHERE(condition)                                                                            \
-    "SELECT created, fold, name, " ATTRIBUTES_OF_ACCOUNT                                                     \
-    " FROM accounts WHERE created > ?1 AND created <= ?2 " condition " ORDER BY created"
-
-// Adds the accounts that `query` selects among those created at database revisions in (after, until] to the search
-// index. It prepares its own SQL statements, because a schema migration calls it before the store's statements are
-// prepared.
-static int fill(struct store *store, const char *query, uint64_t after, uint64_t until, struct err *err) {
-    struct row from = {.store = store};
-    sqlite3_stmt *insert = NULL;
-    struct buf words = {0};
-    int rc = sqlite3_prepare_v2(store->db, query, -1, &from.statement, NULL);
-    if (rc == SQLITE_OK)
-        rc = sqlite3_prepare_v2(store->db, "INSERT INTO found (rowid, words) VALUES (?1, ?2)", -1, &insert,
-                                NULL);
-    int more = rc == SQLITE_OK ? 0 : store_refused(store, rc, err);
-    if (more == 0) {
-        ROW_BIND(&from, AS_NATURAL(after), AS_NATURAL(until));
-        while ((more = row_next(&from, err)) == 1 && (more = fill_one(&from, insert, &words, err)) == 0) {
-        }
-    }
-    (void)sqlite3_finalize(from.statement);
-    (void)sqlite3_finalize(insert);
+    row_end(&from);
     buf_free(&words);
     return more;
 }
@@ -241,13 +206,32 @@ static int fill(struct store *store, const char *query, uint64_t after, uint64_t
 int search_fill(struct store *store, struct err *err) {
     int64_t clock;
     if (store_ask(store, "SELECT clock FROM meta", &clock, err) != 0) return -1;
-    return fill(store, ACCOUNTS_WHERE("AND created NOT IN (SELECT id FROM found_docsize)"), 0,
-                found_until((uint64_t)clock), err);
+    return fill(ROW_BEGIN(store, STATEMENT_SEARCH_MISSING, AS_NATURAL(found_until((uint64_t)clock))), err);
 }
 
 int search_follow(struct store *store, uint64_t before, struct err *err) {
     uint64_t after = found_until(before), until = found_until(store->meta.clock);
-    return after == until ? 0 : fill(store, ACCOUNTS_WHERE(""), after, until, err);
+    return after == until
+               ? 0
+               : fill(ROW_BEGIN(store, STATEMENT_SEARCH_NEW, AS_NATURAL(after), AS_NATURAL(until)), err);
+}
+
+int search_flush(struct store *store, struct err *err) {
+    struct str keys = {store->outdated.keys, store->outdated.len};
+    if (keys.len == 0) return 0;
+    store->outdated.len = 0;
+    if (STORE_RUN(store, STATEMENT_SEARCH_DROP, err, AS_STR(keys)) != 0) return -1;
+    return fill(ROW_BEGIN(store, STATEMENT_SEARCH_CHANGED, AS_STR(keys)), err);
+}
+
+int search_outdate(struct store *store, uint64_t created, struct err *err) {
+    char key[32];
+    if (created > found_until(store->meta.clock)) return 0;
+    size_t len = (size_t)snprintf(key, sizeof key, ",%" PRIu64, created);
+    if (store->outdated.len + len > sizeof store->outdated.keys && search_flush(store, err) != 0) return -1;
+    memcpy(store->outdated.keys + store->outdated.len, key, len);
+    store->outdated.len += len;
+    return 0;
 }
 
 int store_tidy(struct store *store, struct err *err) {

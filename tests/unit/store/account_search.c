@@ -82,6 +82,29 @@ static void a_migration_indexes_a_last_name_outside_the_full_name(void **state) 
     assert_int_equal(count_found(place->store, "nora"), 1);
 }
 
+// The keys of 1,200 accounts do not fit into one list of outdated accounts.
+static void one_transaction_renames_and_deletes_many_indexed_accounts(void **state) {
+    struct store *store = ((struct place *)*state)->store;
+    struct answer answer;
+    char login[16];
+    for (int step = 0; step < 2; step++) {
+        assert_int_equal(store_begin(store, NULL), 0);
+        for (unsigned number = 1200; number > 0; number--) {
+            (void)snprintf(login, sizeof login, "%s%u", step == 0 ? "old" : "new", number);
+            struct change change =
+                step == 0 ? change_creating(login, number) : change_renaming(number, login);
+            struct change deletion = change_of(CHANGE_DELETE, number);
+            assert_int_equal(store_apply(store, &change, &answer, NULL), OUTCOME_DONE);
+            if (step == 1 && number % 3 == 0)
+                assert_int_equal(store_apply(store, &deletion, &answer, NULL), OUTCOME_DONE);
+        }
+        assert_int_equal(store_commit(store, NULL), 0);
+        if (step == 0) grow_old(store);
+    }
+    assert_int_equal(count_keys(store, "old"), 0);
+    assert_int_equal(count_keys(store, "new"), 800);
+}
+
 static void a_full_width_query_finds_an_email_address(void **state) {
     struct place *place = *state;
     struct change change = change_of(CHANGE_MODIFY, 1);
@@ -97,6 +120,7 @@ int main(void) {
         STORY(a_migration_renews_the_words_of_indexed_accounts),
         STORY(both_apostrophes_match_also_in_the_index_of_schema_17),
         STORY(a_migration_indexes_a_last_name_outside_the_full_name),
+        STORY(one_transaction_renames_and_deletes_many_indexed_accounts),
         STORY(a_full_width_query_finds_an_email_address),
     };
     return cmocka_run_group_tests_name("account_search", tests, NULL, NULL);

@@ -4,8 +4,8 @@
 
 // These tables have one row or a small limit.
 static bool is_small(const char *source) {
-    static const char *const prefixes[] = {"CONSTANT ROW", "meta",     "history",
-                                           "apps",         "webhooks", "(subquery"};
+    static const char *const prefixes[] = {"CONSTANT ROW", "meta",      "history",  "apps",
+                                           "webhooks",     "(subquery", "json_each"};
     for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
         if (strncmp(source, prefixes[i], strlen(prefixes[i])) == 0) return true;
     return false;
