@@ -18,11 +18,12 @@ from backup import backup
 from cluster import cluster, replicas
 from files import file_runs
 from identity import identity, site_file, user_list
+from ldap_searches import ldap_runs
 from organization import organization_runs
 from rooms import push_fanout, reconnect, stored_rooms
 from shared.common import BUILD, QUIET, ROOT, Failed, build, describe, run_load, say, stoppable, urgency
 from shared.servers import heraldds
-from signin import forward_auth, sign_in, unix_lookups
+from signin import forward_auth, sign_in
 from stream import fanout
 from web import visits
 from year import year_runs
@@ -127,7 +128,7 @@ def main():
     pages = {"backup": backup, "cluster": cluster, "fanout": fanout, "files": file_runs,
              "forward": forward_auth, "identity": identity, "replicas": replicas, "reconnect": reconnect, "rooms": stored_rooms,
              "signin": sign_in, "organization": organization_runs, "push": push_fanout, "web": visits, "year": year_runs,
-             "unix": unix_lookups, "users": user_list, "apply": site_file}
+             "ldap": ldap_runs, "users": user_list, "apply": site_file}
     if words and words[0] in pages:
         return pages[words[0]].main(words[1:])
     cut = words.index("--") if "--" in words else len(words)

@@ -25,7 +25,7 @@ static const char help[] =
     "                     glewlwyd, nginx (herald)\n"
     "  --work WORK        fill: create the records for lookup, then exit\n"
     "                     lookup: fetch random records; create: add new records; login: log in\n"
-    "                     search: fetch a page of users by prefix (herald and ldap only)\n"
+    "                     search: fetch a page of users by prefix (herald only)\n"
     "                     token: request client_credentials tokens (herald and glewlwyd only)\n"
     "                     check: send a proxy's checks to /forward/bench (herald and nginx only)\n"
     "                     reverse: fetch random accounts by UUID; modify: rename each account once;\n"

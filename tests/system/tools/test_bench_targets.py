@@ -13,7 +13,7 @@ from rooms import push_fanout, rooms_page
 from shared import campaign
 from shared.earlier import EARLIER
 from shared.figures import NONE, NOT_MET, judged, verdicts
-from signin import forward_auth_page, sign_in, sign_in_page, unix_lookups
+from signin import forward_auth_page, sign_in, sign_in_page
 from stream import tables
 from year import year_page
 
@@ -75,22 +75,15 @@ def test_the_push_benchmark_fails_if_it_misses_its_target(factor, status, tmp_pa
     assert ("misses the target" in capsys.readouterr().err) == bool(status)
 
 
-@pytest.mark.parametrize("mode, result", [(push_fanout, (0.1, 1.0)), (unix_lookups, {"by name": [[100, 100]]})])
-def test_the_header_names_the_programs_that_were_measured(mode, result, tmp_path, monkeypatch, capsys):
-    monkeypatch.setattr(mode, "run", lambda *_: result)
-    assert mode.main(["--programs", str(tmp_path)]) == 0
+def test_the_header_names_the_programs_that_were_measured(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(push_fanout, "run", lambda *_: (0.1, 1.0))
+    assert push_fanout.main(["--programs", str(tmp_path)]) == 0
     output = capsys.readouterr().out
     assert str(tmp_path) in output and "meson setup" not in output and not re.search(r"heraldd \S+ at ", output)
 
 
 def test_a_full_run_of_the_account_benchmark_includes_openldap():
     assert "slapd" in campaign.parse(identity.CAMPAIGN, []).systems
-
-
-@pytest.mark.parametrize("large, status", [(149, 0), (151, 1)])
-def test_the_unix_benchmark_fails_if_any_lookup_misses_its_target(monkeypatch, tmp_path, large, status):
-    monkeypatch.setattr(unix_lookups, "run", lambda *_: {"by name": [[100, large]], "by number": [[100, 100]]})
-    assert unix_lookups.main(["--programs", str(tmp_path)]) == status
 
 
 @pytest.mark.parametrize("filtered, status", [(999, 0), (1001, 1)])
