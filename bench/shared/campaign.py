@@ -43,7 +43,7 @@ class Campaign:
     settle: typing.Callable = lambda arguments: True
     # (arguments): a context manager around all runs; gives what else is to be kept with the results.
     during: typing.Callable = lambda arguments: contextlib.nullcontext({})
-    rounds: int = 7              # the default of --rounds
+    rounds: int = 5              # the default of --rounds
     seconds: float = 2           # the default of --seconds
 
 
