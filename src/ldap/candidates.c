@@ -3,9 +3,10 @@
 
 #include "ldap/unix_subtree.h"
 
-// A window is planned without a pause, so these limits bound the time for which it blocks other clients. A term beyond
-// either limit counts as having no index.
-#define LISTS_MAX       128  // terms that read a list; lookups of a single entry are not counted
+// A window is planned without a pause, which blocks other clients. A term beyond these limits therefore counts as having no
+// index. Only the size of a request limits the lookups of single entries, which cost much less.
+#define LISTS_MAX       128  // terms that read a list
+#define NAMES_MAX       16   // different names, each of which also reads the unindexed accounts
 #define PREFIX_KEYS_MAX 2048 // matches of a prefix whose index is not in the order of keys
 
 #define OR_USER_ATTRIBUTE(field, label, ldap, ...) | ATTRIBUTE_BIT(ldap)
@@ -20,7 +21,7 @@ struct planner {
     const struct filter *filter;
     enum dn_kind kind;
     struct known_entry *known;
-    unsigned lists;
+    unsigned lists, names;
     // Applications search several names for the same text, and one index has them all.
     struct str name;
     struct window name_window;
@@ -107,7 +108,8 @@ static void add_named(struct planner *planner, struct str prefix, struct window 
     struct window *named = &planner->name_window;
     if (!str_equal(prefix, planner->name)) {
         window_init(named, window->after);
-        if (!view_found(view, store_keys_by_name(view->store, prefix, window->after, add_ascending, named,
+        if (++planner->names > NAMES_MAX ||
+            !view_found(view, store_keys_by_name(view->store, prefix, window->after, add_ascending, named,
                                                  &view->err)))
             window_close(named);
         planner->name = prefix;

@@ -143,7 +143,7 @@ def test_paging_continues_when_the_smaller_of_two_groups_becomes_the_larger(star
     for group, logins in ("a", "ann bob cem"), ("b", "dan cem bob ann"):
         for login in logins.split():
             directory.set_member("PUT", group, login)
-    request = search_request(f"(&(memberOf={group_dn('a')})(memberOf={group_dn('b')}))", "1.1")
+    request = search_request(f"(&(memberOf={group_dn('b')})(memberOf={group_dn('a')}))", "1.1")
     with connect(directory, directory.add_app("mail", everyone=True)) as app:
         first = app.ask(request, paging(1))
         directory.set_member("DELETE", "b", "dan")

@@ -160,20 +160,25 @@ static void a_term_without_an_index_or_with_too_many_matches_scans(void **state)
     assert_int_equal(users_for(state, "(&(mail=m*)" LAST ")"), TEAM);
 }
 
-static void a_window_reads_at_most_128_lists_but_any_number_of_single_entries(void **state) {
-    struct buf lists = {0}, lookups = {0};
-    assert_int_equal(buf_append_text(&lists, "(|") | buf_append_text(&lookups, "(|"), 0);
-    for (unsigned i = 1; i <= 200; i++) {
-        assert_int_equal(buf_printf(&lists, "(sn=s%04u)", i) | buf_printf(&lookups, "(uid=u%04u)", i), 0);
-        if (i != 128 && i != 129 && i != 200) continue;
-        assert_int_equal(buf_append(&lists, ")", 2) | buf_append(&lookups, ")", 2), 0);
-        assert_int_equal(users_for(state, lists.data), i <= 128 ? i : USERS);
-        assert_int_equal(users_for(state, lookups.data), i);
-        buf_truncate(&lists, lists.len - 2);
-        buf_truncate(&lookups, lookups.len - 2);
-    }
-    buf_free(&lists);
-    buf_free(&lookups);
+// Returns the candidates of an OR with `count` terms, which each match one user.
+static unsigned users_for_any(void **state, const char *before_number, const char *after_number,
+                              unsigned count) {
+    struct buf text = {0};
+    int rc = buf_append_text(&text, "(|");
+    for (unsigned i = 1; i <= count; i++)
+        rc |= buf_printf(&text, "(%s%04u%s)", before_number, i, after_number);
+    assert_int_equal(rc | buf_append(&text, ")", sizeof ")"), 0);
+    unsigned users = users_for(state, text.data);
+    buf_free(&text);
+    return users;
+}
+
+static void a_window_reads_at_most_128_lists_and_16_names_but_any_number_of_single_entries(void **state) {
+    assert_int_equal(users_for_any(state, "mail=m", "*", 128), 128);
+    assert_int_equal(users_for_any(state, "mail=m", "*", 129), USERS);
+    assert_int_equal(users_for_any(state, "sn=s", "", 16), 16);
+    assert_int_equal(users_for_any(state, "sn=s", "", 17), USERS);
+    assert_int_equal(users_for_any(state, "uid=u", "", 300), 300);
 }
 
 int main(void) {
@@ -182,7 +187,7 @@ int main(void) {
         cmocka_unit_test(the_smaller_group_leads_in_either_order),
         cmocka_unit_test(a_group_and_a_prefix_narrow_each_other),
         cmocka_unit_test(a_term_without_an_index_or_with_too_many_matches_scans),
-        cmocka_unit_test(a_window_reads_at_most_128_lists_but_any_number_of_single_entries),
+        cmocka_unit_test(a_window_reads_at_most_128_lists_and_16_names_but_any_number_of_single_entries),
     };
     return cmocka_run_group_tests_name("ldap candidates", tests, fill, place_teardown);
 }
