@@ -119,17 +119,16 @@ class Deployment:
         self.readable, self.writable = folder / "readable", folder / "writable"  # files for inquire --accounts
         self.created = 0
 
-    def nodes(self, first: int = 0) -> list[list[int]]:
+    def nodes(self) -> list[list[int]]:
         """Returns the process IDs of each node."""
-        return [self.cluster.pids((first + node) % MEMBERS) for node in range(MEMBERS)]
+        return [self.cluster.pids(node) for node in range(MEMBERS)]
 
     def pids(self) -> list[int]:
         return [pid for node in self.nodes() for pid in node]
 
     def inquire(self, work: str, clients: int, accounts: pathlib.Path, *words: Any) -> dict[str, Any]:
-        """Sends the requests to the leader. The report lists the leader's processes first."""
-        leader = self.cluster.leader()
-        pids = ",".join(str(pid) for node in self.nodes(leader) for pid in node)
+        """Sends the requests to the leader."""
+        leader, pids = self.cluster.leader(), ",".join(map(str, self.pids()))
         report, failure = inquire(self.cluster.manner, self.cluster.address(leader), pids, work, "--connections", clients,
                                   "--accounts", accounts, *self.cluster.options, *words)
         if failure:
@@ -238,7 +237,7 @@ def during(arguments: Any) -> Iterator[dict[str, Any]]:
 CAMPAIGN = Campaign(
     name="replicas", about=(__doc__ or "").splitlines()[0], cases=CASES, kinds={}, systems=SYSTEMS, quick_systems=SYSTEMS,
     programs=("heraldd", "herald", "bench/inquire"), run_once=run_once, brief=brief, page=page, targets=targets,
-    more_options=more_options, during=during, rounds=5, seconds=SECONDS)
+    more_options=more_options, during=during, seconds=SECONDS)
 
 
 def main(words: list[str]) -> int:

@@ -132,7 +132,7 @@ def during(arguments: argparse.Namespace) -> Iterator[dict[str, Any]]:
 CAMPAIGN = Campaign(
     name="files", about=__doc__.splitlines()[0], cases=CASES, kinds={"nginx": nginx()}, systems=(HERALD, "nginx"),
     quick_systems=(HERALD, "nginx"), programs=("heraldd", "herald"), run_once=run_once, brief=brief, page=files_page.page,
-    targets=files_page.targets, during=during, rounds=5)
+    targets=files_page.targets, during=during)
 
 
 def main(words: list[str]) -> int:

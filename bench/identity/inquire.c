@@ -206,10 +206,6 @@ static void report_json(const struct inquirer_options *options, const struct inq
         print_json_number("server_cpu_seconds", cpu);
         print_json_number("server_cpu_share", print_ratio(cpu, seconds));
         print_json_number("server_cpu_us", print_ratio(cpu * 1e6, (double)report->measured)); // each
-        printf(",\"process_cpu_seconds\":["); // in the order of --pid
-        for (size_t i = 0; i < options->gauge.count; i++)
-            printf("%s%.6f", i > 0 ? "," : "", to->server_cpu[i] - from->server_cpu[i]);
-        printf("]");
         print_json_count("server_rss_before", report->before.servers_rss);
         print_json_count("server_rss", to->servers_rss);
     }

@@ -24,7 +24,8 @@ from herald_harness.http import control
 BASE = "dc=bench"
 OPTIONS = "--ldap", "127.0.0.1:0", "--ldap-base", BASE
 TEAM_SIZE, DEPARTMENTS = 25, 10
-INDEXES = ("uid,cn,displayName,givenName,sn,mail eq,sub,pres", "entryUUID,member,memberOf,memberUid,uidNumber,gidNumber eq",
+# An index for presence would slow slapd down, because nearly every entry has these attributes.
+INDEXES = ("uid,cn,displayName,givenName,sn,mail eq,sub", "entryUUID,member,memberOf,memberUid,uidNumber,gidNumber eq",
            "modifyTimestamp eq")
 # slapd needs no overlay for memberOf, because the entries contain its values.
 SLAPD_SETTINGS = [

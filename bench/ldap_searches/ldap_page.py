@@ -26,6 +26,8 @@ METHOD = """\
   another random user. *Entries* is the mean size of a result in the larger directory.
 - `bench/ldap_searches/searches.py` has the filters. The benchmark requests one page of 25 entries for Nextcloud's dialog, and at most
   15 entries for the address book.
+- All users are in Herald's index of names, which is filled every 512 changes of the database. Until then, a search for a name also
+  reads the newer users, so it costs more just after an import.
 - OpenLDAP uses LMDB, with an index for every searched attribute and sorted member lists. The client binds as its root DN, which bypasses
   access control. Herald checks the application's access to each entry."""
 
