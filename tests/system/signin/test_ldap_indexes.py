@@ -176,6 +176,6 @@ def test_a_stored_last_name_is_found_over_ldap_but_not_by_the_search_for_users(d
     login = next(iter(directory.users))
     with connect(directory, directory.everyone) as app:
         directory.change_user(login, name="Nick", last_name="Official", disabled=False)
-        directory.change_user(login, name="Nick", last_name="Married")
+        directory.change_user(login, last_name="Married")
         assert [len(app.search(f"(sn={prefix}*)", "1.1").entries) for prefix in ("offi", "marr")] == [0, 1]
     assert [len(directory.request("GET", f"/v1/identities?begins={prefix}")["identities"]) for prefix in ("marr", "nick")] == [0, 1]
