@@ -87,9 +87,29 @@ static void a_user_who_only_received_messages_is_found_after_the_change_log_is_t
     buf_free(&predecessors);
 }
 
+static void the_index_of_names_keeps_no_word_of_an_erased_user(void **state) {
+    struct store *store = store_of(state);
+    const char *sql = "SELECT count(*) FROM found_data WHERE instr(block, CAST('quixote' AS BLOB))";
+    struct change erasure = erasing_user(BOB);
+    int64_t before, after;
+    // SQLite would merge the index by itself if a tenth of its accounts were deleted.
+    for (unsigned number = 100; number < 130; number++) {
+        char login[16];
+        (void)snprintf(login, sizeof login, "user%u", number);
+        done(store, change_creating(login, number));
+    }
+    done(store, change_calling(BOB, "Quixote"));
+    grow_old(store);
+    assert_int_equal(store_ask(store, sql, &before, NULL), 0);
+    assert_int_equal(apply_to(store, &erasure, &(struct answer){0}), OUTCOME_DONE);
+    assert_int_equal(store_ask(store, sql, &after, NULL), 0);
+    assert_true(before > 0 && after == 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CHAT_TEST(only_an_admin_erases_and_never_an_admin),
+        CHAT_TEST(the_index_of_names_keeps_no_word_of_an_erased_user),
         CHAT_TEST(conversations_are_hidden_at_once_and_removed_in_bounded_steps),
         CHAT_TEST(a_user_who_only_received_messages_is_found_after_the_change_log_is_trimmed),
         cmocka_unit_test(the_result_does_not_depend_on_when_the_change_log_is_trimmed),
