@@ -274,6 +274,8 @@ static void observe(struct store *store, struct change change) {
     assert_int_equal(store_begin(store, NULL), 0);
     assert_int_equal(sqlite3_set_authorizer(store->db, note_use, NULL), SQLITE_OK);
     assert_int_equal(store_apply(store, &change, &(struct answer){0}, NULL), OUTCOME_DONE);
+    assert_int_equal(search_flush(store, NULL),
+                     0); // The commit would do this, but it also writes other tables.
     assert_int_equal(sqlite3_set_authorizer(store->db, NULL, NULL), SQLITE_OK);
     assert_int_equal(store_commit(store, NULL), 0);
 }
