@@ -29,7 +29,8 @@ INDEXES = ("uid,cn,displayName,givenName,sn,mail eq,sub", "entryUUID,member,memb
            "modifyTimestamp eq")
 # slapd needs no overlay for memberOf, because the entries contain its values.
 SLAPD_SETTINGS = [
-    "attributetype ( 1.2.840.113556.1.2.102 NAME 'memberOf' EQUALITY distinguishedNameMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.12 )",
+    "attributetype ( 1.2.840.113556.1.2.102 NAME 'memberOf' EQUALITY distinguishedNameMatch "
+    "SYNTAX 1.3.6.1.4.1.1466.115.121.1.12 )",
     "objectclass ( 1.3.6.1.4.1.24552.500.1.1.2.0 NAME 'ldapPublicKey' SUP top AUXILIARY )",
     "sortvals member memberUid", "index_substr_if_minlen 1", "sizelimit unlimited"]
 

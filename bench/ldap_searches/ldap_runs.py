@@ -36,7 +36,8 @@ def answer_of(result: Result, query: str) -> Answer:
     """Returns the entries in a form that does not depend on the order of attributes and values."""
     if result.code not in (0, SIZE_LIMIT_EXCEEDED):
         raise Failed(f"{query} returned {result.code}: {result.text}")
-    return sorted((dn, {name.lower(): sorted(values) for name, values in attributes.items()}) for dn, attributes in result.entries)
+    return sorted((dn, {name.lower(): sorted(values) for name, values in attributes.items()})
+                  for dn, attributes in result.entries)
 
 
 class Organization:
@@ -69,7 +70,8 @@ class Organization:
             self.round, self.answers = this_round, answers
         elif any(answer != first for answer, first in zip(answers, self.answers)):
             raise Failed(f"the servers return different entries for the case {search.name}")
-        return {"server_cpu_us": server * 1e6 / len(answers), "entries": sum(map(len, answers)) / len(answers), "others_cpu": others}
+        return {"server_cpu_us": server * 1e6 / len(answers), "entries": sum(map(len, answers)) / len(answers),
+                "others_cpu": others}
 
 
 def start(stack: contextlib.ExitStack, size: int, arguments: argparse.Namespace) -> Organization:

@@ -47,13 +47,14 @@ def any_of(attributes: str, value: str) -> str:
 def sharing(name: str, typed: str, *words: str, group: str = "") -> Search:
     terms = "".join(any_of("displayname sn mail", f"{word}*") for word in words)
     return Search(f"share-{name}", f"Nextcloud: sharing dialog, {typed}", PEOPLE,
-                  f"(&{CLOUD_USER}(displayname=*){group}{terms if len(words) == 1 else f'(&{terms})'})", CLOUD_ATTRIBUTES, page=25)
+                  f"(&{CLOUD_USER}(displayname=*){group}{terms if len(words) == 1 else f'(&{terms})'})",
+                  CLOUD_ATTRIBUTES, page=25)
 
 
 def contacts(name: str, mode: str, value: str, indexed: bool = True) -> Search:
     return Search(f"contacts-{name}", f"Roundcube: address book, {mode}", PEOPLE,
-                  f"(&(objectClass=inetOrgPerson){any_of('displayName givenName sn mail', value)})", "displayName givenName sn mail",
-                  size_limit=15, indexed=indexed)
+                  f"(&(objectClass=inetOrgPerson){any_of('displayName givenName sn mail', value)})",
+                  "displayName givenName sn mail", size_limit=15, indexed=indexed)
 
 
 SEARCHES = [

@@ -12,9 +12,9 @@ from herald_harness.unix import UNIX
 USERS = 300     # Several windows of candidates. The last users are too new for the index of names.
 GROUPS = {"staff": 0.8, "stars": 0.6, "Ärzte": 0.1, "arts and crafts": 0.05, "empty": 0}    # the share of users in each
 # The Arabic name has a vowel mark that normalization moves in front of the mark of the first letter.
-WORDS = ["Ann", "Anna", "Änne", "A\u0308nne", "ann-marie", "Müller", "Muller", "Straße", "strasse", "O’Neil", "O'Neil", "Łukasz", "van der Veen",
-         "\u0623\u064e\u062d\u0645\u062f", "ﾔﾏﾀﾞ", "ヤマダ", "ＡＮＮ", "김각", "李", "Wolfeschlegelsteinhausenberger", '"Q"', "no\u00a0break",
-         "zero\u200bwidth", "ΟΔΥΣΣΕΥΣ"]
+WORDS = ["Ann", "Anna", "Änne", "A\u0308nne", "ann-marie", "Müller", "Muller", "Straße", "strasse", "O’Neil", "O'Neil",
+         "Łukasz", "van der Veen", "\u0623\u064e\u062d\u0645\u062f", "ﾔﾏﾀﾞ", "ヤマダ", "ＡＮＮ", "김각", "李",
+         "Wolfeschlegelsteinhausenberger", '"Q"', "no\u00a0break", "zero\u200bwidth", "ΟΔΥΣΣΕΥΣ"]
 
 
 def escaped(value):
@@ -74,7 +74,8 @@ def random_filter(dice, entries, depth):
     """Builds terms from the values of `entries`, some of which the searching application does not see."""
     if depth > 0 and dice.random() < 0.8:
         operator = dice.choice("&&|||!")
-        return f"({operator}{''.join(random_filter(dice, entries, depth - 1) for _ in range(1 if operator == '!' else dice.randrange(1, 4)))})"
+        count = 1 if operator == "!" else dice.randrange(1, 4)
+        return f"({operator}{''.join(random_filter(dice, entries, depth - 1) for _ in range(count))})"
     name, values = dice.choice(list(dice.choice(entries).items()))
     value = dice.choice(values)
     if name in ("displayName", "givenName", "sn") and dice.random() < 0.3:
@@ -83,7 +84,8 @@ def random_filter(dice, entries, depth):
     start = value[:dice.randrange(1, len(value) + 1)]
     if name in ("memberOf", "member", "uniqueMember", "objectClass", "entryUUID", "uidNumber", "gidNumber"):
         return f"({name}={escaped(value)})"
-    return f"({name}={dice.choice(['{0}', '{1}*', '{1}*', '{2}*', '{2}*{3}', '*{3}']).format(*map(escaped, (value, start, value[0], value[-1])))})"
+    pattern = dice.choice(["{0}", "{1}*", "{1}*", "{2}*", "{2}*{3}", "*{3}"])
+    return f"({name}={pattern.format(*map(escaped, (value, start, value[0], value[-1])))})"
 
 
 def paged(client, query, base, size):
@@ -178,4 +180,5 @@ def test_a_stored_last_name_is_found_over_ldap_but_not_by_the_search_for_users(d
         directory.change_user(login, name="Nick", last_name="Official", disabled=False)
         directory.change_user(login, last_name="Married")
         assert [len(app.search(f"(sn={prefix}*)", "1.1").entries) for prefix in ("offi", "marr")] == [0, 1]
-    assert [len(directory.request("GET", f"/v1/identities?begins={prefix}")["identities"]) for prefix in ("marr", "nick")] == [0, 1]
+    found = [directory.request("GET", f"/v1/identities?begins={prefix}")["identities"] for prefix in ("marr", "nick")]
+    assert [len(users) for users in found] == [0, 1]
