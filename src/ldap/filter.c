@@ -259,16 +259,26 @@ bool filter_matches(const struct filter *filter, bool (*holds)(const struct filt
 
 static void narrow(const struct filter_node *node, filter_index *index, void *context, struct window *window);
 
+static bool tests_membership(const struct filter_node *node) {
+    for (const struct filter_node *each = node; each < node + node->size; each++)
+        if (each->type == FILTER_EQUAL && each->attribute == ATTRIBUTE_memberOf) return true;
+    return false;
+}
+
+// Applications begin a filter with the large group that they admit, so groups are read after the other indexes.
 static void narrow_all(const struct filter_node *node, filter_index *index, void *context,
                        struct window *window) {
     struct window common, each;
     window_init(&common, window->after);
     window_close(&common);
-    FOR_CHILDREN(child, node) {
-        window_init(&each, window->after);
-        narrow(child, index, context, &each);
-        window_intersect(&common, &each);
-        if (common.until == WINDOW_END && common.count <= FEW_CANDIDATES) break;
+    for (int groups = 0; groups <= 1; groups++) {
+        FOR_CHILDREN(child, node) {
+            if (common.until == WINDOW_END && common.count <= FEW_CANDIDATES) break;
+            if (tests_membership(child) != groups) continue;
+            window_init(&each, window->after);
+            narrow(child, index, context, &each);
+            window_intersect(&common, &each);
+        }
     }
     window_unite(window, &common);
 }

@@ -153,6 +153,12 @@ static void a_group_and_a_prefix_narrow_each_other(void **state) {
     assert_in_range(users_for(state, "(&" ODD EVEN ")"), 0, USERS / WINDOW_KEYS);
 }
 
+// User 2 is not in the group, so reading the group would leave no candidate.
+static void a_group_is_not_read_if_other_terms_leave_few_candidates(void **state) {
+    assert_int_equal(users_for(state, "(&" ODD "(uid=u0002))"), 1);
+    assert_int_equal(users_for(state, "(&(&(objectClass=person)" ODD ")(sn=s0002))"), 1);
+}
+
 static void a_term_without_an_index_or_with_too_many_matches_scans(void **state) {
     assert_int_equal(users_for(state, "(|(uid=u0001)(sn=*7))"), USERS);
     assert_int_equal(users_for(state, "(sn=\xcc\x81*)"), USERS);
@@ -186,6 +192,7 @@ int main(void) {
         cmocka_unit_test(names_and_addresses_are_found_by_prefix),
         cmocka_unit_test(the_smaller_group_leads_in_either_order),
         cmocka_unit_test(a_group_and_a_prefix_narrow_each_other),
+        cmocka_unit_test(a_group_is_not_read_if_other_terms_leave_few_candidates),
         cmocka_unit_test(a_term_without_an_index_or_with_too_many_matches_scans),
         cmocka_unit_test(a_window_reads_at_most_128_lists_and_16_names_but_any_number_of_single_entries),
     };
