@@ -1,4 +1,4 @@
-// What this server has heard and lost, for all threads. See known.h.
+// Shares the record of received and lost public messages among threads. See known.h.
 #include "stream/ring/known.h"
 
 #include "tree/node.h"
@@ -6,9 +6,9 @@
 #include <stdlib.h>
 
 int known_open(struct known *known, const char *id) {
-    known->names = calloc(NODE_ORIGINS_MAX, sizeof *known->names); // taken as it is used
+    known->names = calloc(NODE_ORIGINS_MAX, sizeof *known->names); // Untouched pages take no memory.
     if (known->names == NULL) return -1;
-    pthread_mutex_init(&known->lock, NULL); // without attributes it cannot fail
+    pthread_mutex_init(&known->lock, NULL); // It cannot fail without attributes.
     atomic_store(&known->names[NODE_OURS], id);
     return 0;
 }
@@ -21,7 +21,7 @@ void known_close(struct known *known) {
     known->names = NULL;
 }
 
-// Makes room and gives it its name. The lock is held.
+// Returns an origin's watermarks, or NULL if out of memory, and records its ID. The caller holds the lock.
 static struct watermarks *place_of(struct known *known, uint32_t origin, const char *name) {
     struct watermarks *heard = watermarks_at(&known->heard, origin);
     if (atomic_load_explicit(&known->names[origin], memory_order_relaxed) == NULL)
@@ -76,7 +76,7 @@ struct str known_name(const struct known *known, uint32_t origin) {
     return str_of(atomic_load_explicit(&known->names[origin], memory_order_acquire));
 }
 
-// What we said in earlier runs has an origin of its own (REEL_OURSELVES).
+// This server's earlier runs have an origin of their own (REEL_OURSELVES), so two origins can share an ID.
 bool known_find(struct known *known, const struct reel *reel, reel_pos tail, const struct message_run *name,
                 struct reel_frame *frame) {
     pthread_mutex_lock(&known->lock);
@@ -114,6 +114,6 @@ int known_here(struct known *known, struct reel *reel, struct watermarks_list *h
     struct watermarks *ours = rc == 0 ? watermarks_at(heard, NODE_OURS) : NULL;
     if (ours == NULL) return -1;
     watermarks_raise(ours, number);
-    if (ours->last[0] == 0) ours->last[0] = number; // a run in which nothing was said yet has its name, too
+    if (ours->last[0] == 0) ours->last[0] = number; // Name the current run even before its first message.
     return 0;
 }

@@ -1,8 +1,9 @@
-// What this server has heard of each other, and what it has lost, for those who ask on other threads than the core: the shards,
-// whose clients go on by cursors. The core thread writes, with the lock; its own links read without.
+// Records which public messages this server has received from each origin server, and which were lost. Worker
+// threads read this record to resume their clients from cursors. The main thread writes under the lock, and its
+// links read without the lock.
 //
-// The list is that of node.h, as of the reel's head: known_publish moves both in one step. What is ours the reel counts
-// (reel_here).
+// The list equals that of node.h at the head of the ring buffer, because known_publish advances both in one
+// step. The ring buffer itself counts the messages of this server's own clients (reel_here).
 #pragma once
 
 #include "stream/links/link_output.h"
@@ -13,44 +14,50 @@
 #include <stdatomic.h>
 
 struct known {
-    pthread_mutex_t lock; // held for one append, or one copy; never in I/O
+    pthread_mutex_t lock; // Held for one append or one copy, and never during I/O.
     struct watermarks_list heard;
     struct losses losses;
     atomic_uint_fast64_t lost; // losses.count
-    // By origin, and NODE_OURS is ourselves. It only grows and never moves: whoever has found an origin in the reel reads its name
-    // without the lock. Names live as long as this does.
+    // The server ID of each origin; NODE_OURS is this server. The array never moves and an entry never changes,
+    // so a thread that has found an origin in the ring buffer reads its ID without the lock.
     _Atomic(const char *) *names;
-    uint64_t unsure; // a number of an earlier run of ours of which nobody knows how far it went; 0: none
+    // A sequence number from an earlier run of this server whose last number is unknown, or 0.
+    uint64_t unsure;
 };
 
-int known_open(struct known *known, const char *id); // ours; -1: memory is out
-void known_close(struct known *known);               // zeroed is fine
-// At the start: what the node remembers (link_output_remember). -1: memory is out.
+// `id` is this server's ID, and must outlive `known`. Returns -1 if out of memory.
+int known_open(struct known *known, const char *id);
+void known_close(struct known *known); // Also accepts a zeroed struct.
+// Copies the watermarks that link_output_remember has restored at startup. Returns -1 if out of memory.
 int known_remember(struct known *known, const struct node *node);
 
-// On the core thread. reel_append, for what has come by a link. name: of the origin, which lives as long as `known`. -1: memory is
-// out, and nothing has happened.
+// Appends a message that arrived over a link, like reel_append. Runs on the main thread. `name` is the ID of
+// its origin, and must outlive `known`. Returns -1 and changes nothing if out of memory.
 int known_publish(struct known *known, struct reel *reel, const struct reel_frame *frame, const char *name,
                   enum reel_result *result);
-// What is lost, told at loss->at. Without memory it is told to links, not to clients.
+// Records lost messages, which are reported at the position loss->at. If memory runs out, the loss is still
+// listed, but the origin's watermark does not advance.
 void known_lose(struct known *known, const struct loss *loss, const char *name);
 
 // Lost messages may have included deletions, so the messages before such a gap are no longer replayed. Both functions run on the
-// core thread, before the gap is recorded. `member` is true if the news comes from a node of this cluster.
+// main thread, before the gap is recorded. `member` is true if the news comes from a node of this cluster.
 // Call this one when messages of `origin` are lost.
 void known_gap(const struct known *known, struct reel *reel, uint32_t origin, bool member);
 // Call this one with a peer's watermarks. They name only an origin's latest runs, so the end of an earlier run can be lost unreported.
 void known_compare(const struct known *known, struct reel *reel, const struct watermarks_list *theirs,
                    bool member);
 
-// Any thread.
-// Within a pass: the frame of that name, down to `tail`. False: it is not there, or was taken back.
+// Any thread may call the remaining functions.
+
+// Finds the message with the ID `name`, searching back to `tail`. Call it within a pass over the ring buffer.
+// Returns false if the message is not there or was deleted.
 bool known_find(struct known *known, const struct reel *reel, reel_pos tail, const struct message_run *name,
                 struct reel_frame *frame);
-struct str known_name(const struct known *known,
-                      uint32_t origin); // of one that was found in the reel, or in a copy
-// As of one moment: the head, which is returned, with what was heard and said up to there, and the losses. What `heard` and `losses`
-// had before must be an earlier copy, or nothing. -1: memory is out.
+// Returns the server ID of an origin that was found in the ring buffer or in a copy from known_here.
+struct str known_name(const struct known *known, uint32_t origin);
+// Takes a consistent snapshot: the head of the ring buffer, the messages received and published up to it, and
+// the losses. `heard` and `losses` must be empty or hold an earlier snapshot. Returns -1 if out of memory.
 int known_here(struct known *known, struct reel *reel, struct watermarks_list *heard, struct losses *losses,
                reel_pos *head);
-void known_losses(struct known *known, struct losses *losses); // the latest losses alone
+// Updates only the losses of a snapshot.
+void known_losses(struct known *known, struct losses *losses);

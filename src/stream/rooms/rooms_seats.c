@@ -1,4 +1,4 @@
-// Who is in which room. See rooms_seats.h.
+// Caches the room memberships of connected users. See rooms_seats.h.
 // Memory may run out while a table grows: the element then has hh.tbl == NULL.
 #define HASH_NONFATAL_OOM          1
 #define uthash_nonfatal_oom(entry) ((void)(entry))
@@ -12,9 +12,9 @@
 #include <string.h>
 #include <utlist.h>
 
-#define LOG_MOST 4096u // changes that are gone through; after more it is quicker to ask for everybody anew
+#define LOG_MOST 4096u // After more changes, reloading every user is faster than reading the change log.
 
-// --- finding -----------------------------------------------------------------------------------------------
+// --- lookups -----------------------------------------------------------------------------------------------
 
 static struct room *room_find(const struct seats *seats, const struct uuid *group) {
     struct room *room;
@@ -39,7 +39,7 @@ enum room_scope seats_scope(const struct seats *seats, const struct room_ref *re
     return room != NULL ? room->scope : ROOMS_ALL;
 }
 
-// A seat begins with its group.
+// Compares seats or UUIDs, because a seat's first field is the UUID of its room.
 static int by_group(const void *a, const void *b) {
     return memcmp(a, b, sizeof(struct uuid));
 }
@@ -54,7 +54,7 @@ const struct seat *seat_in(const struct person *person, const struct uuid *group
     return seat != NULL && is_of_group(seat) ? seat : NULL;
 }
 
-// Bytes are compared first: folding is for those who spell a name in another way.
+// Compares the exact name first, because case folding is slower and rarely needed.
 const struct seat *seat_named(const struct person *person, struct str name) {
     struct uuid group;
     struct login parsed;
@@ -76,7 +76,7 @@ bool seat_speaks(const struct seat *seat) {
            (uuid_is_nil(speakers) || seat->moderator || seat_in(seat->person, speakers) != NULL);
 }
 
-// --- one person --------------------------------------------------------------------------------------------
+// --- loading a user ----------------------------------------------------------------------------------------
 
 static void room_drop_if_empty(struct seats *seats, struct room *room) {
     if (room->seats != NULL) return;
@@ -154,7 +154,7 @@ static bool sit_in_user_room(const struct user_room *room, const struct room_mem
     return sit(context, seat, room->name, room->private_since != 0 ? ROOMS_ALL : ROOMS_NOT_DIRECT) != NULL;
 }
 
-// Within a hold of the store.
+// Reloads a user's memberships. The caller holds a snapshot of the database.
 static int person_read(struct seats *seats, struct person *person, struct err *err) {
     struct account account;
     person_rise(seats, person);
@@ -177,7 +177,7 @@ static int person_read(struct seats *seats, struct person *person, struct err *e
     return found < 0 ? -1 : 0;
 }
 
-// --- following the roll ------------------------------------------------------------------------------------
+// --- following the change log ------------------------------------------------------------------------------
 
 static void note_stale(struct seats *seats, struct person *person) {
     if (person == NULL || person->stale) return;
@@ -313,7 +313,7 @@ int seats_look(struct seats *seats) {
     return 0;
 }
 
-// --- coming and going --------------------------------------------------------------------------------------
+// --- adding and removing users -----------------------------------------------------------------------------
 
 void seats_leave(struct seats *seats, struct person *person) {
     if (person->idle) return;
@@ -332,7 +332,7 @@ struct person *seats_person(struct seats *seats, const struct uuid *account) {
         free(person);
         return NULL;
     }
-    seats_leave(seats, person); // unless it gets a listener
+    seats_leave(seats, person); // The next sweep removes the user unless a subscription begins.
     note_stale(seats, person);
     return seats_look(seats) == 0 ? person : NULL;
 }
@@ -344,7 +344,7 @@ void seats_sweep(struct seats *seats) {
         person->idle = false;
         if (person->subscriptions != NULL) continue;
         person_rise(seats, person);
-        assert(seats->persons != NULL); // it is among them
+        assert(seats->persons != NULL); // The table contains this user.
         HASH_DEL(seats->persons, person);
         free(person);
     }
