@@ -112,6 +112,17 @@ def test_link_targets_exist(path):
         assert not anchor or anchor in anchors(there), target
 
 
+def test_the_pages_that_programs_and_examples_name_exist():
+    folders = "src", "scripts", "packaging", "examples", "clients", "docs/man"
+    files = [path for folder in folders for path in (ROOT / folder).rglob("*") if path.is_file()]
+    pattern = r'(?:\bdocs/|seeManual\(")([\w/.-]+\.md)(?:#([\w-]+))?'
+    named = {page for path in files for page in re.findall(pattern, path.read_text(errors="replace"))}
+    assert {("tutorial.md", ""), ("admin/mail.md", ""), ("cluster/cluster-recovery.md", "undo-a-reset")} <= named
+    for page, anchor in named:
+        assert (ROOT / "docs" / page).exists(), page
+        assert not anchor or anchor in anchors(ROOT / "docs" / page), (page, anchor)
+
+
 @pytest.mark.parametrize("path", DOCUMENTS, ids=name_of)
 def test_files_that_are_named_exist(path):
     """A path is relative to the repository (`tests/unit`) or to src (`stream/ring/reel.c`)."""

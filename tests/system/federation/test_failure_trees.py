@@ -158,8 +158,8 @@ def test_nobody_stays_with_a_server_that_hangs(start):
 
 
 def test_every_claim_about_failures_names_a_test_that_exists():
-    """docs/demonstrations.md: "behind every claim stands a test"."""
-    text = (ROOT / "docs" / "demonstrations.md").read_text(encoding="utf-8")
+    """The tables of the design report name their tests."""
+    text = (ROOT / "docs" / "design.md").read_text(encoding="utf-8")
     short = {"trees": "system/federation/test_failure_trees.py", "attacks": "system/server/test_attacks.py",
              "resources": "system/server/test_resources.py"}
     claims = 0
@@ -180,7 +180,7 @@ def test_every_claim_about_failures_names_a_test_that_exists():
 
 @pytest.mark.parametrize("known", [False, True], ids=["allowed", "denied by one"])
 def test_a_registration_costs_a_request_and_an_answer_for_each_link(start, dial, known):
-    """docs/cluster/scaling.md: every server is asked, and its answer goes to who asks; a denial goes to all. Counted
+    """docs/design.md: every server is asked, and its answer goes to who asks; a denial goes to all. Counted
     on all links of a star of five servers, of which four are ours."""
     server = start(lock_allowed_server="no")
     peers = [dial(server, announce=0) for _ in range(4)]

@@ -507,8 +507,8 @@ def test_a_federated_server_lists_its_missing_parent_unless_that_is_in_its_own_t
 
 def test_the_manual_and_the_metric_name_every_problem(start):
     names = re.findall(r'X\(\w+, "(\w+)"', (ROOT / "src/base/problem_list.h").read_text())
-    manual = (ROOT / "docs/admin/monitoring.md").read_text()
-    assert re.findall(r"(?m)^\| `(\w+)` \|", manual[manual.index("## Problems"):manual.index("### ")]) == names
+    manual = (ROOT / "docs/reference/problems.md").read_text()
+    assert re.findall(r"(?m)^\| `(\w+)` \|", manual) == names
     assert metrics(start()) == {name: 0 for name in names if name not in ("open", "two_nodes", "recipients")}
 
 

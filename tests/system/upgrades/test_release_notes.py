@@ -7,7 +7,7 @@ from herald_harness.server import ROOT
 
 CHANGELOG = (ROOT / "CHANGES.md").read_text()
 RELEASES = {release.split()[0]: release for release in CHANGELOG.split("\n## ")[1:]}
-PAGES_ABOUT_OLD_RELEASES = {"upgrading.md", "upgrading-0.1.md", "client-protocol.md", "server-protocol.md"}
+PAGES_ABOUT_OLD_RELEASES = {"upgrading.md", "old-releases.md", "client-protocol.md", "server-protocol.md"}
 
 
 def releases_since(version):
@@ -31,7 +31,7 @@ def test_each_release_begins_with_at_most_ten_lines_of_highlights_and_then_its_r
 
 def test_each_release_stays_within_its_limit_of_words():
     for name, release in RELEASES.items():
-        limit = 700 if name in releases_since("0.5.0") else 1200
+        limit = 500 if name in releases_since("0.6.0") else 700 if name == "0.5.0" else 1200
         assert len(release.split()) <= limit, f"{name}: list a correction singly only if a program or an admin must react"
 
 

@@ -91,7 +91,7 @@ static const char *const effect_names[] = {"NOTHING", "UPDATES", "DELETES"};
 
 // An erasure begins with a deletion, and `erasure` is what it does after that. `remains` says what outlives an erasure,
 // and is required unless one of the two deletes rows. `not_exported` is NULL if the export reads the table, and
-// otherwise says why it does not. docs/admin/users.md must name the personal data that remains or is not exported.
+// otherwise says why it does not. docs/reference/accounts.md must name the personal data that remains or is not exported.
 static const struct account_table {
     const char *name;
     enum effect deletion, erasure;
@@ -303,7 +303,7 @@ static void deletion_and_erasure_write_the_listed_tables(void **state) {
         if (table->deletion == DELETES || table->erasure == DELETES || table->remains != NULL) continue;
         print_error("The rows of %s outlive an erasure. Delete them, or give the reason in `remains` and "
                     "name the data in "
-                    "docs/admin/users.md.\n",
+                    "docs/reference/accounts.md.\n",
                     table->name);
         wrong++;
     }
@@ -343,7 +343,7 @@ static void the_export_reads_the_listed_tables(void **state) {
             uses[i].is_read
                 ? "The export reads %s, so remove its `not_exported`.\n"
                 : "The export lacks %s. Add it to src/store/backup/user_data.c, or give the reason in "
-                  "`not_exported` and name the data in docs/admin/users.md.\n",
+                  "`not_exported` and name the data in docs/reference/accounts.md.\n",
             account_tables[i].name);
         wrong++;
     }
