@@ -48,22 +48,24 @@ def figures(page):
     return found
 
 
-# Each row of the README: (page, heading, first cell, column of Herald's figure, its unit).
+# Each row of the README: (page, heading, first cell, column of the ratio).
 FIGURES = {
-    "Server memory with 20,000 users and 8,000 open pages, without TLS": ("organization.md", "", "Peak memory, MiB", 2, 1),
-    "CPU time for one page load with 20,000 users": ("organization.md", "", "One page load", 2, 1),
-    "WebSocket deliveries to 1,000 subscribers, 256 messages in flight": ("fanout.md", "WebSocket and SSE", "1,000, 256", 0, 1e6),
-    "One message at a time with TLS": ("fanout.md", "WebSocket with TLS", "1,000, 1", 0, 1e6),
-    "Sign-ins with an argon2id password": ("identity.md", "Logins", "password hashed", 0, 1),
-    "Server memory with a million accounts": ("identity.md", "Database size", "RSS after lookups, MiB", 1, 1),
+    "CPU time to look an account up on three nodes, with 32 clients":
+        ("replicas.md", "CPU time per operation", "Lookup, 32 clients", 2),
+    "CPU time to create one there": ("replicas.md", "CPU time per operation", "Create, 32 clients", 2),
+    "Bytes written to disk for that creation": ("replicas.md", "Bytes written to disk per operation", "Create, 32 clients", 2),
+    "CPU time for Nextcloud's LDAP search at a sign-in, among 20,000 users":
+        ("ldap.md", "Searches with up to 50 results", "Nextcloud: sign-in", 4),
+    "CPU time for an LDAP search for text in the middle of a name":
+        ("ldap.md", "Scans and large results", "Roundcube: address book, 4 letters anywhere", 4),
+    "CPU time per delivery to 1,000 WebSocket subscribers, in bursts": ("fanout.md", "WebSocket and SSE", "1,000, 256", 3),
+    "The same with TLS, one message at a time": ("fanout.md", "WebSocket with TLS", "1,000, 1", 2),
 }
 PERFORMANCE = dict(re.findall(r"(?m)^\| (.*?) \| (\d.*?) \|$", README))
 
 
 def number_in(cell):
-    """Returns the first number of a cell, or the first after its "·" unless it starts with a time."""
-    found = re.search(r"\d[\d.,]*", cell.split("·")[0 if " ms ·" in cell else -1])
-    return float(found[0].replace(",", ""))
+    return float(re.search(r"\d[\d.,]*", cell)[0].replace(",", ""))
 
 
 def test_every_performance_figure_has_a_source():
@@ -73,17 +75,17 @@ def test_every_performance_figure_has_a_source():
 @pytest.mark.parametrize("row", FIGURES)
 def test_its_figures_are_those_that_were_measured(row):
     """The README may round a figure by up to 1%."""
-    page, heading, first, column, unit = FIGURES[row]
+    page, heading, first, column = FIGURES[row]
     table, own = figures(page), PERFORMANCE[row]
-    assert number_in(own) == pytest.approx(number_in(table[heading, first][column]) * unit, rel=0.01)
+    assert number_in(own) == pytest.approx(number_in(table[heading, first][column]), rel=0.01)
     measured = re.findall(r"heraldd ([\d.]+)(?:-dev)? at \w{8}", (ROOT / "docs" / "benchmarks" / page).read_text())
-    assert set(measured) == {re.search(r"ran on\srelease ([\d.]+),", README)[1]}
+    assert set(measured) == {re.search(r"ran\son\srelease\s([\d.]+),", README)[1]}
 
 
 def test_its_failover_times_are_those_that_were_measured():
     table = figures("README.md")
     measured = [number_in(table["Cluster failover", row][0]) for row in ("Writes resume", "99% of the pages show the next message")]
-    assert [float(time) for time in re.findall(r"(?:writes resume|next message) after ([\d.]+) s", README)] == measured
+    assert [float(time) for time in re.findall(r"(?:resume|message)\safter\s([\d.]+)\ss", README)] == measured
 
 
 @pytest.fixture
