@@ -52,14 +52,15 @@ def figures(page):
 FIGURES = {
     "CPU time to look an account up on three nodes, with 32 clients":
         ("replicas.md", "CPU time per operation", "Lookup, 32 clients", 2),
-    "CPU time to create one there": ("replicas.md", "CPU time per operation", "Create, 32 clients", 2),
-    "Bytes written to disk for that creation": ("replicas.md", "Bytes written to disk per operation", "Create, 32 clients", 2),
+    "CPU time to create an account, likewise": ("replicas.md", "CPU time per operation", "Create, 32 clients", 2),
+    "Bytes written to disk for a new account":
+        ("replicas.md", "Bytes written to disk per operation", "Create, 32 clients", 2),
     "CPU time for Nextcloud's LDAP search at a sign-in, among 20,000 users":
         ("ldap.md", "Searches with up to 50 results", "Nextcloud: sign-in", 4),
     "CPU time for an LDAP search for text in the middle of a name":
         ("ldap.md", "Scans and large results", "Roundcube: address book, 4 letters anywhere", 4),
     "CPU time per delivery to 1,000 WebSocket subscribers, in bursts": ("fanout.md", "WebSocket and SSE", "1,000, 256", 3),
-    "The same with TLS, one message at a time": ("fanout.md", "WebSocket with TLS", "1,000, 1", 2),
+    "CPU time per delivery with TLS, one message at a time": ("fanout.md", "WebSocket with TLS", "1,000, 1", 2),
 }
 PERFORMANCE = dict(re.findall(r"(?m)^\| (.*?) \| (\d.*?) \|$", README))
 
