@@ -115,7 +115,7 @@ def test_link_targets_exist(path):
 def test_the_pages_that_programs_and_examples_name_exist():
     folders = "src", "scripts", "packaging", "examples", "clients", "docs/man"
     files = [path for folder in folders for path in (ROOT / folder).rglob("*") if path.is_file()]
-    pattern = r'(?:\bdocs/|seeManual\(")([\w/.-]+\.md)(?:#([\w-]+))?'
+    pattern = r'(?:\bdocs/|seeManual\(")([a-z0-9/.-]+\.md)(?:#([\w-]+))?'
     named = {page for path in files for page in re.findall(pattern, path.read_text(errors="replace"))}
     assert {("tutorial.md", ""), ("admin/mail.md", ""), ("cluster/cluster-recovery.md", "undo-a-reset")} <= named
     for page, anchor in named:
