@@ -187,8 +187,8 @@ def test_hashes_outlive_the_server(start):
 @pytest.mark.long
 def test_a_school_moves_house(start, home, tmp_path):
     """What one roll has is there on another: passwords, uuids, times, order."""
-    old, new = start(http="127.0.0.1:0"), start(http="127.0.0.1:0")
-    tokens = {old: admin(old), new: admin(new)}
+    old = start(http="127.0.0.1:0")
+    tokens = {old: admin(old)}
     user, _ = move(old, tokens[old], "LDAP", "maya")
     with Http(old) as http:
         assert http.post("/v1/identities", {"login": "José", "name": "José, Núñez", "password": "Fir-1"}).status == 201
@@ -203,6 +203,8 @@ def test_a_school_moves_house(start, home, tmp_path):
     everything = herald(old, "export", "--with-secrets").stdout
     assert [PASSWORD in everything, everything.count("$herald$"), everything.count("{SSHA}")] == [False, 1, 1]
     for kind in ("csv", "jsonl"):
+        new = start(http="127.0.0.1:0")
+        tokens[new] = admin(new)
         path = tmp_path / f"roll.{kind}"
         assert herald(old, "export", path, "--with-secrets").returncode == DONE
         assert path.stat().st_mode & 0o777 == 0o600
