@@ -37,8 +37,10 @@ def _ptrace(request, thread):
 
 def threads(server):
     """{id: name}: "core", "shard 1" and so on, "hash", "storage"."""
-    tasks = Path(f"/proc/{server.process.pid}/task")
-    names = {int(task.name): (task / "comm").read_text().strip() for task in tasks.iterdir()}
+    names = {}
+    for task in Path(f"/proc/{server.process.pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # A thread can end after it was listed.
+            names[int(task.name)] = (task / "comm").read_text().strip()
     return names | {server.process.pid: "core"}
 
 
