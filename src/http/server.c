@@ -130,7 +130,7 @@ static int start(struct http_server *server, struct err *err) {
         return err_set(err, ERR_MEMORY, "out of memory");
     server->mailer = mailer_open(err);
     if (server->mailer == NULL || start_sender(server, err) != 0) return -1;
-    if (backups_init(&server->backups, on->directory, err) != 0) return -1;
+    backups_init(&server->backups, on->directory);
     if (history_pool_open(&server->history, on->directory, err) != 0) return -1;
     server->imports = import_thread_open(on->directory, err);
     if (server->imports == NULL) return -1;

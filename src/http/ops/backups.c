@@ -15,8 +15,6 @@
 
 #include <stddef.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #define PATH_MOST 4200
@@ -25,16 +23,14 @@ static void path_of(const struct backups *backups, size_t which, char path[PATH_
     (void)snprintf(path, PATH_MOST, "%s/backup.%zu", backups->directory, which);
 }
 
-int backups_init(struct backups *backups, const char *directory, struct err *err) {
+void backups_init(struct backups *backups, const char *directory) {
     char path[PATH_MOST];
-    *backups = (struct backups){.directory = strdup(directory)};
-    if (!backups->directory) return err_set(err, ERR_MEMORY, "out of memory");
+    *backups = (struct backups){.directory = directory};
     for (size_t i = 0; i < BACKUPS_MOST; i++) {
         backups->each[i].all = backups;
         path_of(backups, i, path);
         (void)unlink(path);
     }
-    return 0;
 }
 
 static void *make(void *context) {
@@ -107,8 +103,6 @@ void backups_stop(struct backups *backups) {
 void backups_fini(struct backups *backups) {
     backups_stop(backups);
     for (size_t i = 0; i < BACKUPS_MOST; i++) join(&backups->each[i]);
-    free(backups->directory);
-    backups->directory = NULL;
 }
 
 // --- the state of scheduled backups -------------------------------------------------------------------------

@@ -56,12 +56,13 @@ typedef bool backup_status_reader(void *context, struct backup_status *status);
 struct backups {
     backup_status_reader *read_status; // NULL without a schedule
     void *status_context;
-    char *directory;
+    const char *directory;
     atomic_bool stop;
     struct backup each[BACKUPS_MOST];
 };
 
-int backups_init(struct backups *backups, const char *directory, struct err *err);
+// `directory` is the data directory, and must outlive `backups`.
+void backups_init(struct backups *backups, const char *directory);
 
 // Starts a backup, and calls call_again(call) when it is complete. `papers` includes the TLS key and
 // certificate, and `files` the uploaded files.

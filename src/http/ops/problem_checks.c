@@ -340,7 +340,7 @@ static void report_loss(const struct problem_checks *checks, const struct store_
 static const char *disk_trouble(const struct problem_checks *checks) {
     char path[PATH_MAX];
     const char *trouble = store_trouble(checks->store);
-    (void)snprintf(path, sizeof path, "%s/" SERVER_ID_FILE, checks->server->backups.directory);
+    (void)snprintf(path, sizeof path, "%s/" SERVER_ID_FILE, checks->server->on.directory);
     int fd = trouble == NULL ? open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK) : -1;
     if (trouble == NULL && fd < 0 && errno == EROFS) trouble = "the disk is read-only";
     if (fd >= 0) close(fd);

@@ -149,7 +149,7 @@ int status_write(const struct http_server *server, const struct http_settings *s
     if (view != NULL) put_node(&json, server, view);
     put_usage(&json, store, parts.files);
     backups_put_status(&server->backups, &json);
-    put_saved_databases(&json, server->backups.directory);
+    put_saved_databases(&json, server->on.directory);
     json_begin_array(&json, "problems");
     for (size_t i = 0; i < count; i++) {
         char *logins = strstr(problems[i].cause, LARGEST_AUTHORS);
