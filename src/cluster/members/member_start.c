@@ -109,8 +109,10 @@ int member_place(struct member *member, struct err *err) {
         if ((size_t)snprintf(place->socket, sizeof place->socket, "%s/etcd.sock", member->home) <
             sizeof place->socket)
             return 0;
-        return err_set(err, ERR_INVALID, "the path of the data directory is too long for a socket in it: %s",
-                       member->data);
+        return err_set(
+            err, ERR_INVALID,
+            "the path of the data directory is too long for etcd's socket; use one of at most %zu bytes: %s",
+            ETCD_SOCKET_MAX - strlen("/cluster/etcd.sock"), member->data);
     }
     for (size_t i = 0; i < member->state.count && count < ETCD_URLS_MAX; i++) {
         if (!member->state.others[i].votes) continue;

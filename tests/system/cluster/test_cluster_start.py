@@ -7,6 +7,7 @@ from herald_harness import Deadline, Http, control, eventually, needs
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.directory import Directory, Ldap, bind_request
 from herald_harness.rooms import School
+from herald_harness.server import membership, run
 
 pytestmark = needs_etcd
 
@@ -116,3 +117,13 @@ def test_a_request_to_a_starting_node_waits_for_a_missing_quorum_only_once(clust
                 ("GET", "/v1/servers", None, {"Authorization": "Bearer unknown"})]
     with ThreadPoolExecutor(len(requests)) as pool:
         assert list(pool.map(lambda request: ask(node, *request, seconds=9.5)[0], requests)) == [503] * len(requests)
+
+
+def test_a_path_that_is_too_long_for_the_socket_of_etcd_is_refused_with_the_limit(start, tmp_path):
+    def path_of(length):
+        return tmp_path / ("d" * (length - len(bytes(tmp_path)) - 1))
+
+    refused = run(data=path_of(90), listen="127.0.0.1:0", **membership())
+    assert refused.returncode == 1 and "at most 89 bytes" in refused.stderr, refused.stderr
+    start(data=path_of(89), **membership())
+    assert (path_of(89) / "cluster" / "etcd.sock").is_socket()

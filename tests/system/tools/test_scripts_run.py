@@ -127,7 +127,7 @@ def test_a_server_with_a_parent_prints_the_command(checkout, start):
 @pytest.mark.long
 def test_a_node_of_a_cluster_prints_the_command(checkout):
     options = shlex.join(f"--{key}={value}" for key, value in membership().items())
-    server = checkout.terminal(f"{RUN} {options}", tty=True)
+    server = checkout.terminal(f"{RUN} --data d {options}", tty=True)  # The default path would be too long for etcd's socket.
     assert prints_the_command(server)
     press_ctrl_c(server)
 
