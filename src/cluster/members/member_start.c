@@ -98,6 +98,15 @@ int member_make_papers(struct member *member, struct err *err) {
 
 // --- etcd -------------------------------------------------------------------------------------------------
 
+static int check_socket_path(const struct member *member, struct err *err) {
+    size_t most = ETCD_SOCKET_MAX - strlen("/cluster/etcd.sock");
+    if (strlen(member->data) <= most) return 0;
+    return err_set(
+        err, ERR_INVALID,
+        "the path of the data directory is too long for etcd's socket; use one of at most %zu bytes: %s",
+        most, member->data);
+}
+
 int member_place(struct member *member, struct err *err) {
     struct etcd_place *place = &member->place;
     char address[ROSTER_ADDRESS];
@@ -109,10 +118,7 @@ int member_place(struct member *member, struct err *err) {
         if ((size_t)snprintf(place->socket, sizeof place->socket, "%s/etcd.sock", member->home) <
             sizeof place->socket)
             return 0;
-        return err_set(
-            err, ERR_INVALID,
-            "the path of the data directory is too long for etcd's socket; use one of at most %zu bytes: %s",
-            ETCD_SOCKET_MAX - strlen("/cluster/etcd.sock"), member->data);
+        return check_socket_path(member, err);
     }
     for (size_t i = 0; i < member->state.count && count < ETCD_URLS_MAX; i++) {
         if (!member->state.others[i].votes) continue;
@@ -151,6 +157,7 @@ int member_check_etcd(const struct member *member, struct err *err) {
 int member_run_etcd(struct member *member, bool founding, struct err *err) {
     char peer[ROSTER_ADDRESS], client[ROSTER_ADDRESS], token[SECRET_TOKEN_SIZE];
     struct buf list = {0};
+    if (check_socket_path(member, err) != 0) return -1;
     secret_token(token);
     if (founding) member_remove_etcd(member);
     if (port_after(member->state.address, 1, peer, err) != 0 ||

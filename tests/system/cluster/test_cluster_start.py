@@ -123,7 +123,14 @@ def test_a_path_that_is_too_long_for_the_socket_of_etcd_is_refused_with_the_limi
     def path_of(length):
         return tmp_path / ("d" * (length - len(bytes(tmp_path)) - 1))
 
-    refused = run(data=path_of(90), listen="127.0.0.1:0", **membership())
-    assert refused.returncode == 1 and "at most 89 bytes" in refused.stderr, refused.stderr
-    start(data=path_of(89), **membership())
+    def check_refusal(data):
+        refused = run(data=data, listen="127.0.0.1:0", **options)
+        assert refused.returncode == 1 and "at most 89 bytes" in refused.stderr, refused.stderr
+
+    assert len(bytes(tmp_path)) < 88, "set TMPDIR to a shorter path"
+    options = membership()
+    check_refusal(path_of(90))
+    node = start(data=path_of(89), **options)
     assert (path_of(89) / "cluster" / "etcd.sock").is_socket()
+    node.stop()
+    check_refusal(path_of(89).rename(path_of(91)))
