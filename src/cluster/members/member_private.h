@@ -55,6 +55,7 @@ enum own_etcd {
 struct member {
     struct member_settings settings;
     char data[4096], home[4112], address[ROSTER_ADDRESS]; // from settings; home is DATA/cluster
+    char etcd_program[4096];                              // settings.etcd points to this copy
     pthread_t thread;
     pthread_mutex_t mutex; // guards the following fields, up to those of the cluster thread
     pthread_cond_t changed;

@@ -451,6 +451,11 @@ struct member *member_open(const struct member_settings *settings, struct err *e
         return NULL;
     }
     member->settings = *settings; // its strings outlive startup
+    // The thread also starts etcd later, when a reload can overwrite the caller's string.
+    if (settings->etcd) {
+        (void)str_copy(str_of(settings->etcd), member->etcd_program, sizeof member->etcd_program);
+        member->settings.etcd = member->etcd_program;
+    }
     member->number = secret_random_u64();
     member->merging.wanted = true; // a merge may have been interrupted
     pthread_mutex_init(&member->mutex, NULL);
