@@ -215,8 +215,8 @@ def test_a_cluster_says_who_is_missing_and_gives_the_role_to_another(driver, sta
     window = signed_in(driver, with_admin(first))
     window.press("Servers")
     window.wait("document.querySelectorAll('.tree a.follower').length === 2")
-    told = "return document.querySelector('.admin:not([hidden]) [role=status]').checkVisibility()"
-    assert not window.run(told), "nothing is said where all is well"
+    window.wait("document.querySelector('.admin:not([hidden]) [role=status]:not(.alarm)')?.innerText.trim() === a[0]",
+                "An acknowledged write is on at least 2 nodes, and 1 more node can fail without stopping writes.")
     window.wait(f"!({MARKED})")
     # A join token needs a recent sign-in. The session's time is moved back in every node's database, so that they stay equal.
     cluster.await_same()

@@ -301,7 +301,8 @@ def test_a_user_sees_the_own_files_with_the_largest_first_and_deletes_one_by_key
     chat.keys("Enter")
     has_focus(chat, "Cancel")
     chat.keys("Shift+Tab", "Enter")
-    chat.reads("5 KiB of 100 KiB used")
+    chat.reads("File deleted.")
+    assert re.search(r"\b5 KiB of 100 KiB used", chat.text())
     assert ann.ids() == [unfinished, small] and chat.run("return document.activeElement.matches('.usage-total')")
     assert "report.pdf" not in chat.run("return document.querySelector('.usage-list').innerText")
 

@@ -266,7 +266,7 @@ def test_replies_and_search_results_show_the_type_and_fields_of_unknown_json(tea
         assert http.request("POST", "/v1/activities?to=7b", alert, user=team["ann"].user).status == 202
     chat.visit("ann", "7b").reads("host: db1, code: 507")
     assert not chat.run("return document.querySelector('.message-text .mention')")
-    chat.run("document.querySelector('.chat [aria-label=Quote]').click()")
+    chat.act("host: db1", "Quote")
     chat.reads("[alert] host: db1, code: 507")
     chat.type(FIELD, "\ue00c")
     chat.type(".chat [type=search]", "alert 507\ue007")

@@ -209,7 +209,10 @@ def test_the_conversations_and_notifications(page, chat, team):
 def test_messages_reactions_and_search(page, chat):
     def act(label):
         chat.run("[...document.querySelectorAll('.message')].at(-1).focus()")
-        chat.click(f'.message:focus-within [title="{page.translate(label)}"]')
+        is_in_menu = label != "Add reaction"
+        chat.click(f'.message:focus-within [title="{page.translate("More actions" if is_in_menu else label)}"]')
+        if is_in_menu:
+            page.press(label)
 
     act("Quote")
     chat.write("@")

@@ -895,7 +895,9 @@ def test_the_focus_returns_to_the_messages_after_the_dialog_that_deletes_one(tea
     chat.visit("ann", "7b").reach(".timeline-scroller", "Shift+Tab")
     chat.keys("Up")
     for answer, focused in ("[autofocus]", ".message:focus-within"), (":not([autofocus])", ".timeline-scroller:focus"):
-        chat.reach(".message:focus-within [aria-keyshortcuts=Delete]")
+        chat.reach(".message:focus-within [title='More actions']")
+        chat.keys("Enter")
+        chat.reach(".menu:popover-open [aria-keyshortcuts=Delete]", "Down")
         chat.keys("Enter")
         chat.find("dialog[open]")
         chat.reach(f"dialog button{answer}")
