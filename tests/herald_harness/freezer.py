@@ -19,6 +19,7 @@ from .clock import eventually
 
 SEIZE, INTERRUPT, DETACH = 0x4206, 0x4207, 17
 WALL = 0x40000000  # of waitpid: threads, too
+PF_IO_WORKER = 0x10  # a flag in /proc/PID/stat
 
 _libc = ctypes.CDLL(None, use_errno=True)
 _libc.ptrace.argtypes = [ctypes.c_long, ctypes.c_long, ctypes.c_void_p, ctypes.c_void_p]
@@ -40,7 +41,10 @@ def threads(server):
     names = {}
     for task in Path(f"/proc/{server.process.pid}/task").iterdir():
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # A thread can end after it was listed.
-            names[int(task.name)] = (task / "comm").read_text().strip()
+            name, fields = (task / "stat").read_text().split(" (", 1)[1].rsplit(") ", 1)
+            # The kernel can add workers for libuv's io_uring to the process. They never run the server's code.
+            if not int(fields.split()[6]) & PF_IO_WORKER:
+                names[int(task.name)] = name
     return names | {server.process.pid: "core"}
 
 
