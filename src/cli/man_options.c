@@ -92,7 +92,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_dry_run] =
         "An import prints the users that would be created or changed and the number that would be skipped.",
     [CLI_OPTION_update] =
-        "This needs an admin. Passwords do not change, and an empty cell changes nothing. A disabled user is "
+        "This needs an admin. Passwords do not change, and an empty cell changes nothing. The exception is a "
+        "line that changes the full name, where an empty first or last name is cleared. A disabled user is "
         "enabled only if the file says so explicitly. A user in the file is removed from the groups that the "
         "file lists only for other users. Groups that the file does not mention are not changed. An exported "
         "line creates no account, and enables one only with --enable-listed.",
