@@ -125,7 +125,8 @@ def test_a_machine_that_lost_its_data_directory_links_the_uploads_on_its_other_d
     shell(host, recipe)
     host.reboot()
     assert host.run("readlink", "/var/lib/herald/files").stdout == "/mnt/data/herald-files\n"
-    assert host.path(f"/mnt/data/herald-files/{upload.name}").exists()  # `upload` is a path of the previous boot.
+    # `upload` is below /proc/PID of the previous boot, so that path no longer resolves.
+    assert host.path(f"/mnt/data/herald-files/{upload.name}").exists()
     eventually(lambda: "/#link=" in host.run("herald", "admin", "link", check=False).stdout, "the server runs")
 
 
