@@ -5,12 +5,12 @@ import subprocess
 
 import pytest
 from herald_harness import eventually
-from herald_harness.earlier import LEVEL_18, LEVEL_23, LEVEL_27, earlier_package
+from herald_harness.earlier import LEVEL_18, LEVEL_23, LEVEL_27, LEVEL_28, earlier_package
 from herald_harness.machine import Machine
 from herald_harness.server import ROOT
 
 CONF, DEFAULTS = "/etc/herald/herald.conf", "/usr/share/herald/herald.conf"
-RELEASES = {"0.3.0": LEVEL_18, "0.4.0": LEVEL_23, "0.5.0": LEVEL_27}
+RELEASES = {"0.3.0": LEVEL_18, "0.4.0": LEVEL_23, "0.5.0": LEVEL_27, "0.6.0": LEVEL_28}
 each_release = pytest.mark.parametrize("release", RELEASES)
 
 

@@ -15,7 +15,7 @@ from herald_harness.avatars import avatar_path, png
 from herald_harness.backups import backup_problem, restore, uploader
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, herald_run, url
-from herald_harness.earlier import LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, LEVEL_27, earlier
+from herald_harness.earlier import LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, LEVEL_27, LEVEL_28, earlier
 from herald_harness.files import bytes_on_disk, contents, path_on_disk
 from herald_harness.places import Tmpfs, Volume
 
@@ -154,8 +154,8 @@ def schema_of(data):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("release", [LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, LEVEL_27],
-                         ids=["0.1.0b", "0.1.0c", "0.2.0", "0.3.0", "0.4.0", "0.5.0"])
+@pytest.mark.parametrize("release", [LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, LEVEL_27, LEVEL_28],
+                         ids=["0.1.0b", "0.1.0c", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"])
 def test_the_backup_of_every_release_restores(start, home, tmp_path, monkeypatch, release):
     with monkeypatch.context() as patch:
         patch.setenv("HERALDD", str(earlier(release)))

@@ -15,7 +15,7 @@ from herald_harness.session import Step, differences
 SESSIONS = sorted(RELEASED.glob("*/*.session"))
 APIS = sorted(RELEASED.glob("*/openapi.yaml"))
 # A release's other sessions use the same features in less time.
-LONG = {"567429ba made", "567429ba push", "faf6b301 made", "bbf802a2 made", "d1793ab4 made"}
+LONG = {"567429ba made", "567429ba push", "faf6b301 made", "bbf802a2 made", "d1793ab4 made", "cfcc8117 made"}
 
 
 def name(path):
