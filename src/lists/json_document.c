@@ -1,6 +1,8 @@
 // Locates the user objects in a JSON file. See json_document.h.
 #include "lists/json_document.h"
 
+#include "lists/bulk_line.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -110,14 +112,23 @@ static bool is_broken(struct str text, size_t at) {
     return next < text.len && text.ptr[next] == '{' && !strchr("[:", text.ptr[before]);
 }
 
+// Returns true if the text starts with a line of a bulk export. With a further field, it may be an object of users instead.
+static bool is_bulk_line(struct str text, size_t most) {
+    struct bulk_scan scan = {0};
+    enum bulk_line kind = bulk_line_kind(text);
+    if (kind == BULK_LINE_NONE) return false;
+    bulk_scan_add(&scan, (struct str){text.ptr, text.len < most ? text.len : most});
+    return kind == BULK_LINE_VERSION || scan.commas == 1;
+}
+
 static enum document_kind guess(struct document *document, struct str text, size_t most, bool last) {
-    bool spans = false, members = false;
+    bool spans = false, members = false, bulk = is_bulk_line(text, most);
     size_t at = 0;
     for (; at < text.len; at++) {
         bool plain = !document->quoted;
         if (plain && text.ptr[at] == '{' && document->depth == 1 && !members) {
             members = true;
-            document->keyed = is_person((struct str){text.ptr + at, text.len - at});
+            document->keyed = !bulk && is_person((struct str){text.ptr + at, text.len - at});
         }
         if (plain && text.ptr[at] == '{' && is_list(document)) return DOCUMENT_INSIDE;
         step(document, text.ptr[at]);
@@ -129,7 +140,8 @@ static enum document_kind guess(struct document *document, struct str text, size
         // The result is the same for each further line break in this whitespace.
         while (at + 1 < text.len && is_space(text.ptr[at + 1])) at++;
     }
-    if (at > most) return spans || at == text.len ? DOCUMENT_INSIDE : DOCUMENT_LINES; // too long for one user
+    if (at > most) // too long for one user
+        return spans || (at == text.len && !bulk) ? DOCUMENT_INSIDE : DOCUMENT_LINES;
     if (at < text.len) return spans ? DOCUMENT_VALUES : DOCUMENT_LINES;
     return last ? DOCUMENT_LINES : DOCUMENT_UNKNOWN;
 }

@@ -1,5 +1,6 @@
 // Reads the records of an import file. See list.h.
 #include "lists/authelia.h"
+#include "lists/bulk_line.h"
 #include "lists/cells.h"
 #include "lists/detect.h"
 #include "lists/row.h"
@@ -66,7 +67,8 @@ static int begin(struct list *reader, const struct list_source *source, struct p
                    source->name);
 }
 
-static int take_record(struct list *reader, struct str *record, struct err *err);
+enum taken { TAKEN_FAILED, TAKEN_END, TAKEN_RECORD, TAKEN_LONG_LINE };
+static enum taken take_record(struct list *reader, struct str *record, struct err *err);
 
 // LDIF groups usually follow their members, so a seekable file is first scanned for groups. Errors are
 // reported in the second pass.
@@ -80,7 +82,7 @@ static int gather_groups(struct list *reader, const struct list_source *source, 
     struct err fault = {0};
     int status = begin(&first, source, reader->parser, err);
     first.groups.gathers = first.skips_chain = true;
-    while (!status && fault.code != ERR_MEMORY && take_record(&first, &text, &fault) > 0) {
+    while (!status && fault.code != ERR_MEMORY && take_record(&first, &text, &fault) == TAKEN_RECORD) {
         record_clear(&record);
         (void)ldif_read(&first, text, &members, &record, &fault);
     }
@@ -263,9 +265,20 @@ static size_t measure(struct list *reader, struct str left, bool *passed) {
     return len > 0 ? len + (left.len - text.len) : 0;
 }
 
+static struct str unread(const struct list *reader) {
+    if (reader->held.len == reader->at) return (struct str){0};
+    return (struct str){reader->held.data + reader->at, reader->held.len - reader->at};
+}
+
+static enum bulk_line bulk_kind(const struct list *reader, struct str text) {
+    bool has_lines = reader->format == LIST_JSON && reader->document.kind == DOCUMENT_LINES;
+    return has_lines ? bulk_line_kind(without_mark(reader, text)) : BULK_LINE_NONE;
+}
+
 // Returns the size limit for the next record. Only settings get the larger limit that their values need.
 static size_t most_of(const struct list *reader, struct str left) {
     static const char begin[] = "{\"setting\":";
+    if (bulk_kind(reader, left) == BULK_LINE_USER) return LIST_ENTRY_MAX;
     bool setting = reader->format == LIST_JSON && left.len >= sizeof begin - 1 &&
                    memcmp(left.ptr, begin, sizeof begin - 1) == 0;
     return reader->format == LIST_LDIF ? LIST_ENTRY_MAX : setting ? LIST_SETTING_MAX : LIST_RECORD_MAX;
@@ -301,28 +314,78 @@ static void take(struct list *reader, struct str record, bool passed) {
     reader->at += record.len;
 }
 
-// Returns 1 for a record, 0 at the end of the file, or -1 with `err` set.
-static int take_record(struct list *reader, struct str *record, struct err *err) {
+// TAKEN_FAILED sets `err`. TAKEN_LONG_LINE means that a line of a bulk export exceeds its limit, and consumes nothing.
+static enum taken take_record(struct list *reader, struct str *record, struct err *err) {
     for (;;) {
-        struct str left = {0};
+        struct str left = unread(reader);
         bool passed = false;
-        if (reader->held.len > reader->at)
-            left = (struct str){reader->held.data + reader->at, reader->held.len - reader->at};
         size_t len = left.len > 0 ? measure(reader, left, &passed) : 0;
         size_t most = most_of(reader, left);
-        if (!passed && (len > most || (len == 0 && left.len > most))) return is_too_long(reader, err);
+        if (!passed && (len > most || (len == 0 && left.len > most))) {
+            if (bulk_kind(reader, left) != BULK_LINE_NONE) return TAKEN_LONG_LINE;
+            (void)is_too_long(reader, err);
+            return TAKEN_FAILED;
+        }
         if (len > 0) {
             *record = (struct str){left.ptr, len};
             take(reader, *record, passed);
             *record = without_mark(reader, *record);
             reader->offset += len;
-            if (!passed) return 1;
+            if (!passed) return TAKEN_RECORD;
         } else if (reader->source.ended) {
-            return 0;
+            return TAKEN_END;
         } else if (read_more(reader, err)) {
-            return -1;
+            return TAKEN_FAILED;
         }
     }
+}
+
+// --- JSON -------------------------------------------------------------------------------------------------
+
+// An incomplete line is refused although it is not a user, because users may have been lost with its end.
+static enum list_result finish_skipped_line(struct list *reader, enum bulk_line kind,
+                                            const struct bulk_scan *scan, struct err *err) {
+    reader->is_bulk_export |= kind == BULK_LINE_VERSION;
+    if (kind == BULK_LINE_USER)
+        err_set(err, ERR_LIMIT, "the user's line is longer than %u MiB; remove its field \"teams\"",
+                LIST_ENTRY_MAX >> 20);
+    else if (!bulk_scan_is_complete(scan))
+        err_set(err, ERR_INVALID,
+                "the line is not one complete JSON object, so users may be missing; export the file again");
+    else
+        return LIST_SKIPPED;
+    return LIST_WRONG;
+}
+
+// Consumes a line of a bulk export piece by piece, so that its length needs no limit. As in take(), the chain leaves it out.
+static enum list_result skip_long_line(struct list *reader, struct err *err) {
+    enum bulk_line kind = bulk_kind(reader, unread(reader));
+    struct bulk_scan scan = {0};
+    reader->line = ++reader->lines;
+    for (;;) {
+        struct str piece = unread(reader);
+        size_t len = measure_line(piece);
+        bool is_last = len > 0 || reader->source.ended;
+        if (len > 0) piece.len = len;
+        if (!is_last && piece.len > 0)
+            piece.len--; // Only the next byte shows whether a final CR ends the line.
+        bulk_scan_add(&scan, without_mark(reader, piece));
+        reader->at += piece.len;
+        reader->offset += piece.len;
+        if (is_last) return finish_skipped_line(reader, kind, &scan, err);
+        if (read_more(reader, err)) return LIST_FAILED;
+    }
+}
+
+// The other lines of a bulk export are not parsed, because a post can nest deeper than the parser allows.
+static enum list_result take_json(struct list *reader, struct str text, struct list_record *record,
+                                  struct err *err) {
+    enum bulk_line kind = bulk_kind(reader, text);
+    struct bulk_scan scan = {0};
+    if (kind != BULK_LINE_VERSION && !(kind == BULK_LINE_OTHER && reader->is_bulk_export))
+        return record_take_object(reader, text, record, err);
+    bulk_scan_add(&scan, text);
+    return finish_skipped_line(reader, kind, &scan, err);
 }
 
 // --- CSV ------------------------------------------------------------------------------------------------
@@ -402,23 +465,24 @@ static struct str without_commas(struct str text) {
 static enum list_result read_record(struct list *reader, struct list_record *record, struct err *err) {
     struct str text = {0};
     while (!reader->failure.code) {
-        int taken = take_record(reader, &text, err);
-        if (taken < 0) return LIST_FAILED;
-        bool nobody = taken == 0 && reader->document.kind == DOCUMENT_INSIDE && reader->line == 0;
+        enum taken taken = take_record(reader, &text, err);
+        if (taken == TAKEN_FAILED) return LIST_FAILED;
+        if (taken == TAKEN_LONG_LINE) {
+            record_clear(record);
+            return skip_long_line(reader, err);
+        }
+        bool nobody = taken == TAKEN_END && reader->document.kind == DOCUMENT_INSIDE && reader->line == 0;
         if (nobody)
             err_set(err, ERR_ABSENT,
                     "no users found; expected them in a JSON field named users, value, results or data");
         if (nobody) return LIST_FAILED;
-        if (taken == 0 && reader->tries > 0 && !reader->headed) *err = reader->headless;
-        if (taken == 0) return reader->tries > 0 && !reader->headed ? LIST_FAILED : LIST_END;
+        if (taken == TAKEN_END && reader->tries > 0 && !reader->headed) *err = reader->headless;
+        if (taken == TAKEN_END) return reader->tries > 0 && !reader->headed ? LIST_FAILED : LIST_END;
         if (is_blank(reader, text)) continue;
         record_clear(record);
         if (reader->format == LIST_JSON) {
             text = reader->document.kind > DOCUMENT_LINES ? without_commas(text) : record_trim(text);
-            enum list_result result = record_take_object(reader, text, record, err);
-            if (result != LIST_END) return result;
-            reader->others++;
-            continue;
+            return take_json(reader, text, record, err);
         }
         if (reader->format == LIST_LDIF) {
             struct members members;
@@ -444,9 +508,13 @@ static enum list_result read_record(struct list *reader, struct list_record *rec
 
 enum list_result list_next(struct list *reader, struct list_record *record, struct err *err) {
     detect_once(reader);
-    enum list_result result = reader->failure.code          ? LIST_FAILED
-                              : reader->format == LIST_YAML ? authelia_next(reader, record, err)
-                                                            : read_record(reader, record, err);
+    enum list_result result;
+    do {
+        result = reader->failure.code          ? LIST_FAILED
+                 : reader->format == LIST_YAML ? authelia_next(reader, record, err)
+                                               : read_record(reader, record, err);
+        reader->others += result == LIST_SKIPPED;
+    } while (result == LIST_SKIPPED && !reader->reports_skips);
     if (!reader->failure.code) return result;
     *err = reader->failure;
     return LIST_FAILED;

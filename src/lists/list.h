@@ -14,7 +14,7 @@
 #include "wire/value.h"
 
 #define LIST_RECORD_MAX  (16u * 1024)       // bytes
-#define LIST_ENTRY_MAX   (4u * 1024 * 1024) // for an LDIF entry, which may contain photos
+#define LIST_ENTRY_MAX   (4u * 1024 * 1024) // for LDIF with photos, and a Mattermost user with channels
 #define LIST_CHECKED_MAX 1000u              // list_open checks this many records in advance.
 #define LIST_SETTING_MAX (512u * 1024)      // for a setting: 64 KiB, at up to six bytes per escaped byte
 #define LIST_GROUPS_MAX  1000u              // of one record; an account cannot be in more groups
@@ -66,6 +66,8 @@ struct list {
     bool checks_logins;      // Each row is checked for an existing account under another login.
     bool looks_ahead;        // This reader only checks the first records for list_open.
     bool asks_about_digests; // `failure` is `digest_failure`.
+    bool is_bulk_export;     // The version line of Mattermost's bulk export has been read.
+    bool reports_skips;      // The caller sets this after list_open to get LIST_SKIPPED.
     unsigned found_columns;  // JSON and LDIF: a bit for each kind of column that some record has.
     const char *undetected;  // The name of the file until detect_format has run, and then NULL.
     struct decode source;
@@ -96,7 +98,7 @@ struct list {
     uint64_t ordinary_passwords;                  // clear-text passwords that do not look like digests
     struct err digest_failure;                    // the error to report if the password column holds digests
     struct list_doubt disabled, deleted, grouped; // users who are disabled, deleted or in groups in the file
-    uint64_t others;                              // LDIF: entries that are not users
+    uint64_t others;                              // LDIF and JSON: entries that are not users
     struct {                       // LDIF: groups that list their members, from anywhere in the file
         struct buf names, members; // NUL-terminated names and their members; private to ldif.c
         bool gathers, gathered;    // the scan for groups is running; it has finished
@@ -171,10 +173,11 @@ void list_close(struct list *reader);
 // Converts an offset in the decoded text to a position in the original file.
 uint64_t list_position(const struct list *reader, uint64_t offset);
 
-enum list_result { LIST_RECORD, LIST_AGAIN, LIST_DELETED, LIST_END, LIST_WRONG, LIST_FAILED };
+enum list_result { LIST_RECORD, LIST_AGAIN, LIST_DELETED, LIST_SKIPPED, LIST_END, LIST_WRONG, LIST_FAILED };
 // Reads the next record. LIST_AGAIN means an exact duplicate of an earlier record. LIST_DELETED means that
 // the user is deleted. LIST_WRONG means that this record is invalid, with the cause in `err`, but
-// reading can continue. LIST_FAILED means that reading cannot continue.
+// reading can continue. LIST_FAILED means that reading cannot continue. With `reports_skips`, LIST_SKIPPED
+// means a line of a bulk export that is not a user. Gigabytes of such lines can precede the next record.
 enum list_result list_next(struct list *reader, struct list_record *record, struct err *err);
 
 // Returns true if a record with this login has been read.

@@ -2,6 +2,7 @@ lists_lib = static_library('herald-lists',
   files(
     'account_status.c',
     'authelia.c',
+    'bulk_line.c',
     'cells.c',
     'columns.c',
     'columns_choice.c',

@@ -55,6 +55,18 @@ static int read_members(const struct value *object, struct members *members, str
     return 0;
 }
 
+// Only nested values, such as a Mattermost user's channels, may make a line longer than LIST_RECORD_MAX. The other fields
+// go into the request, and the importer keeps many requests in memory.
+static int check_size(const struct members *members, struct err *err) {
+    size_t size = 0;
+    for (size_t i = 0; i < members->count; i++)
+        size += members->names[i].len + value_text(members->values[i]).len;
+    if (size <= LIST_RECORD_MAX) return 0;
+    return err_set(err, ERR_LIMIT,
+                   "the user's fields are longer than %u bytes in total; shorten the longest field",
+                   LIST_RECORD_MAX);
+}
+
 // Returns true if the value is a string that is neither a number nor a UUID.
 static bool is_word(const struct value *value) {
     struct uuid uuid;
@@ -322,10 +334,14 @@ static enum list_result take_group_settings(struct str text, struct list_record 
     return buf_append_str(&record->body, text) ? record_no_memory(err) : LIST_RECORD;
 }
 
-// A bulk export wraps each item as {"type": T, T: ITEM}, as Mattermost does. Returns the item, or NULL.
+// A bulk export wraps each item as {"type": T, T: ITEM}, as Mattermost does. The version may also have the field
+// "info". Returns the item, or NULL.
 static const struct value *wrapped_item(const struct value *object) {
     char type[32];
-    if (value_count(object) != 2 || !str_copy(value_member_text(object, "type"), type, sizeof type))
+    bool has_info =
+        str_equal_text(value_member_text(object, "type"), "version") && value_member(object, "info");
+    if (value_count(object) != 2u + has_info ||
+        !str_copy(value_member_text(object, "type"), type, sizeof type))
         return NULL;
     const struct value *item = value_member(object, type);
     return value_kind(item) == VALUE_OBJECT || strcmp(type, "version") == 0 ? item : NULL;
@@ -346,12 +362,12 @@ enum list_result record_take_object(struct list *reader, struct str text, struct
     else if (value_member(object, "group_settings") && !value_member(object, "login"))
         result = take_group_settings(text, record, err);
     else if (other)
-        result = LIST_END;
+        result = LIST_SKIPPED;
     else if (record->setting)
         result = take_setting(reader, object, record, err);
     else if (object && value_kind(object) != VALUE_OBJECT)
         err_set(err, ERR_INVALID, "a line must be a JSON object");
-    else if (object && read_members(object, &members, err) == 0)
+    else if (object && read_members(object, &members, err) == 0 && check_size(&members, err) == 0)
         result = record_take_members(reader, &members, record, err);
     parser_forget(reader->parser);
     return result;

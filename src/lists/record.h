@@ -66,7 +66,7 @@ int members_add(struct members *members, struct str name, const struct value *va
 int record_find_members(struct list *reader, const struct members *members, struct err *err);
 enum list_result record_take_members(struct list *reader, const struct members *members,
                                      struct list_record *record, struct err *err);
-// Reads a JSON object as a user or a setting. Returns LIST_END for an object that describes something else.
+// Reads a JSON object as a user or a setting. Returns LIST_SKIPPED for an object that describes something else.
 enum list_result record_take_object(struct list *reader, struct str text, struct list_record *record,
                                     struct err *err);
 

@@ -60,6 +60,8 @@ static void read_one(struct import *import) {
     struct err err = {0};
     enum list_result result = list_next(&import->reader, &slot->record, &err);
     say_words(import);
+    import->skipping = result == LIST_SKIPPED;
+    if (import->skipping) return;
     if (result == LIST_END || result == LIST_FAILED) {
         import->at_end = true; // what was read before is brought to its end
         if (result == LIST_END) return;
@@ -147,6 +149,13 @@ static uint64_t window_of(const struct import *import) {
     return import->reader.headed && import->reader.columns.at[COLUMN_UUID] != COLUMN_ABSENT ? 1 : WINDOW;
 }
 
+// Pending requests make no progress during a read, so they finish before the posts of a bulk export are skipped.
+static bool may_read(const struct import *import) {
+    uint64_t window = import->skipping ? 1 : window_of(import);
+    return !import->at_end && !import->stopped && import->busy < import->most &&
+           import->next - import->first < window;
+}
+
 // Nothing more is asked for; the second signal does not wait for what is.
 static void interrupt(struct import *import) {
     uint64_t now = clock_monotonic_ms();
@@ -172,14 +181,16 @@ static void leave(struct import *import) {
 
 void work_run(struct import *import) {
     import->most = FIRST;
+    import->reader.reports_skips = true;
     work_moved(import, clock_monotonic_ms());
     while (!import->stopped) {
-        while (!import->at_end && !import->stopped && import->busy < import->most &&
-               import->next - import->first < window_of(import)) {
+        while (may_read(import)) {
             read_one(import);
             advance(import);
+            if (import->skipping) break;
         }
-        if (import->first == import->next && !import->leave_ms) break;
+        if (import->first == import->next && !import->leave_ms && (import->at_end || !import->skipping))
+            break;
         struct ask *over =
             import->busy > 0 ? servers_wait(&import->api.servers, LOOK_EACH_MS, import->api.signals) : NULL;
         if (over) response_take(import, over->context);

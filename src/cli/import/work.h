@@ -83,6 +83,7 @@ struct import {
     const char *note;
     char pause[80]; // buffer for a progress note
     bool at_end, stopped, limited;
+    bool skipping;      // the last line that was read is a part of a bulk export, but not a user
     bool no_attributes; // the server, or a node of its cluster, is too old to store user attributes
     enum { DATES_UNKNOWN, DATES_ASKING, DATES_SUPPORTED, DATES_UNSUPPORTED } expiry_dates; // on the server
     bool resumed;       // this process resumes an interrupted import

@@ -474,6 +474,41 @@ static void a_bulk_export_wraps_its_users(void **state) {
                 "others: 2\n");
 }
 
+#define BULK_VERSION "{\"type\":\"version\",\"version\":1,\"info\":{\"generator\":\"mattermost-server\"}}"
+#define BULK_USER    "{\"type\":\"user\",\"user\":{\"username\":\"ann\"}}"
+
+static void a_bulk_export_may_be_indented_or_an_array(void **state) {
+    (void)state;
+    static const char expected[] = "{\"login\":\"ann\"}\nothers: 1\n";
+    assert_list("a.json", NULL, "{\n \"type\": \"version\",\n \"version\": 1,\n \"info\": {}\n}\n" BULK_USER,
+                expected);
+    assert_list("a.json", NULL, "[" BULK_VERSION ",\n" BULK_USER "]", expected);
+}
+
+static void a_user_behind_a_post_on_the_same_line_is_not_skipped_silently(void **state) {
+    (void)state;
+    assert_list(
+        "a.jsonl", NULL, BULK_VERSION "\n{\"type\":\"post\",\"post\":{}}" BULK_USER "\n",
+        "2: the line is not one complete JSON object, so users may be missing; export the file again\n"
+        "others: 1\n");
+}
+
+static void only_nested_values_may_make_a_bulk_user_long(void **state) {
+    (void)state;
+    struct buf text = {0};
+    assert_int_equal(
+        buf_printf(&text,
+                   "{\"type\":\"user\",\"user\":{\"username\":\"ann\",\"first_name\":\"%0*d\"}}\n"
+                   "{\"type\":\"user\",\"user\":{\"username\":\"bob\",\"teams\":[\"%0*d\"]}}\n",
+                   (int)LIST_RECORD_MAX, 0, (int)LIST_RECORD_MAX, 0),
+        0);
+    assert_int_equal(buf_append(&text, "", 1), 0);
+    assert_list("a.jsonl", NULL, text.data,
+                "1: the user's fields are longer than 16384 bytes in total; shorten the longest field\n"
+                "{\"login\":\"bob\"}\n");
+    buf_free(&text);
+}
+
 static void only_an_object_of_names_becomes_a_list(void **state) {
     (void)state;
     assert_list("a.json", NULL, "{\"error\":\"Bad token\",\"hint\":\"Sign in again\"}",
@@ -537,6 +572,9 @@ int main(void) {
         cmocka_unit_test(an_empty_cell_falls_back_to_the_next_column),
         cmocka_unit_test(german_french_and_spanish_headings_are_known),
         cmocka_unit_test(a_bulk_export_wraps_its_users),
+        cmocka_unit_test(a_bulk_export_may_be_indented_or_an_array),
+        cmocka_unit_test(a_user_behind_a_post_on_the_same_line_is_not_skipped_silently),
+        cmocka_unit_test(only_nested_values_may_make_a_bulk_user_long),
         cmocka_unit_test(only_an_object_of_names_becomes_a_list),
         cmocka_unit_test(htpasswd_values_are_hashes_or_placeholders),
     };
