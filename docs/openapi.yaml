@@ -229,7 +229,7 @@ paths:
         - name: reassign
           in: query
           schema: {type: boolean, default: false}
-          description: "Like `update`, and accept lines that give a login to another person. The old account is disabled and renamed, and a new account is created."
+          description: "Like `update`, and a line that is clearly about another person, or that would enable a user, gets a new account. The old account is disabled and renamed."
         - name: allow_self_registered
           in: query
           schema: {type: boolean, default: false}

@@ -92,18 +92,19 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_dry_run] =
         "An import prints the users that would be created or changed and the number that would be skipped.",
     [CLI_OPTION_update] =
-        "This needs an admin. Passwords do not change, and an empty cell changes nothing. The exception is a "
-        "line that changes the full name, where an empty first or last name is cleared. A disabled user is "
+        "This needs an admin. Passwords do not change, and an empty cell changes nothing. A new full name "
+        "clears the old first and last name, but one of these alone never replaces a full name. A disabled "
+        "user is "
         "enabled only if the file says so explicitly. A user in the file is removed from the groups that the "
         "file lists only for other users. Groups that the file does not mention are not changed. An exported "
         "line creates no account, and enables one only with --enable-listed.",
     [CLI_OPTION_enable_listed] = "Users whom the file marks as disabled or as guests stay disabled.",
     [CLI_OPTION_reassign] =
-        "This accepts lines that seem to give an account to another person. Such a line changes the name, "
-        "changes the e-mail address or matches a disabled account, and also adds a group or enables the "
-        "account. The old account is disabled and renamed, and the new owner gets a new account. Without "
-        "this option the line is refused. A new name with only another address, a new group or a later "
-        "expiry date is refused even with this option, until you change the name or disable the account.",
+        "The old account is disabled and renamed to LOGIN.former1, and the line gets a new account. This "
+        "happens for every line that would enable a user, so this option never enables an existing account. "
+        "It also happens if a line has another name and a new group, and either has another e-mail address "
+        "or "
+        "matches a disabled account. An admin's account is never reassigned.",
     [CLI_OPTION_allow_self_registered] =
         "This accepts lines that give a self-registered account access to "
         "an application, or make it a moderator. `apply` needs it in each run "

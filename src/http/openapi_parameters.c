@@ -37,8 +37,9 @@ const struct openapi_parameter core_parameters[] = {
     {"enable_listed", "query", "{type: boolean, default: false}",
      "Like `update`, and disabled users are enabled unless the file marks them as disabled."},
     {"reassign", "query", "{type: boolean, default: false}",
-     "Like `update`, and accept lines that give a login to another person. The old account is "
-     "disabled and renamed, and a new account is created."},
+     "Like `update`, and a line that is clearly about another person, or that would enable a user, gets a "
+     "new "
+     "account. The old account is disabled and renamed."},
     {"allow_self_registered", "query", "{type: boolean, default: false}",
      "Accept lines that give a self-registered account access to an application."},
     {"codes", "query", "{type: boolean, default: false}",

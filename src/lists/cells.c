@@ -106,7 +106,7 @@ static const struct column_candidate *first_filled(const struct column_places *r
 }
 
 // In Herald's own export (`own`), "name" is always the full name.
-static void choose_name(struct column_places *row, const struct str *cells, bool own) {
+static void choose_name(struct column_places *row, const struct str *cells, bool own, bool exported) {
     const struct column_candidate *name = first_filled(row, cells, COLUMN_NAME);
     size_t *first = &row->at[COLUMN_FIRST], *last = &row->at[COLUMN_LAST];
     if (!name) {
@@ -114,14 +114,15 @@ static void choose_name(struct column_places *row, const struct str *cells, bool
         return;
     }
     // In a file with the columns "Name" and "First name", "Name" is the surname unless its value contains the
-    // first name.
+    // first name. Beside an empty first name, it is the surname if it is one word, except in an export.
     if (!own && name->kind == CANDIDATE_PARTIAL_NAME &&
         (*first == COLUMN_ABSENT) != (*last == COLUMN_ABSENT)) {
         struct str whole = cells[name->at],
                    part = record_trim(cells[*first != COLUMN_ABSENT ? *first : *last]);
         bool several_words = memchr(record_trim(whole).ptr, ' ', record_trim(whole).len) != NULL;
-        if (part.len > 0 && !str_equal(whole, part) &&
-            !(several_words && memmem(whole.ptr, whole.len, part.ptr, part.len))) {
+        if (part.len == 0 ? *first != COLUMN_ABSENT && !several_words && !exported
+                          : !str_equal(whole, part) &&
+                                !(several_words && memmem(whole.ptr, whole.len, part.ptr, part.len))) {
             *(*first == COLUMN_ABSENT ? first : last) = name->at;
             row->at[COLUMN_NAME] = COLUMN_ABSENT;
             return;
@@ -161,7 +162,7 @@ void cells_choose(struct list *reader, const struct str *cells, struct column_pl
         const struct column_candidate *filled = first_filled(row, cells, simple[i]);
         if (filled) row->at[simple[i]] = filled->at;
     }
-    if (!reader->chosen->given[COLUMN_NAME]) choose_name(row, cells, texts->own);
+    if (!reader->chosen->given[COLUMN_NAME]) choose_name(row, cells, texts->own, texts->exported);
     texts->has_full_name = row->at[COLUMN_NAME] != COLUMN_ABSENT;
     if (texts->has_full_name) drop_unreadable_parts(row, cells, texts);
     texts->login_is_email = row->at[COLUMN_LOGIN] == row->at[COLUMN_EMAIL];

@@ -1,6 +1,7 @@
 // Judges the finished plan for one account. See line_gate.h.
 #include "lists/line_gate.h"
 
+#include "base/scan.h"
 #include "lists/same_name.h"
 #include "wire/change.h"
 
@@ -85,8 +86,26 @@ bool line_is_other_address(struct str address, const struct line_account *accoun
     return address.len > 0 && !line_is_same_address(address, account->email);
 }
 
-bool line_is_other_name(struct str name, const struct line_account *account) {
-    return name.len > 0 && !same_name(name, account->name);
+static bool is_part_of_name(struct str part, const struct line_account *account) {
+    const struct str name = account->name;
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++)
+        if (user_attributes[each].part_of_name && same_name(part, account->attributes[each])) return true;
+    for (size_t at = 0; at < name.len; at++)
+        if (name.ptr[at] == ' ' &&
+            (same_name(part, (struct str){name.ptr, at}) || same_name(part, str_skip(name, at + 1))))
+            return true;
+    return false;
+}
+
+bool line_has_other_name(const struct line_user *user, const struct line_account *account) {
+    return user->name.len > 0 && !same_name(user->name, account->name) &&
+           !(user->one_part && is_part_of_name(user->name, account));
+}
+
+// Until the server has disabled an expired account, a later date alone lets its user return.
+bool line_enables(const struct line_plan *plan, const struct line_user *user,
+                  const struct line_account *account) {
+    return plan->enables || (plan->extends && account->expired && !account->disabled && !user->expired);
 }
 
 static unsigned flag_if(bool condition, unsigned flag) {
@@ -97,11 +116,9 @@ static unsigned find_effects(const struct line_plan *plan, const struct line_use
                              const struct line_account *account) {
     unsigned effects = flag_if(plan->shares_address, SHARES_ADDRESS);
     if (line_plan_creates(plan)) return effects | CREATES;
-    // Until the server has disabled an expired account, a later date alone lets its user return.
-    bool revives = plan->extends && account->expired && !account->disabled && !user->expired;
     return effects | USES_ACCOUNT | plan->sets | flag_if(plan->renames, RENAMES) |
            flag_if(plan->changes_address, CHANGES_ADDRESS) | flag_if(plan->verifies, VERIFIES) |
-           flag_if(plan->joins, JOINS) | flag_if(plan->enables || revives, ENABLES) |
+           flag_if(plan->joins, JOINS) | flag_if(line_enables(plan, user, account), ENABLES) |
            flag_if(plan->sets_expiry, CHANGE_SETS_EXPIRY) | flag_if(plan->extends, EXTENDS) |
            flag_if(plan->promotes, PROMOTES);
 }
@@ -114,7 +131,9 @@ static unsigned find_unmet(const struct line_plan *plan, const struct line_user 
                      flag_if(exported && !options->enable_listed, CONSENT) |
                      flag_if(user->declared_verified, NOT_DECLARED);
     if (account == NULL) return unmet;
-    bool has_names = options->name_checked || (user->name.len > 0 && account->name.len > 0);
+    // Siblings share a last name, so one part identifies only a user whose name has no other.
+    bool has_names = options->name_checked || (user->name.len > 0 && account->name.len > 0 &&
+                                               (!user->one_part || same_name(user->name, account->name)));
     bool has_left = account->disabled || account->expired;
     // A leaver's first address counts too, because its holder could reset the password.
     bool replaces_address = plan->changes_address && (account->email.len > 0 || has_left);

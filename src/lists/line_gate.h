@@ -11,7 +11,12 @@
 struct line_plan line_gate(const struct line_plan *plan, const struct line_user *user,
                            const struct line_account *account, const struct line_options *options);
 
+// Returns true if the plan lets a disabled or expired account sign in again.
+bool line_enables(const struct line_plan *plan, const struct line_user *user,
+                  const struct line_account *account);
+
 // These return true for a name or an address that is not empty, and is more than another spelling of the account's.
-bool line_is_other_name(struct str name, const struct line_account *account);
+// One part of a name is compared with the parts of the account's name.
+bool line_has_other_name(const struct line_user *user, const struct line_account *account);
 bool line_is_other_address(struct str address, const struct line_account *account);
 bool line_is_same_address(struct str one, struct str other); // Returns false if either is invalid.

@@ -15,10 +15,11 @@ struct line_user line_user_of(const struct list_record *record) {
     struct line_user user = {.login = buf_str(&record->login),
                              .name = buf_str(&record->name),
                              .email = buf_str(&record->email),
+                             .name_parts = str_of(record->one_part ? record->attributes : ""),
                              .moved = line_is_moved(record),
                              .bot = line_is_bot(record),
                              .exported = record->exported,
-                             .disabled = record->disabled,
+                             .one_part = record->one_part,
                              .expired = record->expired,
                              .declared_verified = record->declared_verified};
     if (!line_uuid(record, &user.uuid)) user.uuid = (struct uuid){0};
@@ -26,7 +27,8 @@ struct line_user line_user_of(const struct list_record *record) {
 }
 
 static bool renames(const struct list_record *record, const struct line_account *account) {
-    return line_is_other_name(buf_str(&record->name), account);
+    return line_has_other_name(
+        &(struct line_user){.name = buf_str(&record->name), .one_part = record->one_part}, account);
 }
 
 static bool has_left(const struct line_account *account) {
@@ -66,6 +68,10 @@ static bool has_other_uuid(const struct list_record *record, const struct line_a
     return line_uuid(record, &listed) && !uuid_equal(&listed, &account->uuid);
 }
 
+static bool may_change(const struct line_account *account, const struct line_options *options) {
+    return options->importer == IMPORTER_ADMIN || (options->importer == IMPORTER_TOKEN && !account->admin);
+}
+
 // Returns true if the signs of another person are strong enough to reassign the login. The gate refuses weaker signs.
 static bool is_other_person(const struct list_record *record, const struct line_account *account,
                             const struct line_options *options) {
@@ -79,10 +85,11 @@ static bool is_other_person(const struct list_record *record, const struct line_
 }
 
 // Finds the fields that differ. An empty cell keeps the stored value, unless that value is a part of a full name that the
-// line replaces.
+// line replaces. One part of a name never replaces a full name.
 static void compare(const struct list_record *record, const struct line_account *account,
                     const struct line_options *options, struct line_plan *plan) {
-    bool new_name = record->name.len > 0 && !str_equal(buf_str(&record->name), account->name);
+    bool new_name = record->name.len > 0 && !str_equal(buf_str(&record->name), account->name) &&
+                    !(record->one_part && account->name.len > 0);
     if (new_name) plan->sets |= CHANGE_SETS_NAME;
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT && record->attributes[0]; each++) {
         struct str value = user_list_get(str_of(record->attributes), each);
@@ -143,7 +150,6 @@ static struct line_plan complete(const struct list_record *record, const struct 
     plan.frees_address = sets_address && account->verified && !plan.stays_verified;
     plan.enables = sets_status && account->disabled;
     plan.joins = account->lacks_group && !plan.kept_name;
-    plan.renames = plan.sets & CHANGE_SETS_NAME && renames(record, account);
     plan.changes_address = sets_address && has_other_address(record, account);
     plan.unverified =
         sets_address ? !plan.verifies && !plan.stays_verified : has_address && !account->verified;
@@ -160,11 +166,62 @@ static struct line_plan complete(const struct list_record *record, const struct 
     return plan;
 }
 
+static struct line_plan plan_update(const struct list_record *record, const struct line_account *account,
+                                    bool address_taken, const struct line_options *options) {
+    bool anonymous = options->importer == IMPORTER_ANONYMOUS;
+    if (!anonymous && is_other_person(record, account, options)) {
+        // The gate refuses the export of another account, for which the usual remedies would not work.
+        if (record->exported ? has_other_uuid(record, account) : options->reassign && !account->admin)
+            return plan_new(record, account, address_taken, options);
+        return refuse(LINE_UNCLEAR_OWNER, account->bot        ? "for a bot"
+                                          : has_left(account) ? "for a disabled account"
+                                                              : "with another address and a new group");
+    }
+    if (account->admin && record->expires_ms != 0) return refuse(LINE_FORBIDDEN, LINE_ADMIN_EXPIRY);
+
+    struct line_plan plan = {.renames = renames(record, account),
+                             .stays_verified = account->verified &&
+                                               line_is_same_address(buf_str(&record->email), account->email)};
+    compare(record, account, options, &plan);
+    // Applications link accounts by verified address. If the name changes and the password stays, the address could
+    // belong to somebody other than the person who knows that password.
+    if (!plan.renames && !plan.stays_verified && !options->names_only) verify(record, address_taken, &plan);
+    if (plan.verifies) plan.sets |= CHANGE_SETS_EMAIL;
+
+    if (may_change(account, options)) return complete(record, account, plan);
+    // User attributes alone are no reason for a refusal. An attempt to verify is, even if the address is taken, because
+    // the command can only find that out by trying.
+    if ((plan.sets == 0 || plan.sets == CHANGE_SETS_ATTRIBUTES) && !plan.sets_expiry &&
+        !plan.shares_address && !plan.renames)
+        return complete(record, account, (struct line_plan){.kept_attributes = plan.sets != 0});
+    return refuse(LINE_FORBIDDEN,
+                  anonymous
+                      ? "only an admin can update an account; use an admin token, or --data DIR on the server"
+                      : "this account is an admin, which an admin token cannot change; import as an "
+                        "admin user (--user)");
+}
+
+// An account joins a group only if an update would accept the line too. That update has all rights, because it changes
+// nothing. It also accepts exports, with which a plain import moves accounts between servers.
+static struct line_plan plan_only_joining(const struct list_record *record,
+                                          const struct line_account *account, bool address_taken) {
+    static const struct line_options update = {.importer = IMPORTER_ADMIN, .update = true};
+    if (!account->lacks_group) return complete(record, account, (struct line_plan){0});
+    // An admin token cannot ask about an address for an admin. For another UUID, the callers give a better cause.
+    bool needs_address = record->declared_verified && !account->admin && !has_other_uuid(record, account);
+    struct line_user user = line_user_of(record);
+    struct line_plan whole = plan_update(record, account, address_taken && needs_address, &update);
+    user.exported = false;
+    whole = line_gate(&whole, &user, account, &update);
+    if (whole.action == LINE_REFUSE) return whole;
+    return complete(record, account, (struct line_plan){.needs_address = needs_address && whole.verifies});
+}
+
 static struct line_plan plan_without_update(const struct list_record *record,
-                                            const struct line_account *account,
+                                            const struct line_account *account, bool address_taken,
                                             const struct line_options *options) {
     if (!record->named || same_name(buf_str(&record->name), account->name))
-        return complete(record, account, (struct line_plan){0});
+        return plan_only_joining(record, account, address_taken);
     // The callers suggest an update after LINE_OTHER_NAME, which would not help here.
     if (account->admin && (options->importer != IMPORTER_ADMIN || is_other_person(record, account, options)))
         return refuse(
@@ -175,67 +232,48 @@ static struct line_plan plan_without_update(const struct list_record *record,
     return refuse(LINE_OTHER_NAME, "the login is taken by a user with a different name");
 }
 
-static struct line_plan plan_update(const struct list_record *record, const struct line_account *account,
-                                    bool address_taken, const struct line_options *options) {
-    bool anonymous = options->importer == IMPORTER_ANONYMOUS;
-    if (!anonymous && is_other_person(record, account, options)) {
-        // The gate refuses the export of another account, for which the usual remedies would not work.
-        if (record->exported ? has_other_uuid(record, account) : options->reassign && !account->admin)
-            return plan_new(record, account, address_taken, options);
-        return refuse(LINE_OTHER_OWNER, account->bot        ? "for a bot"
-                                        : has_left(account) ? "for a disabled account"
-                                                            : "with another address and a new group");
-    }
-    if (account->admin && record->expires_ms != 0) return refuse(LINE_FORBIDDEN, LINE_ADMIN_EXPIRY);
-
-    struct line_plan plan = {.stays_verified = account->verified &&
-                                               line_is_same_address(buf_str(&record->email), account->email)};
-    compare(record, account, options, &plan);
-    // Applications link accounts by verified address. If the name changes and the password stays, the address could
-    // belong to somebody other than the person who knows that password.
-    if (!renames(record, account) && !plan.stays_verified && !options->names_only)
-        verify(record, address_taken, &plan);
-    if (plan.verifies) plan.sets |= CHANGE_SETS_EMAIL;
-
-    bool forbidden = anonymous || (account->admin && options->importer == IMPORTER_TOKEN);
-    if (!forbidden) return complete(record, account, plan);
-    // User attributes alone are no reason for a refusal. An attempt to verify is, even if the address is taken, because
-    // the command can only find that out by trying.
-    if ((plan.sets == 0 || plan.sets == CHANGE_SETS_ATTRIBUTES) && !plan.sets_expiry && !plan.shares_address)
-        return complete(record, account, (struct line_plan){.kept_attributes = plan.sets != 0});
-    return refuse(LINE_FORBIDDEN,
-                  anonymous
-                      ? "only an admin can update an account; use an admin token, or --data DIR on the server"
-                      : "this account is an admin, which an admin token cannot change; import as an "
-                        "admin user (--user)");
+// With the old name and address, the next import still notices another person.
+static struct line_plan plan_only_disabling(const struct list_record *record,
+                                            const struct line_account *account) {
+    bool sets_expiry = has_other_expiry(record, account) && !extends(record, account) && !account->admin;
+    return complete(record, account,
+                    (struct line_plan){.sets = account->disabled ? 0u : CHANGE_SETS_DISABLED,
+                                       .sets_expiry = sets_expiry,
+                                       .kept_name = true});
 }
 
-static struct line_plan plan_only_disabling(const struct list_record *record,
-                                            const struct line_account *account,
-                                            const struct line_plan *whole) {
-    return complete(record, account,
-                    (struct line_plan){.sets = whole->sets & CHANGE_SETS_DISABLED,
-                                       .sets_expiry = whole->sets_expiry && !whole->extends,
-                                       .kept_name = true});
+// Nothing tells a namesake from a user who returns. An admin who asks for new accounts must never get the old one.
+static struct line_plan plan_successor(const struct list_record *record, const struct line_account *account,
+                                       bool address_taken, const struct line_options *options) {
+    struct uuid listed;
+    if (record->exported || (line_uuid(record, &listed) && uuid_equal(&listed, &account->uuid)))
+        return refuse(LINE_FORBIDDEN,
+                      "--reassign never enables an account, and this line comes from an export or has the "
+                      "account's UUID; to let the user return, import without --reassign");
+    return plan_new(record, account, address_taken, options);
 }
 
 struct line_plan line_plan(const struct list_record *record, const struct line_account *account,
                            bool address_taken, const struct line_options *options) {
+    const struct line_user user = line_user_of(record);
     struct line_plan plan = account == NULL   ? plan_new(record, NULL, address_taken, options)
                             : options->update ? plan_update(record, account, address_taken, options)
-                                              : plan_without_update(record, account, options);
-    const struct line_user user = line_user_of(record);
-    // A refusal would leave a leaver enabled. With the old name, the next import still notices another person.
-    // An admin is disabled only if the name is the sole doubt.
-    if (account != NULL && !(account->admin && (plan.joins || plan.changes_address)) &&
-        (plan.renames || plan.changes_address) && disables(record) &&
-        line_gate(&plan, &user, account, options).refusal == LINE_UNCLEAR_OWNER)
-        plan = plan_only_disabling(record, account, &plan);
+                                              : plan_without_update(record, account, address_taken, options);
+    plan = line_gate(&plan, &user, account, options);
+    if (account == NULL || !options->update) return plan;
+    if (plan.refusal == LINE_UNCLEAR_OWNER && disables(record) && may_change(account, options))
+        plan = plan_only_disabling(record, account);
+    else if (options->reassign && line_enables(&plan, &user, account))
+        plan = plan_successor(record, account, address_taken, options);
     return line_gate(&plan, &user, account, options);
 }
 
 bool line_plan_creates(const struct line_plan *plan) {
     return plan->action == LINE_CREATE || plan->action == LINE_REASSIGN;
+}
+
+bool line_plan_uses_address(const struct line_plan *plan) {
+    return plan->verifies || plan->needs_address;
 }
 
 const char *line_plan_remark(const struct line_plan *plan, const struct list_record *record) {

@@ -13,7 +13,7 @@ struct line_options {
     bool update;          // Set the names, the e-mail address, the status and the groups from the file.
     bool replace_groups;  // Users also leave the groups that the file does not mention.
     bool enable_listed;   // Enable disabled users, unless the file marks them as disabled.
-    bool reassign;        // Accept a line that gives a login to another person.
+    bool reassign;        // A line about another person, or one that would enable a user, gets a new account.
     bool disable_missing; // The file replaces the list of users, so it is no move from another server.
     bool names_only;      // The server is too old to store addresses and a status.
     bool name_checked;    // The line lacks its full name, which `herald import` has already compared.
@@ -22,10 +22,10 @@ struct line_options {
 // What a line, or an entry of a site file, says about its user. The texts are borrowed, and only the login is never empty.
 struct line_user {
     struct str login, name, email;
-    struct str name_parts; // A site file gives `name` only as this list of user attributes.
+    struct str name_parts; // the list of user attributes that `name` stands for, or empty for a full name
     struct uuid uuid;      // nil if the line has none
     bool moved, bot;       // See line_is_moved and line_is_bot.
-    bool exported, disabled, expired, declared_verified; // See struct list_record.
+    bool one_part, exported, expired, declared_verified; // See struct list_record.
 };
 struct line_user line_user_of(const struct list_record *record);
 
@@ -53,7 +53,6 @@ enum line_refusal {
     LINE_ACCEPTED,
     LINE_FORBIDDEN,     // This importer may not create or change the account.
     LINE_OTHER_NAME,    // The account has another full name, and `update` is not set.
-    LINE_OTHER_OWNER,   // The line is about another person, and `reassign` is not set.
     LINE_UNCLEAR_OWNER, // The line could be about the account's owner or about another person.
     LINE_OLD_EXPORT,    // The line was exported from an account that no longer has its login.
     LINE_ADDRESS_TAKEN, // The file itself marks an address as verified, but another account has verified it.
@@ -64,13 +63,14 @@ struct line_plan {
     enum line_action action;
     enum line_refusal refusal;
     // Static text for the admin. The caller adds the remedy of LINE_OTHER_NAME, and the cause of LINE_ADDRESS_TAKEN.
-    // line_remedy.h completes the text of LINE_OTHER_OWNER, LINE_UNCLEAR_OWNER and LINE_OLD_EXPORT.
+    // line_remedy.h completes the text of LINE_UNCLEAR_OWNER and LINE_OLD_EXPORT.
     const char *why;
 
     unsigned sets; // the CHANGE_SETS_ flags of the account's fields that get the line's values
     char attributes[USER_LIST_SIZE]; // a list of the user attributes to set; an empty value removes one
     bool sets_expiry;                // The account gets the line's expiry date, or loses its own.
     bool verifies;                   // The line's address becomes verified.
+    bool needs_address;              // The line is refused if another account has verified its address.
     bool stays_verified; // The account has already verified that address, perhaps in another letter case.
     bool frees_address;  // The account gives up a verified address, or an address that its successor needs.
     bool enables, joins; // The existing account is enabled; it gets a new group.
@@ -97,6 +97,8 @@ struct line_plan {
 struct line_plan line_plan(const struct list_record *record, const struct line_account *account,
                            bool address_taken, const struct line_options *options);
 bool line_plan_creates(const struct line_plan *plan); // Returns true if the line gets a new account.
+// Returns true if the plan would be another one with `address_taken`.
+bool line_plan_uses_address(const struct line_plan *plan);
 // Explains a status that the admin may not expect after an accepted line, or returns NULL. The text follows the login.
 const char *line_plan_remark(const struct line_plan *plan, const struct list_record *record);
 

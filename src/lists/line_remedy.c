@@ -2,12 +2,9 @@
 #include "lists/line_remedy.h"
 
 #include "base/shell_word.h"
+#include "lists/line_gate.h"
 
 #define SAME_PERSON "\nfor the same person, run the command below and try again"
-#define DOUBT       "the change could mean another person\nfor another person, "
-#define OTHER_OWNER                                                                                          \
-    "the account seems to belong to another person\nfor another person, use another login, or "
-#define REASSIGNS ", which disables the account and creates a new one"
 
 static const char *finish(struct buf *out, int status) {
     return status || buf_append(out, "", 1) ? "out of memory" : out->data;
@@ -27,31 +24,13 @@ static int add_command(struct buf *out, const char *command, struct str login, s
 
 // --- a login that may belong to another person -------------------------------------------------------------
 
-static const char *advice_on_owner(const struct line_plan *plan, const struct line_user *user,
-                                   const struct line_account *account, enum line_reader reader) {
+static const char *advice_on_owner(const struct line_user *user) {
     // With an old export, the command would restore an old name, or give it to the login's next owner.
     if (user->exported)
         return "the change could mean another person, and the export may be out of date\n"
                "export the users again, unless you have edited the line" SAME_PERSON;
-    if (reader == READER_SITE_FILE)
-        return DOUBT "use another login\nif the account's owner has left, free the login with herald user "
-                     "modify LOGIN "
-                     "--login NEW --disabled yes --email '' and then herald app release LOGIN" SAME_PERSON;
-    if (account->admin)
-        return DOUBT "use another login, because an import never gives an admin's account away" SAME_PERSON;
-    if (plan->refusal == LINE_OTHER_OWNER && reader == READER_WEB_UI)
-        return OTHER_OWNER
-            "import only such lines with \"Reassign accounts\" (--reassign)" REASSIGNS SAME_PERSON;
-    if (plan->refusal == LINE_OTHER_OWNER)
-        return OTHER_OWNER
-            "import only such lines with --reassign and without --disable-missing" REASSIGNS SAME_PERSON;
-    // No option makes such a line reassign the login.
-    if (account->bot || user->disabled) return DOUBT "use another login" SAME_PERSON;
-    if (reader == READER_WEB_UI)
-        return DOUBT "disable the account, and import only that line, with a full name, \"Reassign "
-                     "accounts\" and \"Enable disabled users\" (--reassign --enable-listed)" SAME_PERSON;
-    return DOUBT "run herald user disable LOGIN; then import only that line, with a full name, without "
-                 "--disable-missing and with --reassign --enable-listed" SAME_PERSON;
+    return "the change could mean another person\nfor another person, use another login\n" LINE_FREE_LOGIN
+        SAME_PERSON;
 }
 
 static int add_option(struct buf *options, const char *name, struct str value) {
@@ -62,6 +41,7 @@ static int add_name_options(struct buf *options, const struct line_user *user) {
     struct str first = user_list_get(user->name_parts, USER_first_name),
                last = user_list_get(user->name_parts, USER_last_name);
     if (user->name_parts.len == 0) return add_option(options, "name", user->name);
+    if (user->one_part) return add_option(options, first.len > 0 ? "first-name" : "last-name", user->name);
     return add_option(options, "first-name", first.len > 0 ? first : STR("")) ||
            add_option(options, "last-name", last.len > 0 ? last : STR(""));
 }
@@ -69,9 +49,10 @@ static int add_name_options(struct buf *options, const struct line_user *user) {
 // The command makes the change by hand that the list may not make. The gate then sees no difference.
 static int add_same_person(struct buf *out, const struct line_plan *plan, const struct line_user *user,
                            const struct line_account *account) {
-    bool sets_name = user->name.len > 0 && !str_equal(user->name, account->name);
-    bool sets_address =
-        (!sets_name || account->bot) && user->email.len > 0 && !str_equal(user->email, account->email);
+    bool sets_name = user->one_part ? line_has_other_name(user, account)
+                                    : user->name.len > 0 && !str_equal(user->name, account->name);
+    bool sets_address = (!sets_name || user->one_part || account->bot) && user->email.len > 0 &&
+                        !str_equal(user->email, account->email);
     struct str from = sets_name ? account->name : account->email, to = sets_name ? user->name : user->email;
     struct buf options = {0};
     int status = (sets_name && add_name_options(&options, user)) ||
@@ -84,10 +65,10 @@ static int add_same_person(struct buf *out, const struct line_plan *plan, const 
 }
 
 const char *line_remedy(const struct line_plan *plan, const struct line_user *user,
-                        const struct line_account *account, enum line_reader reader, struct buf *out) {
+                        const struct line_account *account, struct buf *out) {
     if (plan->refusal == LINE_OLD_EXPORT) return finish(out, begin(out, plan->why, user->login));
-    if (plan->refusal != LINE_OTHER_OWNER && plan->refusal != LINE_UNCLEAR_OWNER) return NULL;
-    return finish(out, begin(out, advice_on_owner(plan, user, account, reader), user->login) ||
+    if (plan->refusal != LINE_UNCLEAR_OWNER) return NULL;
+    return finish(out, begin(out, advice_on_owner(user), user->login) ||
                            add_same_person(out, plan, user, account));
 }
 

@@ -13,13 +13,15 @@
 
 #include "lists/line_plan.h"
 
-// The place where the admin reads the refusal. It decides how the advice names options.
-enum line_reader { READER_COMMAND, READER_WEB_UI, READER_SITE_FILE };
+// The recipe for another person. It works for every kind of list, and also for a namesake.
+#define LINE_FREE_LOGIN                                                                                      \
+    "if the account's owner has left, free the login with herald user modify LOGIN --login LOGIN.former1 "   \
+    "--disabled yes --email '' and then herald app release LOGIN"
 
-// For a plan that line_plan or line_gate has refused. It returns NULL unless the refusal is LINE_OTHER_OWNER,
-// LINE_UNCLEAR_OWNER or LINE_OLD_EXPORT.
+// For a plan that line_plan or line_gate has refused. It returns NULL unless the refusal is LINE_UNCLEAR_OWNER or
+// LINE_OLD_EXPORT.
 const char *line_remedy(const struct line_plan *plan, const struct line_user *user,
-                        const struct line_account *account, enum line_reader reader, struct buf *out);
+                        const struct line_account *account, struct buf *out);
 // For a login that another account has given up. `holder` is that account's present login, or NULL if it was deleted.
 const char *line_remedy_former(struct str login, const char *holder, bool reserved, struct buf *out);
 // For the UUID of a deleted account. `release` is the argument of `herald app release`.

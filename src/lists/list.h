@@ -116,6 +116,7 @@ struct list_record {
     struct buf login, name, email; // `name` and `email` may be empty
     bool verified;                 // the e-mail address is verified
     bool named;                    // the record has a column or field for the name
+    bool one_part;                 // `name` is only a first name or only a last name.
     bool disabled, told;           // the user is disabled; the record states a status
     bool guest;      // `disabled` is set only because the user is a guest, and applies only to a new account.
     bool expired;    // `disabled` is set only because `expires_ms` has passed.

@@ -35,7 +35,7 @@ void record_clear(struct list_record *record) {
         record->has_password = record->email_dropped = record->attribute_dropped = false;
     record->declared_unverified = record->locked = record->digest = record->drops_uuid = false;
     record->drops_sub = record->declared_verified = record->guest = record->foreign_bot = false;
-    record->expired = record->has_expiry = record->exported = false;
+    record->expired = record->has_expiry = record->exported = record->one_part = false;
     record->expires_ms = 0;
     record->plain = record->attribute_bytes = 0;
     record->attributes[0] = '\0';
@@ -331,6 +331,7 @@ static int write_name(struct list_record *record, const struct texts *texts) {
         return add_text(&record->name, name);
     }
     record->named = first.ptr || last.ptr;
+    record->one_part = (record_trim(first).len > 0) != (record_trim(last).len > 0);
     return add_text(&record->name, first) ||
            buf_append_text(&record->name, first.len > 0 && last.len > 0 ? " " : "") ||
            add_text(&record->name, last);

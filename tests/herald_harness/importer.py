@@ -1,5 +1,7 @@
 """Imports a file with `herald import`, or over HTTP as the web UI does."""
 
+import re
+import shlex
 import urllib.parse
 from collections.abc import Iterable
 from pathlib import Path
@@ -7,12 +9,27 @@ from typing import Any
 
 from . import Http, admin, new_name
 from .command import DONE, herald_run, url
+from .server import ROOT
 
 
 def flags_of(options: Iterable[str]) -> list[str]:
     """Returns the command's flags for the switches of POST /v1/import."""
     renamed = {"verified": "--email-verified=yes", "preview": "--dry-run"}
     return [renamed.get(one, "--" + one.replace("_", "-")) for one in options]
+
+
+def manual_recipe(login: str) -> list[list[str]]:
+    """Returns the manual's commands that free a login for another person, without the word `herald`."""
+    blocks = re.findall(r"(?s)```sh\n(.*?)```", (ROOT / "docs/admin/importing.md").read_text())
+    (block,) = (block for block in blocks if "app release" in block)
+    return [shlex.split(line.replace(" jm", f" {login}"))[1:] for line in block.splitlines()]
+
+
+def recipe_in(message: str, login: str) -> list[list[str]]:
+    """Like manual_recipe, for the commands in a refusal or a warning."""
+    found = re.search("free the login with herald (.*) and then herald (.*)", message)
+    assert found, message
+    return [shlex.split(command.replace("LOGIN", login)) for command in found.groups()]
 
 
 class Importer:

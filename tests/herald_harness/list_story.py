@@ -21,7 +21,7 @@ from typing import Any
 
 from .command import DONE, REFUSED, herald_run, url
 from .http import Http, admin, control
-from .importer import flags_of
+from .importer import flags_of, manual_recipe
 from .server import Server
 from .site_files import Site, secret, text_of
 
@@ -45,6 +45,7 @@ SIGNS = ["none", "spelling", "name", "parts", "address", "name and address"]
 GAINS = ["group", "admin", "enabling", "date", "verification", "application"]
 SIGN_UPS = ["registration", "link"]
 DEPARTURES = ["delete", "erase", "rename and delete", "rename and erase", "delete and erase"]
+NAMESAKES = ["command", "route", "site file", "command with reassign", "route with reassign"]
 APP = "board"
 ALLOW = "--allow-self-registered"
 ACCOUNTS_MAX = 10
@@ -572,8 +573,7 @@ class Story(Runs):
         wanted = with_entry(old, entry) | {"groups": old["groups"] | set(cells.values())}
         reasons = doubts(old, wanted, entry)
         refusal = self.import_line(old["login"], entry, cells, ["update"], by_route)
-        # The manual lets an import refuse a line that disables, if it is clearly about another person.
-        if "disabling" in effects and not (refusal and {"name with address", "name with group"} <= reasons):
+        if "disabling" in effects:
             assert self.accounts[uuid]["disabled"], "the line did not disable its user"
         elif refusal is not None:
             assert reasons or is_unclear(old, wanted), "a harmless line was refused"
@@ -584,6 +584,33 @@ class Story(Runs):
         if not reasons and refusal is None:
             assert gains(old, self.accounts[uuid]) == gains(old, wanted), f"{self.accounts[uuid]} should be {wanted}"
             self.seen.update(f"import accepted: spelling with {gain}" for gain in gains(old, wanted) if sign == "spelling")
+
+    def namesake(self, way: str, sign: str) -> None:
+        """A newcomer has the login of a leaver, and the same name or none. The admin follows the manual, or reassigns."""
+        uuid, reassigns, by_route = self.create("admin"), "reassign" in way, "route" in way
+        old = self.prepare(uuid, "disabled" if reassigns or self.chance(0.5) else "group")
+        login, group = old["login"], self.new_group(old)
+        entry = {"name": old["name"]} if sign == "name" else self.entry(old, sign, "none")
+        entry |= {"email": self.new_address() if entry and self.chance(0.5) else old["email"], "email-verified": True}
+        taken = {*by_login(self.accounts), *self.history.former}
+        former = next(name for number in itertools.count(1) if (name := f"{login}.former{number}") not in taken)
+        for words in [] if reassigns else manual_recipe(login):
+            self.by_hand(*(word.replace(f"{login}.former1", former) for word in words))
+        line = {"login": login, "groups": group, "email": entry["email"], "full name": entry.get("name", "")}
+        for _ in range(2):  # A repeat must not replace the newcomer.
+            if way == "site file":
+                file = {"users": {login: entry}, "groups": {group: {"members": [login]}}, "apps": {}}
+                assert self.apply_once(file, []) is None
+            else:
+                options = ["update", "verified", "enable_listed", *["reassign"] * reassigns]
+                (_, refused), report = self.send_list(as_csv([line]), options, by_route)
+                assert not refused, report
+                self.accept(self.read())
+            kept, new = self.accounts[uuid], by_login(self.accounts)[login]
+            assert kept["login"].startswith(f"{login}.former") and kept["disabled"], f"the leaver has returned: {kept}"
+            assert kept["name"] == old["name"] and kept["groups"] <= old["groups"], f"{old} became {kept}"
+            assert (new["groups"], new["disabled"], new["email"], new["email_verified"]) == ({group}, False, entry["email"], True)
+        self.seen[f"namesake: {way}"] += 1
 
     def import_leaver(self, uuid: str, by_route: bool) -> None:
         """Imports the line of an old export, under the account's last login or another."""
@@ -657,7 +684,8 @@ def play_round(stories: list[Story], random: Random) -> None:
         (Story.shared_address,), *[(Story.mixed_file,)] * 10]
     for_each: list[tuple[Any, ...]] = [
         *((Story.former_login, how) for how in ["rename", *DEPARTURES]), *((Story.old_export, how) for how in DEPARTURES),
-        *((Story.released_export, by_route) for by_route in (False, True))]
+        *((Story.released_export, by_route) for by_route in (False, True)),
+        *((Story.namesake, way, random.choice(["name", "spelling", "none"])) for way in NAMESAKES)]
     cases = [(story, case) for story in stories for case in for_each]
     for case in dealt:
         cases.append((random.choice([story for story in stories if story.has_apps or ("application",) not in case]), case))

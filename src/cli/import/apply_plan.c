@@ -99,7 +99,7 @@ static struct line_account read_account(struct import *import, const struct slot
 static void refuse(struct import *import, struct slot *slot, const struct line_account *account) {
     const struct line_plan *plan = &slot->plan;
     const struct line_user user = line_user_of(&slot->record);
-    const char *remedy = line_remedy(plan, &user, account, READER_COMMAND, &import->words);
+    const char *remedy = line_remedy(plan, &user, account, &import->words);
     struct str login = user.login;
     struct err err;
     if (plan->refusal == LINE_OTHER_NAME) {
@@ -132,7 +132,8 @@ static bool needs_preview(const struct import *import, const struct slot *slot,
     if (line_plan_creates(plan))
         return args->dry_run || plan->action == LINE_REASSIGN ||
                (slot->conflicts > 0 && !slot->reassignment.renamed);
-    if (plan->other_uuid || (slot->record.has_password && !slot->tried_creating)) return true;
+    if (plan->other_uuid || plan->needs_address || (slot->record.has_password && !slot->tried_creating))
+        return true;
     if (args->allow_self_registered || account->admin) return args->dry_run && plan->verifies;
     return plan->verifies || plan->enables || plan->joins;
 }

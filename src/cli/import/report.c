@@ -27,7 +27,7 @@ void work_say_lines(struct import *import, uint64_t from, uint64_t to, const cha
 // These reports are never suppressed, because the admin has to check each of them.
 void work_say_rename(struct import *import, const struct slot *slot, const char *what, const char *more) {
     struct err err;
-    bool named = slot->record.name.len > 0;
+    bool named = slot->record.name.len > 0 || slot->record.email.len == 0;
     struct str login = buf_str(&slot->record.login),
                name = buf_str(named ? &slot->record.name : &slot->record.email);
     struct str before = value_member_text(value_read(import->api.parser, buf_str(&slot->identity), &err),

@@ -171,7 +171,7 @@ static void take_preview(struct import *import, struct slot *slot) {
               buf_append_text(&why, "; the old account is unchanged") != 0) ||
              buf_append(&why, "", 1) != 0)
         work_refuse(import, slot, "out of memory");
-    else if (slot->plan.verifies && strstr(why.data, LINE_ADDRESS_HELD))
+    else if (line_plan_uses_address(&slot->plan) && strstr(why.data, LINE_ADDRESS_HELD))
         take_shared_address(import, slot);
     else if (!slot->turn.login || !turns_wait_after_conflict(import, slot))
         work_refuse(import, slot, why.data);

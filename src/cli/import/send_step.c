@@ -107,7 +107,7 @@ int work_write_guard(struct import *import, struct slot *slot, struct str addres
     if (!status && line_is_bot(&slot->record)) status = buf_append_text(out, ",\"bot\":true");
     // Without its new date, the preview would not enable an expired account, and so would not check it.
     if (!status && slot->plan.sets_expiry) status = add_expiry(out, "account_expires_at", &slot->record);
-    if (!status && slot->plan.verifies)
+    if (!status && line_plan_uses_address(&slot->plan))
         status = add(out, "email", address) || buf_append_text(out, ",\"email_verified\":true");
     static const struct list_record no_groups;
     return status ? -1 : end_with_groups(slot->plan.kept_name ? &no_groups : &slot->record, out);
@@ -177,7 +177,7 @@ static void fill_preview(struct import *import, struct slot *slot) {
         (void)snprintf(columns, sizeof columns, "login=login%s%s%s%s", confirmation,
                        slot->plan.other_uuid ? ",uuid=uuid" : "",
                        line_is_bot(&slot->record) ? ",bot=bot" : "",
-                       slot->plan.verifies ? ",email_verified=email_verified" : "");
+                       line_plan_uses_address(&slot->plan) ? ",email_verified=email_verified" : "");
     fill(import, slot, "POST", path, str_of(columns));
     slot->ask.type = BYTES;
     slot->ask.body = buf_str(guards || reassigns ? &slot->change : &slot->record.body);

@@ -426,7 +426,7 @@ static bool decide(struct call *call, const struct account *account) {
         (void)snprintf(why, sizeof why, "%s; %s", err.text, plan->why);
         refuse(import, str_of(why));
     } else if (plan->action == LINE_REFUSE) {
-        const char *remedy = line_remedy(plan, &user, &facts, READER_WEB_UI, &import->why);
+        const char *remedy = line_remedy(plan, &user, &facts, &import->why);
         refuse(import, str_of(remedy != NULL ? remedy : plan->why));
     } else if (plan->action == LINE_SKIP) {
         note(import, LIST_BOT_SKIPPED);

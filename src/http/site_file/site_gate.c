@@ -70,7 +70,7 @@ static void compare(const struct site_entry *entry, const struct account *before
                                    .enables = before->disabled && !after->disabled,
                                    .promotes = after->admin && !before->admin,
                                    .extends = site_extends(before, after),
-                                   .renames = line_is_other_name(out->user.name, &out->account),
+                                   .renames = line_has_other_name(&out->user, &out->account),
                                    .changes_address = line_is_other_address(out->user.email, &out->account)};
 }
 
@@ -93,7 +93,7 @@ static bool judge(struct site_entry *entry, const struct comparison *seen, const
         return SITE_REFUSE(entry, "email", "%s; %s, or change the other user's address in an earlier run",
                            entry->err.text, verdict.why);
     if (why == NULL && verdict.action == LINE_REFUSE) {
-        why = line_remedy(&verdict, &seen->user, &seen->account, READER_SITE_FILE, &text);
+        why = line_remedy(&verdict, &seen->user, &seen->account, &text);
         if (why == NULL) why = verdict.why;
     } else if (creation == NULL && !plan->allow_self_registered) {
         why = import_guard_account(plan->store, before, &verdict, NULL, &text);

@@ -50,7 +50,7 @@ const OPTIONS = [
   [
     "reassign",
     "Reassign accounts that belong to another person",
-    "The old account is disabled and renamed, and the new owner gets a new account. Without this, such lines are skipped.",
+    "The old account is disabled and renamed, and the new owner gets a new account. So does every user whom the file would enable.",
   ],
 ];
 

@@ -98,7 +98,7 @@ def test_an_admins_account_is_neither_reassigned_nor_changed_by_a_token(api):
     api.load(f"login,name\n{login},Root\n")
     assert control(api.server, command="admin_add", login=login)["ok"]
     result = api.load(f"login,name,email,groups\n{login},Other,{login}@a.example,{new_name('g')}\n", "reassign")
-    assert "never gives an admin's account" in result["lines"][0]["why"]
+    assert "could mean another person" in result["lines"][0]["why"]
     assert "admin token cannot change" in api.load(f"login,name\n{login},Other\n", "update")["lines"][0]["why"]
     assert api.user(login)["name"] == "Root"
 

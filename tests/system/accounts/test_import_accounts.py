@@ -91,7 +91,7 @@ def test_an_update_refuses_to_give_an_account_to_another_person(site):
     for flags in (["--update", "--dry-run"], ["--update"], ["--replace-groups", "--enable-listed"]):
         done = site.load(text, *flags)
         assert done.returncode == REFUSED and refused_lines(done) == {2, 3, 4}, done
-        assert f'{leaver}, "Ida Roth" to "Ivo Roth" with another address' in done.stderr and "--reassign" in done.stderr
+        assert f'{leaver}, "Ida Roth" to "Ivo Roth" with another address' in done.stderr and "free the login" in done.stderr
         assert leaver not in done.stdout
         assert [site.user(login) for login in (leaver, visitor, disabled)] == before
 
@@ -99,7 +99,7 @@ def test_an_update_refuses_to_give_an_account_to_another_person(site):
 def test_enabling_a_renamed_account_counts_as_a_new_owner(site):
     login = site.add(name="Ida Roth", disabled=True)
     done = site.load(f"login,name,disabled\n{login},Ivo Roth,no\n", "--update")
-    assert done.returncode == REFUSED and "--reassign" in done.stderr and site.user(login)["disabled"]
+    assert done.returncode == REFUSED and "free the login" in done.stderr and site.user(login)["disabled"]
 
 
 @pytest.mark.parametrize("source", ["file", "generated", "none"])
@@ -136,7 +136,7 @@ def test_an_admin_account_is_never_reassigned(site):
     importer, other = site.add_admin(), site.add_admin(name="Ida Roth")
     done = site.load(f"login,name,email,groups\n{other},Ivo Roth,ivo@example.org,{new_name()}\n", "--reassign",
                      "--user", importer, "--password", OLD, HERALD_TOKEN=None)
-    assert done.returncode == REFUSED and "never gives an admin's account" in done.stderr, done
+    assert done.returncode == REFUSED and "could mean another person" in done.stderr, done
     assert site.user(other)["name"] == "Ida Roth"
 
 
@@ -189,7 +189,7 @@ def test_a_new_name_with_a_new_group_and_no_address_is_refused_until_the_admin_d
     done, result = site.load(text, "--reassign"), site.api("POST", "/v1/import?reassign=true", text.encode())
     assert done.returncode == REFUSED and [site.user(same), site.user(leaver)] == before
     for why in done.stderr, result["lines"][0]["why"]:
-        assert f"herald user modify {same} --name 'Tim Aas'" in why and "--reassign --enable-listed" in why
+        assert f"herald user modify {same} --name 'Tim Aas'" in why and "free the login" in why
     site.api("PATCH", f"/v1/identities/{before[0]['uuid']}", {"name": "Tim Aas"})
     site.api("PATCH", f"/v1/identities/{before[1]['uuid']}", {"disabled": True})
     assert site.load(text, "--reassign").returncode == DONE and site.groups(same) == site.groups(leaver) == {group}

@@ -8,6 +8,7 @@ import pytest
 from herald_harness import Http, Server, admin, new_name, new_secret
 from herald_harness.command import herald_run, url
 from herald_harness.earlier import LEVEL_6, earlier
+from herald_harness.importer import manual_recipe, recipe_in
 
 
 @pytest.fixture(scope="module")
@@ -85,9 +86,9 @@ def test_the_command_names_the_commands_for_an_unclear_line(server, home, disabl
     site.ask("POST", "/v1/identities", {"login": login, "name": "Ida", "disabled": disabled})
     (home / "a.csv").write_text(f"login,name,groups\n{login},Ivo,{'' if disabled else new_name()}\n")
     why = herald_run(home, "import", home / "a.csv", "--update", HERALD_SERVERS=url(server), HERALD_TOKEN=site.token).stderr
-    cause, other, same, line = why.splitlines()
+    cause, other, free, same, line = why.splitlines()
     assert cause.endswith("could mean another person") and "for the same person, run the command below" in same
-    assert "herald user disable LOGIN;" in other and other.endswith("--reassign --enable-listed")
+    assert other.endswith("use another login") and recipe_in(free, login) == manual_recipe(login)
     assert line.endswith(f": herald user modify {login} --name Ivo") and ("for a disabled account" in line) == disabled
 
 

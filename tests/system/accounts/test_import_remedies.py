@@ -8,7 +8,7 @@ import shlex
 import pytest
 from herald_harness import Server, new_name
 from herald_harness.command import DONE, herald_run
-from herald_harness.importer import Importer
+from herald_harness.importer import Importer, manual_recipe, recipe_in
 
 PASSWORD = "a long password"
 YEARLY = "verified", "replace_groups", "enable_listed"
@@ -37,7 +37,7 @@ def run(site, *words):
 
 
 def paste(site, report, command):
-    run(site, *shlex.split(re.search(f"herald ({command} [^;\n]*)", report)[1]))
+    run(site, *shlex.split(re.search(f"herald ({command} (?!LOGIN)[^;\n]*)", report)[1]))
 
 
 def refusal(site, login, text, *options, **more):
@@ -65,17 +65,16 @@ def test_the_same_person_keeps_the_account(site, name, group, disabled, prefix):
     assert user.get("groups", [""]) == [group] and site.signs_in(login, PASSWORD)
 
 
-@pytest.mark.parametrize("name, group", [("Jade Lin", ""), ("", "5b")])
-def test_another_person_gets_a_new_account(site, name, group):
-    login, address = pupil(site), f"{new_name()}@example.org"
-    uuid, text = site.user(login)["uuid"], f"login,name,email,groups\n{login},{{}},{address},{group}\n"
-    report = refusal(site, login, text.format(name), *YEARLY, "reassign")
-    assert "--reassign --enable-listed" in report and "with a full name" in report
-    if site.way == "command":
-        paste(site, report.replace("LOGIN", login), "user disable")
-    else:
-        site.modify(login, disabled=True)
-    site.report(text.format("Jade Lin"), "reassign", "enable_listed")
+@pytest.mark.parametrize("name, group, fields", [
+    ("Jade Lin", "", {}), ("", "5b", {}), ("Jade Lin", "5b", {}), ("Jade Lin", "5b", {"disabled": True})])
+def test_another_person_gets_a_new_account(site, name, group, fields):
+    login, address = pupil(site, **fields), f"{new_name()}@example.org"
+    uuid, text = site.user(login)["uuid"], f"login,name,email,groups\n{login},{name},{address},{group}\n"
+    report = refusal(site, login, text, *YEARLY)
+    assert recipe_in(report, login) == manual_recipe(login)
+    for words in manual_recipe(login):
+        run(site, *words)
+    site.report(text, *YEARLY)
     assert site.user(f"{login}.former1")["uuid"] == uuid and site.user(login)["email"] == address
     assert not site.signs_in(login, PASSWORD)
 
@@ -126,7 +125,8 @@ def test_an_old_export_brings_no_leaver_back(site, form):
     site.modify(disabled, disabled=True)
     report = refusal(site, disabled, text, "update", name=name, columns=columns)
     assert "comes from an export" in report and "without --update" in report and re.search("stays? disabled", report)
-    site.report(text, "enable_listed", "reassign", name=name, columns=columns)
+    assert "never enables" in refusal(site, disabled, text, "enable_listed", "reassign", name=name, columns=columns)
+    site.report(text, "enable_listed", name=name, columns=columns)
     assert not site.user(deleted) and site.signs_in(disabled, PASSWORD)
     site.report(text, name=name, columns=columns)
     assert site.user(deleted)
@@ -188,14 +188,12 @@ def test_a_dry_run_counts_missing_users_like_the_import(start, home, tmp_path):
     assert "1 of 2 existing users" in site.report(text, *options, "yes")
 
 
-def test_a_refusal_names_the_options_that_the_importer_has(site):
-    text = f"login,name,email,groups\n{pupil(site)},Jade Lin,{new_name()}@example.org,\n"
-    if site.way == "http":
-        report = site.report(text, *YEARLY)
-        assert '"Reassign accounts" and "Enable disabled users"' in report and "--passwords" not in report
-        assert '"Reassign accounts"' in site.report(text.rstrip() + "5b", *YEARLY)
-        return
-    assert "without --disable-missing and with --reassign --enable-listed" in site.report(text, *YEARLY)
+def test_all_doubtful_lines_of_a_run_share_one_piece_of_advice(server, home, tmp_path):
+    site = Importer("command", server, home, tmp_path)
+    lines = [f"{pupil(site)},Jade Lin,{new_name()}@example.org,5b", f"{pupil(site)},Jade Lin,,5b",
+             f"{pupil(site, disabled=True)},Jade Lin,,5b", f"{site.add(bot=True)},Jade Lin,,"]
+    report = site.report("\n".join(["login,name,email,groups", *lines]), *YEARLY)
+    assert (report.count("refused, because"), report.count(": herald user modify")) == (1, 4)
 
 
 def test_a_dry_run_says_how_to_keep_the_account_of_a_user_with_a_new_login(server, home, tmp_path):

@@ -17,7 +17,7 @@ from herald_harness import Http, admin, control
 from herald_harness.command import DONE, herald_run, url
 from herald_harness.dice import new_dice
 from herald_harness.importer import flags_of
-from herald_harness.list_story import GAINS, Story, as_csv, by_login, play_round
+from herald_harness.list_story import GAINS, NAMESAKES, Story, as_csv, by_login, play_round
 
 PASSWORD = "a long password"
 NAMES = [("Jon", "Lee"), ("Jade", "Lin"), ("Åsa", "Öst")]
@@ -165,6 +165,10 @@ def change_by_hand(random, sites, number):
                 site.ask("POST", "/v1/identities", {"login": login})
 
 
+def has_name(line):
+    return any(map(line.get, ("name", "full name", "first_name")))
+
+
 def check_access(before, after, lines, options):
     """No account passes to another person, and no export brings a leaver back."""
     listed = {line["login"]: line for line in reversed(lines)}
@@ -181,8 +185,9 @@ def check_access(before, after, lines, options):
         if new["name"] != old["name"]:
             assert not old["disabled"], f"a leaver was renamed: {old} {new}"
             assert not old["name"] or not (gains or other_address), f"a new name brought more: {old} {new}"
-        if old["email"] and other_address and not any(map(line.get, ("name", "full name", "first_name"))):
-            assert not gains, f"a new address brought access: {old} {new}"
+        assert not (enabled and "reassign" in options), f"a reassignment enabled {old}"
+        if old["email"] and line.get("email", "").lower() not in ("", old["email"].lower()) and not has_name(line):
+            assert not gains, f"a line with another address brought access: {old} {new}"
         assert not (enabled and exported) or "enable_listed" in options, f"an export enabled {old}"
         if line.get("uuid", uuid) != uuid and UPDATES & set(options):
             assert new == old, "the export of another account took effect"
@@ -296,7 +301,7 @@ def check_variety(stories, rounds):
               "file accepted: self-registered without the option": 2, "import accepted: spelling with group": 1,
               "advice: user modify": 4, "advice: app release": 2}
     for_each = {"file refused: former login": 3, "import refused: deleted account": 2, "import refused: erased account": 3,
-                "import of a released account": 2}
+                "import of a released account": 2} | {f"namesake: {way}": 1 for way in NAMESAKES}
     for seen, numbers in (sum((story.seen for story in stories), Counter()), least), *((one.seen, for_each) for one in stories):
         print(*sorted(seen.items()), "", sep="\n")
         assert not {outcome: seen[outcome] for outcome, number in numbers.items() if seen[outcome] < number * rounds}

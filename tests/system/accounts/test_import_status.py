@@ -9,7 +9,7 @@ from herald_harness import Http, new_name
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.expiry import is_disabled
 from herald_harness.factors import Site
-from herald_harness.importer import Importer, flags_of
+from herald_harness.importer import Importer, flags_of, manual_recipe
 from herald_harness.server import ROOT
 
 PASSWORD = "a long password"
@@ -54,7 +54,7 @@ def test_two_imports_cannot_rename_and_then_enable_a_leavers_account(importer, m
     login = importer.add(name="Jon Lee", email="jlee@example.org", disabled=True)
     leaver, text = importer.user(login), f"login,name,email,disabled\n{login},Jade Lee,jlee@example.org,"
     assert "could mean another person" in importer.report(text + mark, "update")
-    assert "belong to another person" in importer.report(text, "enable_listed")
+    assert "could mean another person" in importer.report(text, "enable_listed")
     assert importer.user(login) == leaver
 
 
@@ -73,9 +73,12 @@ def test_the_yearly_import_of_the_manual(start, home, tmp_path, monkeypatch):
     leaver, successor = site.user("jm"), "jm,Jade Moe,jm@example.org,5b\n"
     assert paste("next.csv", successor + "ida,Ida Roth,,8b\n") == [REFUSED, REFUSED]
     assert site.user("jm") == leaver and site.user("ida")["groups"] == ["8b"] and site.user("tim")["disabled"]
-    assert paste("jm.csv", successor) == [DONE, DONE]
+    for words in manual_recipe("jm"):
+        assert herald_run(home, *words, HERALD_SERVERS=url(site.server), HERALD_TOKEN=site.token).returncode == DONE
+    (tmp_path / "new.csv").unlink(missing_ok=True)
+    assert paste("next.csv", successor + "ida,Ida Roth,,8b\n") == [DONE, DONE]
     assert site.user("jm.former1")["uuid"] == leaver["uuid"] and site.user("jm")["email_verified"]
-    assert "Jade Moe" in (tmp_path / "jm-sheet.csv").read_text()
+    assert "Jade Moe" in (tmp_path / "new.csv").read_text()
 
 
 def test_every_account_that_a_list_enables_is_named(importer):
@@ -197,7 +200,7 @@ def test_case_and_spacing_do_not_make_another_person(importer):
 def test_the_command_names_the_users_that_it_disables_and_those_that_a_refusal_spares(start, home, tmp_path):
     site = Importer("command", start(), home, tmp_path)
     refused, marked, *missing = [site.add(name="Jon Lee") for _ in range(150)]
-    text = f"login,name,email,groups,disabled\n{refused},Jade Lee,jade@example.org,5b,yes\n{marked},Jon Lee,,,yes\n"
+    text = f"login,name,email,groups,disabled\n{refused},Jade Lee,jade@example.org,5b,\n{marked},Jon Lee,,,yes\n"
     for preview, disabled in (["preview"], []), ([], [" ".join([marked, *missing])]), ([], []):
         report = site.report(text, "update", "disable_missing", "yes", *preview)
         assert f"stay enabled, because their lines were refused: {refused};" in report
@@ -219,13 +222,14 @@ def test_an_import_does_not_enable_an_admin(way, start, home, tmp_path):
         assert is_disabled(site, leaver) and "herald user enable" in report and "--enable-listed" not in report
 
 
-def test_a_line_that_could_mean_another_person_does_not_disable_an_admin(start):
+def test_a_line_that_could_mean_another_person_only_disables_an_admin(start):
     site = Site(start())
     namesake, chief = site.add_user(name="Jon Lee"), site.add_admin()
     site.control("admin_add", login=namesake.login)
-    text = f"login,name,groups,disabled\n{namesake.login},Jade Lee,5b,yes\n".encode()
-    assert b"an admin's account" in site.request("POST", "/v1/import?update=true", text, user=chief.basic).body
-    assert not is_disabled(site, namesake)
+    text = f"login,name,email,groups,disabled\n{namesake.login},Jade Lee,jade@example.org,5b,yes\n".encode()
+    assert site.manage("POST", "/v1/import?update=true", text)["refused"] == 1 and not is_disabled(site, namesake)
+    assert b"keeps its name" in site.request("POST", "/v1/import?update=true", text, user=chief.basic).body
+    assert is_disabled(site, namesake)
 
 
 def test_the_server_gets_no_generated_password_to_hash_for_an_existing_user(start, home, tmp_path):

@@ -1,10 +1,10 @@
 """A site file hands no account to another person, brings no leaver back, and warns alike in a dry run. All names are invented."""
 
-import re
 import shlex
 
 import pytest
 from herald_harness import Http
+from herald_harness.importer import manual_recipe, recipe_in
 from herald_harness.site_files import Site, secret
 
 PASSWORD = secret("password")
@@ -55,11 +55,11 @@ def test_the_printed_commands_give_the_login_to_another_person(site):
     site.apply({"users": {"mweber": address}})
     pupil, markus = site.user("mweber")["uuid"], {"name": "Markus Weber", "admin": True, "expires": "never"}
     file = {"users": {"mweber": markus | address}}
-    commands = re.search("free the login with herald (.*) and then herald (.*)", site.refusal(file)).groups()
-    for command in commands:
-        site.by_hand(*shlex.split(command.replace("LOGIN", "mweber").replace("NEW", "mia")))
+    assert recipe_in(site.refusal(file), "mweber") == manual_recipe("mweber")
+    for words in manual_recipe("mweber"):
+        site.by_hand(*words)
     assert site.converge(file) == ["user mweber: created"]
-    assert (site.user("mia")["uuid"], site.user("mia")["disabled"]) == (pupil, True)
+    assert (site.user("mweber.former1")["uuid"], site.user("mweber.former1")["disabled"]) == (pupil, True)
     site.by_hand("user", "modify", "mweber", "--login", "markus")
     assert "mweber, renamed to markus" in site.refusal(file)
 

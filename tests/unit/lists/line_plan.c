@@ -120,12 +120,26 @@ static void another_person_needs_a_reassignment(void **state) {
                  {RENAMED, BOT},
                  {MOVED, BOT}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        assert_int_equal(plan(cases[i].cells, cases[i].facts | UPDATE).refusal, LINE_OTHER_OWNER);
+        assert_int_equal(plan(cases[i].cells, cases[i].facts | UPDATE).refusal, LINE_UNCLEAR_OWNER);
         assert_int_equal(plan(cases[i].cells, cases[i].facts | REASSIGN).action, LINE_REASSIGN);
-        assert_int_equal(plan(cases[i].cells, cases[i].facts | REASSIGN | ADMIN).refusal, LINE_OTHER_OWNER);
+        assert_int_equal(plan(cases[i].cells, cases[i].facts | REASSIGN | ADMIN).refusal, LINE_UNCLEAR_OWNER);
     }
     assert_false(plan(JADE, REASSIGN | NEW_GROUP).frees_address);
     assert_true(plan("Jade Lin,JON@x.example,,,,", REASSIGN | DISABLED | NEW_GROUP).frees_address);
+}
+
+static void a_reassignment_never_enables_an_account(void **state) {
+    (void)state;
+    assert_int_equal(plan(JON, REASSIGN | ENABLE | DISABLED).action, LINE_REASSIGN);
+    assert_int_equal(plan(",,no,,,", REASSIGN | DISABLED).action, LINE_REASSIGN);
+    assert_int_equal(plan(JON, REASSIGN | DISABLED).action, LINE_KEEP);
+    assert_int_equal(plan(JON, REASSIGN | ENABLE | DISABLED | ADMIN).action, LINE_KEEP);
+    assert_int_equal(plan(JON, REASSIGN | ENABLE | EXPIRED).action, LINE_KEEP);
+    // The server has not disabled this expired account yet, so a new date alone would let its user return.
+    const struct line_options options = {.importer = IMPORTER_ADMIN, .update = true, .reassign = true};
+    account.expires_ms = 1;
+    record.has_expiry = true;
+    assert_int_equal(line_plan(&record, &account, false, &options).action, LINE_REASSIGN);
 }
 
 static void an_unclear_owner_is_refused_even_with_reassign(void **state) {
@@ -182,14 +196,14 @@ static void only_an_enabled_account_gets_its_first_full_name(void **state) {
 static void a_disabled_account_is_not_renamed_even_if_the_line_has_its_address(void **state) {
     (void)state;
     assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan("Jon Li,JON@x.example,,,,", ENABLE | DISABLED).refusal, LINE_OTHER_OWNER);
+    assert_int_equal(plan("Jon Li,JON@x.example,,,,", ENABLE | DISABLED).refusal, LINE_UNCLEAR_OWNER);
     assert_int_equal(plan(JADE, REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
 }
 
 static void an_account_has_expired_even_before_the_server_disables_it(void **state) {
     (void)state;
     assert_int_equal(plan(RENAMED, UPDATE | EXPIRED).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan(RENAMED, ENABLE | EXPIRED).refusal, LINE_OTHER_OWNER);
+    assert_int_equal(plan(RENAMED, ENABLE | EXPIRED).refusal, LINE_UNCLEAR_OWNER);
     assert_true(plan(JON, ENABLE | EXPIRED).stays_expired);
     struct line_plan delayed = plan(JON, ENABLE | EXPIRED);
     assert_non_null(strstr(line_plan_remark(&delayed, &record), "has not disabled"));
@@ -270,6 +284,7 @@ int main(void) {
         cmocka_unit_test(an_update_sets_the_cells_that_differ_and_are_not_empty),
         cmocka_unit_test(an_account_is_enabled_only_on_request),
         cmocka_unit_test(another_person_needs_a_reassignment),
+        cmocka_unit_test(a_reassignment_never_enables_an_account),
         cmocka_unit_test(an_unclear_owner_is_refused_even_with_reassign),
         cmocka_unit_test(another_address_needs_the_same_name),
         cmocka_unit_test(the_gate_refuses_plans_that_no_line_should_cause),
