@@ -11,12 +11,8 @@
 #include "http/call_read.h"
 #include "http/cursor.h"
 #include "http/directory/edit.h"
-#include "http/directory/import_columns.h"
 #include "http/directory/import_guard.h"
-#include "http/directory/import_notes.h"
-#include "http/directory/import_reader.h"
-#include "http/directory/import_reassign.h"
-#include "http/directory/import_update.h"
+#include "http/directory/import_state.h"
 #include "http/handlers.h"
 #include "http/step_refusals.h"
 #include "lists/line_remedy.h"
@@ -27,38 +23,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PIECE_MS   1000u
-#define SLICE_MS   5u // After this time, the event loop serves its other clients.
-#define FIRST_MOST 5u
-#define LINES_MOST 1000u
-
-struct import {
-    char file[IMPORT_TEXT_SIZE], columns[IMPORT_TEXT_SIZE], encoding[IMPORT_TEXT_SIZE];
-    bool preview, codes;
-    uint64_t until_ms; // 0 before the first record
-    struct import_reader reader;
-    struct list_record record;
-    struct err trouble; // why nothing more can be read
-    uint64_t made, present, refused, no_password, shown;
-    uint64_t disabled;       // of the accounts that are created
-    uint64_t joined;         // existing accounts that get a new group
-    struct buf first, lines; // JSON, as in the response
-    struct import_notes notes;
-    struct line_forecast forecast; // empty unless this is a preview
-    struct buf why;                // the one who is looked at just now is refused
-    bool joins;                    // `who` has groups in the record, from this place on
-    size_t group_at;
-    struct uuid who;
-    struct import_options options;
-    struct import_reassignment reassignment;
-    uint64_t updated;                            // existing accounts that change or leave a group
-    uint64_t new_uuids, new_subs, new_usernames; // Only the first of these accounts get a note.
-    bool noted_attributes;       // LIST_ATTRIBUTES_DROPPED is in `notes`, where it appears once.
-    struct line_plan plan;       // for the current line
-    struct buf leaving;          // a `struct uuid` for each group that `who` still has to leave
-    struct buf summary;          // describes the update of the current line
-    struct buf without_password; // JSON, as in the response
-};
+#define PIECE_MS 1000u
+#define SLICE_MS 5u // After this time, the event loop serves its other clients.
 
 static void forget(void *kept) {
     struct import *import = kept;
@@ -108,56 +74,6 @@ static bool begin(struct call *call) {
     if (import->columns[0] && columns_choose(import->columns, &source->chosen, &err) != 0)
         return call_refuse(call, PROBLEM_PARAMETER, err.text, "columns");
     return true;
-}
-
-// --- the answer ---------------------------------------------------------------------------------------------
-
-// `more`: the list goes on behind what was read.
-static void answer(struct call *call, bool more) {
-    const struct import *import = call->kept;
-    struct buf *out = &call->worker->body;
-    call_fresh(call);
-    int rc = buf_append_text(out, "{");
-    if (import->reader.list.format == LIST_CSV && import->reader.list.headed &&
-        !import->reader.list.converted)
-        rc |= buf_append_text(out, "\"separator\":") |
-              value_write_text(out, (struct str){&import->reader.list.form.separator, 1}) |
-              buf_append_text(out, ",");
-    rc |=
-        import_put_columns(out, &import->reader.list) | buf_append_text(out, ",\"first\":[") |
-        buf_append_str(out, buf_str(&import->first)) |
-        buf_printf(out, "],\"made\":%llu,\"present\":%llu,\"refused\":%llu,\"no_password\":%llu,\"lines\":[",
-                   (unsigned long long)import->made, (unsigned long long)import->present,
-                   (unsigned long long)import->refused, (unsigned long long)import->no_password) |
-        buf_append_str(out, buf_str(&import->lines)) |
-        buf_printf(out, "],\"disabled\":%llu,\"joined\":%llu,\"notes\":[",
-                   (unsigned long long)import->disabled, (unsigned long long)import->joined) |
-        buf_append_str(out, buf_str(&import->notes.json)) |
-        buf_printf(out, "],\"updated\":%llu,\"without_password\":[", (unsigned long long)import->updated) |
-        buf_append_str(out, buf_str(&import->without_password)) | buf_append_text(out, "],\"next\":") |
-        (more ? cursor_write(out, import->reader.offset) : buf_append_text(out, "null"));
-    if (import->trouble.text[0])
-        rc |= import_put_trouble(out, &import->reader.list, &import->trouble, import->codes);
-    // After a failed allocation, the lists above may end within an entry.
-    if ((rc | buf_append_text(out, "}")) != 0 || import->trouble.code == ERR_MEMORY)
-        call->conn->doomed = true;
-    call_json(call, 200);
-}
-
-static void refuse_with_code(struct import *import, struct str why, const char *code) {
-    if (import->refused++ < LINES_MOST &&
-        import_put_line(&import->lines, import->reader.line, &import->record, why,
-                        import->codes ? code : NULL) != 0)
-        err_set(&import->trouble, ERR_MEMORY, "out of memory");
-}
-
-static void refuse(struct import *import, struct str why) {
-    refuse_with_code(import, why, NULL);
-}
-
-static void show(struct import *import) {
-    if (import->shown++ < FIRST_MOST && import_put_record(&import->first, &import->record) != 0)
-        err_set(&import->trouble, ERR_MEMORY, "out of memory");
 }
 
 // --- one after the other ------------------------------------------------------------------------------------
@@ -213,7 +129,7 @@ static bool next_departure(struct call *call) {
         }
         buf_truncate(&import->leaving, last);
         if (change != NULL) return true;
-        refuse(import, buf_str(&import->why));
+        import_refuse(import, buf_str(&import->why));
     }
     return false;
 }
@@ -243,7 +159,7 @@ static bool next_group(struct call *call) {
             change->member = import->who;
         }
         if (change != NULL) return true;
-        if (found < 0) refuse(import, str_of(err.text));
+        if (found < 0) import_refuse(import, str_of(err.text));
         import->group_at += strlen(name) + 1;
     }
     import->joins = false;
@@ -266,22 +182,6 @@ static void join(struct import *import, const struct account *account) {
     import->joins = !import->preview && !import->plan.kept_name;
 }
 
-static void note_with_code(struct import *import, struct str text, const char *code) {
-    if (import_notes_add(&import->notes, import->reader.line, &import->record, text, code, import->codes) !=
-        0)
-        err_set(&import->trouble, ERR_MEMORY, "out of memory");
-}
-
-static void note(struct import *import, const char *text) {
-    note_with_code(import, str_of(text), NULL);
-}
-
-static void note_plan(struct import *import) {
-    if (import_notes_add_plan(&import->notes, import->reader.line, &import->record, &import->plan,
-                              import->options.rules.update, import->codes) != 0)
-        err_set(&import->trouble, ERR_MEMORY, "out of memory");
-}
-
 // Finds the groups that the account leaves, and adds them to the summary.
 static void plan_departures(struct call *call, const struct account *account) {
     struct import *import = call->kept;
@@ -292,7 +192,7 @@ static void plan_departures(struct call *call, const struct account *account) {
         buf_truncate(&import->leaving, 0);
     } else if (names.len > 0 && import->reader.scan.incomplete) {
         buf_truncate(&import->leaving, 0);
-        note(import, "stays in its old groups, because an unreadable line could be about this user");
+        import_note(import, "stays in its old groups, because an unreadable line could be about this user");
     } else if (names.len > 0 && buf_printf(summary, "%sleaves %.*s", summary->len > 0 ? "; " : "",
                                            (int)names.len, names.data) != 0) {
         err_set(&import->trouble, ERR_MEMORY, "out of memory");
@@ -304,15 +204,16 @@ static void plan_departures(struct call *call, const struct account *account) {
 static void finish_update(struct import *import, const struct account *account) {
     if (import->summary.len > 0) {
         import->updated++;
-        note_with_code(import, buf_str(&import->summary), import->plan.enables ? "enabled" : NULL);
+        import_note_with_code(import, buf_str(&import->summary), import->plan.enables ? "enabled" : NULL);
     } else {
         import->present++;
     }
     if (import->plan.joins) {
         import->joined++;
-        note(import, import->options.rules.update
-                         ? "already exists and gets new groups"
-                         : "already exists, gets new groups, and keeps its password and its other groups");
+        import_note(import,
+                    import->options.rules.update
+                        ? "already exists and gets new groups"
+                        : "already exists, gets new groups, and keeps its password and its other groups");
     }
     if (import->preview) buf_truncate(&import->leaving, 0);
     join(import, account);
@@ -322,7 +223,8 @@ static void finish_update(struct import *import, const struct account *account) 
 static void count_new(struct import *import) {
     if (import->reassignment.renamed) {
         import->updated++;
-        note(import, "passes to a new owner with a new account; the old account is disabled and renamed");
+        import_note(import,
+                    "passes to a new owner with a new account; the old account is disabled and renamed");
         return;
     }
     import->made++;
@@ -341,7 +243,7 @@ static bool take_new(struct call *call, const struct account *owner) {
     change->verified = import->plan.verifies;
     if (renames &&
         import_rename_owner(&import->reassignment, record, &import->plan, owner, change, &err) != 0) {
-        refuse(import, str_of(err.text));
+        import_refuse(import, str_of(err.text));
         return false;
     }
     if (renames || (import->options.rules.reassign && !preview &&
@@ -349,13 +251,15 @@ static bool take_new(struct call *call, const struct account *owner) {
         call->edit->hashes = false;
         return true;
     }
-    note_plan(import);
-    if (record->digest) note(import, LIST_DIGEST);
-    if (record->drops_uuid && import->new_uuids++ == 0) note(import, LIST_UUID_DROPPED);
+    import_note_plan(import);
+    if (record->digest) import_note(import, LIST_DIGEST);
+    if (record->drops_uuid && import->new_uuids++ == 0) import_note(import, LIST_UUID_DROPPED);
     if (record->drops_sub && import->new_subs++ == 0)
-        note_with_code(import, STR(LIST_SUB_DROPPED), "sub_dropped");
-    if (line_changes_username(&import->reader.list, record, NULL) && import->new_usernames++ < FIRST_MOST)
-        note(import, "applications get this login, like all others, in lower case; " LINE_USERNAME_REMEDY);
+        import_note_with_code(import, STR(LIST_SUB_DROPPED), "sub_dropped");
+    if (line_changes_username(&import->reader.list, record, NULL) &&
+        import->new_usernames++ < IMPORT_FIRST_MOST)
+        import_note(import,
+                    "applications get this login, like all others, in lower case; " LINE_USERNAME_REMEDY);
     import->reassignment.renamed |= owner != NULL;
     if (preview) count_new(import);
     return !preview;
@@ -371,7 +275,7 @@ static bool take_update(struct call *call, const struct account *account) {
     buf_truncate(&import->summary, 0);
     if (import_describe(change, account, &import->summary) != 0)
         err_set(&import->trouble, ERR_MEMORY, "out of memory");
-    note_plan(import);
+    import_note_plan(import);
     plan_departures(call, account);
     if (import->plan.action == LINE_UPDATE && !import->preview) return true;
     finish_update(import, account);
@@ -400,7 +304,7 @@ static bool guard(struct call *call, const struct line_user *user, const struct 
                         (import->preview && line_forecast_add(&import->forecast, user, import->reader.line,
                                                               facts, plan, &err) != 0)))
         why = err.text;
-    if (why != NULL) refuse_with_code(import, str_of(why), code);
+    if (why != NULL) import_refuse_with_code(import, str_of(why), code);
     return why == NULL;
 }
 
@@ -421,15 +325,15 @@ static bool decide(struct call *call, const struct account *account) {
     if (plan->refusal == LINE_OTHER_NAME) {
         (void)snprintf(why, sizeof why, "the login is already taken by %s",
                        facts.name.len > 0 ? facts.name.ptr : "a user without a full name");
-        refuse_with_code(import, str_of(why), "login_taken");
+        import_refuse_with_code(import, str_of(why), "login_taken");
     } else if (plan->refusal == LINE_ADDRESS_TAKEN) {
         (void)snprintf(why, sizeof why, "%s; %s", err.text, plan->why);
-        refuse(import, str_of(why));
+        import_refuse(import, str_of(why));
     } else if (plan->action == LINE_REFUSE) {
         const char *remedy = line_remedy(plan, &user, &facts, &import->why);
-        refuse(import, str_of(remedy != NULL ? remedy : plan->why));
+        import_refuse(import, str_of(remedy != NULL ? remedy : plan->why));
     } else if (plan->action == LINE_SKIP) {
-        note(import, LIST_BOT_SKIPPED);
+        import_note(import, LIST_BOT_SKIPPED);
     } else {
         return guard(call, &user, account, &facts);
     }
@@ -449,9 +353,9 @@ static bool take_account(struct call *call) {
     if (change == NULL && import->record.foreign_bot &&
         login_parse(buf_str(&import->record.login), &login, NULL) == 0 &&
         store_find(worker_store(call->worker), login.fold, &account, NULL, &import->trouble) == 0)
-        note(import, LIST_BOT_SKIPPED); // It gets no account, so its password does not matter.
+        import_note(import, LIST_BOT_SKIPPED); // It gets no account, so its password does not matter.
     else if (change == NULL)
-        refuse(import, buf_str(&import->why));
+        import_refuse(import, buf_str(&import->why));
     const struct account *existing = found == 1 ? &account : NULL;
     if (found >= 0 && decide(call, existing) &&
         (line_plan_creates(&import->plan) ? take_new(call, existing) : take_update(call, &account)))
@@ -469,30 +373,31 @@ static bool take_person(struct call *call) {
                                                    &import->record, &import->why)
                           : NULL;
     if (why != NULL) {
-        refuse_with_code(import, str_of(why), IMPORT_GUARD_CODE);
+        import_refuse_with_code(import, str_of(why), IMPORT_GUARD_CODE);
         return false;
     }
     if (import->record.setting) {
-        refuse(import,
-               STR("this line holds a setting, not a user; use the command herald user import for settings"));
+        import_refuse(
+            import,
+            STR("this line holds a setting, not a user; use the command herald user import for settings"));
         return false;
     }
     if (!call_stores_attributes(call) && list_record_drop_attributes(&import->record)) {
-        if (!import->noted_attributes) note(import, LIST_ATTRIBUTES_DROPPED);
+        if (!import->noted_attributes) import_note(import, LIST_ATTRIBUTES_DROPPED);
         import->noted_attributes = true;
     }
-    if (!import->record.foreign_bot) show(import);
+    if (!import->record.foreign_bot) import_show(import);
     import->reassignment = (struct import_reassignment){0};
     if (line_check(&import->record, import->options.rules.importer, &err) != 0) {
-        refuse(import, str_of(err.text));
+        import_refuse(import, str_of(err.text));
         return false;
     }
     if (import->record.expires_ms != 0 && !import_stores_expiry(call)) {
-        refuse(import, STR(LIST_EXPIRY_UNSUPPORTED));
+        import_refuse(import, STR(LIST_EXPIRY_UNSUPPORTED));
         return false;
     }
-    if (import->record.email_dropped) note(import, LIST_EMAIL_DROPPED);
-    if (import->record.attribute_dropped) note(import, LIST_ATTRIBUTE_INVALID);
+    if (import->record.email_dropped) import_note(import, LIST_EMAIL_DROPPED);
+    if (import->record.attribute_dropped) import_note(import, LIST_ATTRIBUTE_INVALID);
     return take_account(call);
 }
 
@@ -507,14 +412,14 @@ static bool is_late(struct import *import) {
 static bool read_one(struct call *call, enum list_result *result, struct err *err) {
     struct import *import = call->kept;
     if (import->trouble.text[0] == '\0' && is_late(import)) {
-        answer(call, true);
+        import_respond(call, true);
         return false;
     }
     *result =
         import->trouble.text[0] ? LIST_FAILED : import_reader_take(&import->reader, &import->record, err);
     if (*result != LIST_END && *result != LIST_FAILED) return true;
     if (*result == LIST_FAILED && import->trouble.text[0] == '\0') import->trouble = *err;
-    answer(call, false);
+    import_respond(call, false);
     return false;
 }
 
@@ -551,7 +456,7 @@ bool import_next(struct call *call) {
             (!import->preview && has_lost_client(call)))
             break;
         if (!read_one(call, &result, &err)) return false;
-        if (result == LIST_WRONG) refuse(import, str_of(err.text));
+        if (result == LIST_WRONG) import_refuse(import, str_of(err.text));
         import->present += result == LIST_AGAIN;
         if (result == LIST_RECORD && take_person(call)) return true;
     }
@@ -575,7 +480,7 @@ bool import_took(struct call *call) {
         call->aside = &import->why;
         call_changed(call, answer);
         call->aside = NULL;
-        refuse(import, buf_str(&import->why));
+        import_refuse(import, buf_str(&import->why));
         buf_truncate(&import->leaving, 0); // A user whose line is refused stays in the old groups.
         if (import->joins) import->group_at += strlen(import->record.groups.data + import->group_at) + 1;
     } else if (kind == CHANGE_MODIFY) {

@@ -1,0 +1,47 @@
+// The state of one request to POST /v1/import, which import.c and import_report.c share.
+#pragma once
+
+#include "http/directory/import_notes.h"
+#include "http/directory/import_reader.h"
+#include "http/directory/import_reassign.h"
+#include "http/directory/import_update.h"
+
+#define IMPORT_FIRST_MOST 5u // The response shows this many records as examples.
+
+struct import {
+    char file[IMPORT_TEXT_SIZE], columns[IMPORT_TEXT_SIZE], encoding[IMPORT_TEXT_SIZE];
+    bool preview, codes;
+    uint64_t until_ms; // 0 before the first record
+    struct import_reader reader;
+    struct list_record record;
+    struct err trouble; // why nothing more can be read
+    uint64_t made, present, refused, no_password, shown;
+    uint64_t disabled;       // of the accounts that are created
+    uint64_t joined;         // existing accounts that get a new group
+    struct buf first, lines; // JSON, as in the response
+    struct import_notes notes;
+    struct line_forecast forecast; // empty unless this is a preview
+    struct buf why;                // the one who is looked at just now is refused
+    bool joins;                    // `who` has groups in the record, from this place on
+    size_t group_at;
+    struct uuid who;
+    struct import_options options;
+    struct import_reassignment reassignment;
+    uint64_t updated;                            // existing accounts that change or leave a group
+    uint64_t new_uuids, new_subs, new_usernames; // Only the first of these accounts get a note.
+    bool noted_attributes;       // LIST_ATTRIBUTES_DROPPED is in `notes`, where it appears once.
+    struct line_plan plan;       // for the current line
+    struct buf leaving;          // a `struct uuid` for each group that `who` still has to leave
+    struct buf summary;          // describes the update of the current line
+    struct buf without_password; // JSON, as in the response
+};
+
+// import_report.c. These are about the current line, and set `trouble` if out of memory. A code may be NULL.
+void import_show(struct import *import);
+void import_refuse(struct import *import, struct str why);
+void import_refuse_with_code(struct import *import, struct str why, const char *code);
+void import_note(struct import *import, const char *text);
+void import_note_with_code(struct import *import, struct str text, const char *code);
+void import_note_plan(struct import *import);
+
+void import_respond(struct call *call, bool more); // With `more`, the response says where the file continues.
