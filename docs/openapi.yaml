@@ -7932,7 +7932,7 @@ components:
           items:
             type: object
             required: [line, login, why]
-            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: string}, code: {type: string, description: "With `codes`, `sub_dropped` if `columns` could keep a `sub` as the UUID, `enabled` if the import enables the account, or `status` if the note explains the status of a guest or an expired account."}}
+            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: string}, code: {type: string, description: "With `codes`, `sub_dropped` if `columns` could keep a `sub` as the UUID, `enabled` if the import enables the account, `disabled` if a refused line disables it, or `status` if the note explains the status of a guest, a leaver or an expired account."}}
         lines:
           type: array
           maxItems: 1000

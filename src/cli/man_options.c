@@ -95,7 +95,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "This needs an admin. Passwords do not change, and an empty cell changes nothing. A new full name "
         "clears the old first and last name, but one of these alone never replaces a full name. A disabled "
         "user is "
-        "enabled only if the file says so explicitly. A user in the file is removed from the groups that the "
+        "enabled only if the file says so explicitly. A line that disables a user does so even if it is "
+        "refused. A user in the file is removed from the groups that the "
         "file lists only for other users. Groups that the file does not mention are not changed. An exported "
         "line creates no account, and enables one only with --enable-listed.",
     [CLI_OPTION_enable_listed] = "Users whom the file marks as disabled or as guests stay disabled.",

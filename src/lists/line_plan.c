@@ -296,6 +296,20 @@ const char *line_plan_remark(const struct line_plan *plan, const struct list_rec
                : "is a guest, so the import neither enables nor disables the account";
 }
 
+// --disable-missing deals with deleted users, because they count as missing.
+bool line_has_leaver(const struct list_record *record, const struct line_options *options) {
+    return options->update && options->importer != IMPORTER_ANONYMOUS && !options->names_only &&
+           (record->leaver == LEAVER_DISABLED ||
+            (record->leaver == LEAVER_DELETED && !options->disable_missing));
+}
+
+enum line_leaver line_plan_leaver(const struct list_record *record, const struct line_account *account,
+                                  const struct line_options *options) {
+    if (account->disabled || has_other_uuid(record, account)) return LINE_LEAVER_IGNORED;
+    return record->leaver == LEAVER_DISABLED && may_change(account, options) ? LINE_LEAVER_DISABLE
+                                                                             : LINE_LEAVER_STAYS;
+}
+
 int line_mention_groups(const struct list_record *record, struct seen *mentioned) {
     const struct buf *names = &record->groups;
     struct login name;

@@ -102,6 +102,20 @@ bool line_plan_uses_address(const struct line_plan *plan);
 // Explains a status that the admin may not expect after an accepted line, or returns NULL. The text follows the login.
 const char *line_plan_remark(const struct line_plan *plan, const struct list_record *record);
 
+// A leaver must not stay enabled because of a mistake elsewhere on the line. These two functions decide a line that
+// was refused for any reason, or skipped as deleted. The first returns true if the caller must look up its account.
+bool line_has_leaver(const struct list_record *record, const struct line_options *options);
+enum line_leaver {
+    LINE_LEAVER_IGNORED, // The account is disabled already, or is another user's.
+    LINE_LEAVER_DISABLE, // The caller disables the account, and reports LINE_DISABLED_ANYWAY.
+    LINE_LEAVER_STAYS,   // The caller reports LINE_STAYS_ENABLED, as it does if disabling fails.
+};
+enum line_leaver line_plan_leaver(const struct list_record *record, const struct line_account *account,
+                                  const struct line_options *options);
+#define LINE_DISABLED_ANYWAY "is disabled, although the rest of the line is refused"
+#define LINE_STAYS_ENABLED                                                                                   \
+    "has left according to the file, but the account stays enabled; use herald user disable LOGIN"
+
 // Adds the line's groups to `mentioned`, unless the line fails line_check. Call it also for lines that line_plan refuses.
 // Returns -1 if out of memory.
 int line_mention_groups(const struct list_record *record, struct seen *mentioned);

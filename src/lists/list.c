@@ -429,8 +429,8 @@ static enum list_result take_csv(struct list *reader, struct list_record *record
     if (check_fields(reader, err)) return LIST_WRONG;
     for (size_t i = 0; i < reader->fields; i++) cells[i] = row_plain(csv_field(&reader->row, i));
     cells_choose(reader, cells, &row, &texts);
-    if (cells_check_errors(reader, cells, &row, err)) return LIST_WRONG;
-    row_doubts_check(reader, cells, &row, &texts);
+    texts.invalid = cells_check_errors(reader, cells, &row, err) != 0;
+    if (!texts.invalid) row_doubts_check(reader, cells, &row, &texts);
     for (size_t i = 0; i < COLUMN_COUNT + columns->more_count; i++) {
         enum column column = i < COLUMN_COUNT ? (enum column)i : columns->more[i - COLUMN_COUNT].is;
         size_t at = i < COLUMN_COUNT ? columns->at[i] : columns->more[i - COLUMN_COUNT].at;

@@ -109,6 +109,9 @@ struct list {
     struct parser *parser; // not owned
 };
 
+// What the file says about a user who has left.
+enum list_leaver { LEAVER_NONE, LEAVER_DISABLED, LEAVER_DELETED };
+
 struct list_record {
     // The record is a setting from `herald export --settings`. `login` is its key, and `body` is its value.
     bool setting;
@@ -116,8 +119,10 @@ struct list_record {
     struct buf login, name, email; // `name` and `email` may be empty
     bool verified;                 // the e-mail address is verified
     bool named;                    // the record has a column or field for the name
-    bool one_part;                 // `name` is only a first name or only a last name.
-    bool disabled, told;           // the user is disabled; the record states a status
+    // After LIST_WRONG or LIST_DELETED, only a leaver's record is valid. It has just the login and any UUID.
+    enum list_leaver leaver;
+    bool one_part;       // `name` is only a first name or only a last name.
+    bool disabled, told; // the user is disabled; the record states a status
     bool guest;      // `disabled` is set only because the user is a guest, and applies only to a new account.
     bool expired;    // `disabled` is set only because `expires_ms` has passed.
     bool has_expiry; // The record has an expiry date, or "never".

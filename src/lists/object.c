@@ -291,8 +291,8 @@ enum list_result record_take_members(struct list *reader, const struct members *
         if (at == COLUMN_ABSENT) continue;
         if (column == COLUMN_GROUPS) {
             if (members->values[at] && take_groups(members, at, record)) return record_no_memory(err);
-        } else if (take_member(column, members, at, &texts, err)) {
-            return LIST_WRONG;
+        } else if (take_member(column, members, at, &texts, texts.invalid ? NULL : err)) {
+            texts.invalid = true;
         }
     }
     if (take_credentials(reader, members, &texts)) return record_no_memory(err);

@@ -37,6 +37,7 @@ void record_clear(struct list_record *record) {
     record->drops_sub = record->declared_verified = record->guest = record->foreign_bot = false;
     record->expired = record->has_expiry = record->exported = record->one_part = false;
     record->expires_ms = 0;
+    record->leaver = LEAVER_NONE;
     record->plain = record->attribute_bytes = 0;
     record->attributes[0] = '\0';
 }
@@ -500,22 +501,51 @@ static int charge_record(struct list *reader, const struct texts *texts, struct 
             : "the file has too many records for its size; remove duplicate users, or convert it to CSV");
 }
 
+static enum list_leaver find_leaver(const struct list *reader, const struct texts *texts) {
+    struct str trimmed[COLUMN_COUNT];
+    enum account_status standing;
+    int64_t expires_ms;
+    for (enum column i = 0; i < COLUMN_COUNT; i++) trimmed[i] = record_trim(texts->of[i]);
+    if (account_status_of(trimmed, reader->columns.loose, &standing, NULL)) standing = ACCOUNT_STATUS_FREE;
+    if (standing == ACCOUNT_STATUS_DELETED) return LEAVER_DELETED;
+    bool expired = trimmed[COLUMN_EXPIRES].len > 0 &&
+                   expiry_cell_parse(trimmed[COLUMN_EXPIRES], &expires_ms, NULL) == 0 &&
+                   expiry_has_passed(expires_ms, reader->now_ms);
+    return standing == ACCOUNT_STATUS_DISABLED || texts->locked || expired ? LEAVER_DISABLED : LEAVER_NONE;
+}
+
+// Ends a record that is not imported. A mistake in another cell must not hide that its user has left.
+static enum list_result skip(const struct list *reader, const struct texts *texts, struct list_record *record,
+                             enum list_result result, struct err *err) {
+    struct str login = record_trim(texts->of[COLUMN_LOGIN]), uuid = record_trim(texts->of[COLUMN_UUID]);
+    enum list_leaver leaver = find_leaver(reader, texts);
+    if (leaver == LEAVER_NONE || login_parse(login, &(struct login){0}, NULL) != 0 || list_has(reader, login))
+        return result;
+    record->leaver = leaver;
+    return buf_append_str(&record->login, login) || add_member(&record->body, "login", login) ||
+                   (uuid_parse(uuid, &(struct uuid){0}) && add_member(&record->body, "uuid", uuid)) ||
+                   buf_append_text(&record->body, "}")
+               ? record_no_memory(err)
+               : result;
+}
+
 enum list_result record_take(struct list *reader, struct texts *texts, struct list_record *record,
                              struct err *err) {
     enum account_status standing;
     if (charge_record(reader, texts, buf_str(&record->groups))) return LIST_FAILED;
-    if (settle(reader, texts, &standing, err)) return LIST_WRONG;
+    if (texts->invalid || settle(reader, texts, &standing, err))
+        return skip(reader, texts, record, LIST_WRONG, err);
     if (standing == ACCOUNT_STATUS_DELETED) {
         record_note(&reader->deleted, reader->line);
-        return LIST_DELETED;
+        return skip(reader, texts, record, LIST_DELETED, err);
     }
     record->foreign_bot = texts->role == SLACK_BOT;
     record->exported =
         texts->exported || (texts->of[COLUMN_UUID].len > 0 && texts->of[COLUMN_CREATED].len > 0);
-    if (drop_duplicate_groups(reader, &record->groups, err)) return LIST_WRONG;
     record->has_expiry = texts->of[COLUMN_EXPIRES].len > 0;
-    if (record->has_expiry && expiry_cell_parse(texts->of[COLUMN_EXPIRES], &record->expires_ms, err))
-        return LIST_WRONG;
+    if (drop_duplicate_groups(reader, &record->groups, err) ||
+        (record->has_expiry && expiry_cell_parse(texts->of[COLUMN_EXPIRES], &record->expires_ms, err)))
+        return skip(reader, texts, record, LIST_WRONG, err);
     record->locked = texts->locked;
     record->digest = texts->digest;
     record->drops_uuid = texts->drops_uuid;
@@ -537,6 +567,7 @@ enum list_result record_take(struct list *reader, struct texts *texts, struct li
     record->declared_verified = verified.len > 0 && record->verified;
     if (take_attributes(record, texts) || write_body(record, texts)) return record_no_memory(err);
     enum list_result result = check_once(reader, record, err);
+    if (result == LIST_RECORD && (blocked || record->expired)) record->leaver = LEAVER_DISABLED;
     if (result == LIST_RECORD && blocked)
         record_note(record->locked ? &reader->locked : &reader->disabled, reader->line);
     if (result == LIST_RECORD && record->attribute_dropped)

@@ -12,6 +12,7 @@ struct texts {
     bool digest;                       // The clear-text password looks like a digest.
     bool drops_uuid;                   // The row has an entryUUID that is not imported.
     bool drops_sub;                    // The row has a sub that is not imported.
+    bool invalid;                      // The caller has already set the error that refuses the row.
     bool own;                          // The row is a JSON line from `herald export`.
     bool exported;        // The row has a value for has_password, or for both uuid and created_at.
     bool has_full_name;   // The full name has its own column, and is not joined from its parts.

@@ -313,7 +313,11 @@ class Runs:
             remarks.pop()
         assert (dry.returncode, dry.stdout, remarks) == (done.returncode, done.stdout, done.stderr.splitlines()), dry
         if done.returncode != DONE:
-            assert (done.returncode, done.stdout, self.revision()) == (REFUSED, "", revision), "a refused file wrote"
+            after = {uuid: old | {"disabled": old["disabled"] or file["users"].get(old["login"], {}).get("disabled", False)}
+                     for uuid, old in before.items()}
+            assert (done.returncode, self.read()) == (REFUSED, after), "a refused file must disable its leavers, and no more"
+            assert after != before or (done.stdout, self.revision()) == ("", revision), "a refused file wrote"
+            self.accept(after)
             assert reasons or is_open, "a harmless file was refused"
             self.count_refusal("file", reasons)
             return str(done.stderr)

@@ -16,19 +16,7 @@ void work_moved(struct import *import, uint64_t at_ms) {
     if (at_ms > import->moved_ms) import->moved_ms = at_ms;
 }
 
-void work_finish(struct import *import, struct slot *slot, enum record_end end) {
-    slot->end = end == CREATED && slot->reassignment.renamed ? CHANGED : end;
-    if (end == REFUSED) missing_note_refusal(import, slot);
-    if (end == REFUSED || slot->plan.action == LINE_SKIP) {
-        update_refused(import, &slot->record);
-        buf_truncate(&slot->told, 0);
-    } else if (end != LEFT_OUT && !slot->record.setting && slot->step < STEP_FIND_GROUP) {
-        work_note(import, slot);
-        if (slot->plan.kept_name)
-            update_without_joins(import, &slot->record);
-        else if (groups_begin(import, slot))
-            return;
-    }
+void work_close(struct import *import, struct slot *slot) {
     uint64_t now = clock_monotonic_ms(), took = now - slot->begun_ms;
     if (took < SOON_MS && import->most < WINDOW) import->most++;
     if (took > 2 * (uint64_t)SOON_MS && import->most > 1) import->most--;
@@ -38,6 +26,23 @@ void work_finish(struct import *import, struct slot *slot, enum record_end end) 
     work_moved(import, now);
     if (import->leave_ms > now) import->leave_ms = now + LEAVE_MS;
     import->progress.count += work_created(slot);
+}
+
+void work_finish(struct import *import, struct slot *slot, enum record_end end) {
+    slot->end = end == CREATED && slot->reassignment.renamed ? CHANGED : end;
+    if (end == REFUSED) missing_note_refusal(import, slot);
+    if (end == REFUSED || slot->plan.action == LINE_SKIP) {
+        update_refused(import, &slot->record);
+        buf_truncate(&slot->told, 0);
+        if (end == REFUSED && leaver_begin(import, slot)) return;
+    } else if (end != LEFT_OUT && !slot->record.setting && slot->step < STEP_FIND_GROUP) {
+        work_note(import, slot);
+        if (slot->plan.kept_name)
+            update_without_joins(import, &slot->record);
+        else if (groups_begin(import, slot))
+            return;
+    }
+    work_close(import, slot);
 }
 
 void work_refuse(struct import *import, struct slot *slot, const char *why) {

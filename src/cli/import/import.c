@@ -80,14 +80,15 @@ static void read_one(struct import *import) {
                           .line = import->reader.line};
     slot->mark = (struct import_mark){
         .offset = import->reader.offset, .lines = import->reader.lines, .chain = import->reader.chain};
-    slot->done = result != LIST_RECORD;
-    slot->busy = !slot->done;
+    slot->busy = true;
     slot->begun_ms = clock_monotonic_ms();
-    import->busy += slot->busy;
+    import->busy++;
     import->unread += result == LIST_WRONG;
-    if (slot->done) {
+    if (result != LIST_RECORD) {
         slot->end = result == LIST_AGAIN ? PRESENT : result == LIST_DELETED ? LEFT_OUT : REFUSED;
         if (result != LIST_DELETED) work_say_lines(import, slot->line, import->reader.lines, err.text);
+        slot->done = !leaver_begin(import, slot);
+        if (slot->done) work_rest(import, slot);
         return;
     }
     if (slot->record.of_group) {

@@ -78,7 +78,8 @@ static int add_missing(void *context, struct buf *out, const struct value *ident
     if (value_is_true(value_member(identity, "disabled")) || value_is_true(value_member(identity, "admin")) ||
         value_is_true(value_member(identity, "bot")) || seen_has(&missing->of_apps, login))
         return 0;
-    if (refused) noted_add(&missing->refused, login, STR(""));
+    if (refused && !seen_has(&missing->import->listed.disabled, str_of(parsed.fold)))
+        noted_add(&missing->refused, login, STR(""));
     if (list_has(&missing->import->reader, login)) return 0;
     missing->count++;
     return put_text(&missing->people, value_member_text(identity, "uuid")) ||

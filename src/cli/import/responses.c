@@ -178,16 +178,11 @@ static void take_preview(struct import *import, struct slot *slot) {
     buf_free(&why);
 }
 
-// The lookup of an admin's own verified address returns that admin's account, which is not the account of this line.
-static bool has_other_login(struct import *import, const struct slot *slot) {
-    struct login found, wanted;
-    return login_parse(field_of(import, slot, "login"), &found, NULL) == 0 &&
-           login_parse(buf_str(&slot->record.login), &wanted, NULL) == 0 &&
-           strcmp(found.fold, wanted.fold) != 0;
-}
-
 static void take_account(struct import *import, struct slot *slot) {
-    bool exists = slot->ask.status == 200 && !has_other_login(import, slot);
+    struct err err;
+    bool exists =
+        slot->ask.status == 200 &&
+        !work_has_other_login(slot, value_read(import->api.parser, buf_str(&slot->ask.answer), &err));
     struct str uuid = exists ? field_of(import, slot, "uuid") : STR("");
     bool created = exists && slot->ours && str_equal_text(uuid, slot->uuid);
     bool shared = !exists && slot->address_conflict;
@@ -305,6 +300,10 @@ static void take_answer(struct import *import, struct slot *slot) {
     case STEP_RENAME_FORMER:
     case STEP_FIND_FORMER:
     case STEP_RELEASE_LOGIN: reassign_take(import, slot); break;
+    case STEP_FIND_LEAVER:
+    case STEP_DISABLE_LEAVER:
+        if (!leaver_take(import, slot)) work_close(import, slot);
+        break;
     case STEP_FIND_GROUP:
     case STEP_CREATE_GROUP:
     case STEP_JOIN_GROUP: take_group(import, slot); break;

@@ -25,6 +25,13 @@ bool work_has_groups(const struct import *import, const struct slot *slot) {
     return slot->record.groups.len > 0 && import->api.is_admin && !import->no_groups;
 }
 
+bool work_has_other_login(const struct slot *slot, const struct value *identity) {
+    struct login found, wanted;
+    return login_parse(value_member_text(identity, "login"), &found, NULL) == 0 &&
+           login_parse(buf_str(&slot->record.login), &wanted, NULL) == 0 &&
+           strcmp(found.fold, wanted.fold) != 0;
+}
+
 void work_make_key(const struct import *import, struct slot *slot, bool anew) {
     struct secret_digest digest;
     struct secret_key random;
@@ -158,7 +165,7 @@ static void fill_update(struct import *import, struct slot *slot) {
     fill(import, slot, "PATCH", "/v1/identities/", str_of(slot->uuid));
     slot->ask.type = JSON;
     slot->ask.condition = "Herald-Notify: false"; // A list with new addresses must not mail all its users.
-    slot->ask.body = buf_str(&slot->change);
+    slot->ask.body = slot->step == STEP_DISABLE_LEAVER ? STR("{\"disabled\":true}") : buf_str(&slot->change);
     slot->ask.changes = true;
 }
 
@@ -202,8 +209,10 @@ void work_send(struct import *import, struct slot *slot, enum step step, unsigne
              : work_has_groups(import, slot) ? "/v1/identities?groups=true&login="
                                              : "/v1/identities?login=",
              login);
-    else if (step == STEP_UPDATE || step == STEP_RENAME_FORMER)
+    else if (step == STEP_UPDATE || step == STEP_RENAME_FORMER || step == STEP_DISABLE_LEAVER)
         fill_update(import, slot);
+    else if (step == STEP_FIND_LEAVER)
+        fill(import, slot, "GET", "/v1/identities?login=", login);
     else if (step == STEP_CHOOSE_FORMER || step == STEP_FIND_FORMER)
         fill(import, slot, "GET", "/v1/identities?login=", buf_str(&slot->change));
     else if (step == STEP_FEATURES)

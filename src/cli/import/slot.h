@@ -24,6 +24,9 @@ enum step {
     STEP_RENAME_FORMER,
     STEP_FIND_FORMER,
     STEP_RELEASE_LOGIN,
+    // leaver.c
+    STEP_FIND_LEAVER,
+    STEP_DISABLE_LEAVER,
     // groups.c; these steps must come last.
     STEP_FIND_GROUP,
     STEP_CREATE_GROUP,

@@ -56,16 +56,22 @@ int update_note(struct import *import, const struct list_record *record) {
     return 0;
 }
 
-void update_refused(struct import *import, const struct list_record *record) {
+static void put_login(struct import *import, struct seen *logins, const struct list_record *record) {
     struct login login;
-    if (record->setting || login_parse(buf_str(&record->login), &login, NULL) != 0) return;
-    if (put(&import->listed.refused, str_of(login.fold)) != 0) import->unread++;
+    if (login_parse(buf_str(&record->login), &login, NULL) != 0) return;
+    if (put(logins, str_of(login.fold)) != 0) import->unread++;
+}
+
+void update_refused(struct import *import, const struct list_record *record) {
+    if (!record->setting) put_login(import, &import->listed.refused, record);
 }
 
 void update_without_joins(struct import *import, const struct list_record *record) {
-    struct login login;
-    if (login_parse(buf_str(&record->login), &login, NULL) != 0) return;
-    if (put(&import->listed.without_joins, str_of(login.fold)) != 0) import->unread++;
+    put_login(import, &import->listed.without_joins, record);
+}
+
+void update_disabled_anyway(struct import *import, const struct list_record *record) {
+    put_login(import, &import->listed.disabled, record);
 }
 
 int update_reassigned(struct import *import, const struct list_record *record) {
@@ -82,6 +88,7 @@ static bool has_login(const struct seen *logins, struct str login) {
 void update_forget(struct import *import) {
     seen_fini(&import->listed.refused);
     seen_fini(&import->listed.without_joins);
+    seen_fini(&import->listed.disabled);
     seen_fini(&import->listed.reassigned);
     seen_fini(&import->listed.groups);
     seen_fini(&import->listed.members);

@@ -6,6 +6,7 @@
 //   apply_plan.c                        calls line_plan, and starts the requests for the result
 //   reassign.c                          replaces an account
 //   finish.c                            ends a record
+//   leaver.c                            disables the user of a refused line
 //   groups.c, update.c, missing.c       adds users to groups; removes and disables users after the last record
 //   turns.c                             keeps records that depend on each other in the order of the file
 //   send_step.c                         builds and sends the requests
@@ -59,6 +60,7 @@ struct import {
         struct seen refused;       // logins of refused lines, whose groups are left alone
         struct seen reassigned;    // --dry-run: logins that would get a new account, which inherits no groups
         struct seen without_joins; // logins whose lines only disable the account
+        struct seen disabled;      // logins of refused lines that disable the account anyway
         struct buf pairs;          // --dry-run: the memberships as written; login and group, NUL-terminated
     } listed;
     // Lines of the file that hold group settings, which are applied after the accounts. Each entry is a line
@@ -104,6 +106,8 @@ int work_write_new_owner(struct slot *slot);
 // Derives the idempotency key from the imported record. If `anew` is true, generates a random key instead.
 void work_make_key(const struct import *import, struct slot *slot, bool anew);
 bool work_has_groups(const struct import *import, const struct slot *slot); // the record has groups to add
+// The lookup of an admin's own verified address returns that admin's account, which is not the account of this line.
+bool work_has_other_login(const struct slot *slot, const struct value *identity);
 void work_rest(struct import *import, struct slot *slot); // marks the record's request as ended
 unsigned work_timeout(const struct import *import);       // in milliseconds
 
@@ -116,6 +120,7 @@ bool turns_wait_to_create_group(struct import *import, struct slot *slot, const 
 
 // finish.c: finishing a record or the whole import. work_finish adds the user to groups first.
 void work_finish(struct import *import, struct slot *slot, enum record_end end);
+void work_close(struct import *import, struct slot *slot); // ends a record that needs no further request
 void work_refuse(struct import *import, struct slot *slot, const char *why);
 void work_stop(struct import *import, enum exits outcome);
 void work_moved(struct import *import, uint64_t at_ms); // notes progress, which restarts the timeout
@@ -125,6 +130,10 @@ void reassign_begin(struct import *import, struct slot *slot);
 // Call it when the record's login is free. Returns true if it sent a request to deal with a reserved login.
 bool reassign_release(struct import *import, struct slot *slot);
 void reassign_take(struct import *import, struct slot *slot); // handles the response to one of its steps
+
+// leaver.c: for a record that is refused or skipped. Both functions return true if they sent a request.
+bool leaver_begin(struct import *import, struct slot *slot);
+bool leaver_take(struct import *import, struct slot *slot);
 
 // apply_plan.c
 void apply_plan_begin(struct import *import, struct slot *slot); // sends the record's first request
@@ -191,6 +200,7 @@ void handout_close(struct handout *handout, const char *path); // prints the pat
 int update_note(struct import *import, const struct list_record *record);     // returns -1 if out of memory
 void update_refused(struct import *import, const struct list_record *record); // keeps this user's groups
 void update_without_joins(struct import *import, const struct list_record *record);
+void update_disabled_anyway(struct import *import, const struct list_record *record);
 int update_reassigned(struct import *import, const struct list_record *record); // returns -1 if out of memory
 void update_forget(struct import *import);       // frees the recorded memberships
 enum exits update_groups(struct import *import); // call after the whole file is read

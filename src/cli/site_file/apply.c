@@ -3,6 +3,8 @@
 //   read the file ──► connect ──► plan every entry ──► write and print each step ──► "changed N"
 //                        ▲                                     │
 //                        └── no server or quorum yet, or another client has changed a planned object
+//
+// If the server refuses an entry, a second plan only disables the users whom the file marks as disabled.
 #include "cli/site_file/site_report.h"
 
 #include "base/clock.h"
@@ -29,6 +31,7 @@ struct run {
     struct buf warnings;   // the distinct lines of all plans
     struct advice *advice; // the refusals of the gate
     unsigned changed;
+    bool is_refused;      // Only the leavers remain to be planned.
     bool has_written;     // Even a failed step may have deleted the object that it replaces.
     uint64_t progress_ms; // the time of the start or of the last written step
     struct err obstacle;  // why the last attempt has returned EXIT_UNREACHABLE
@@ -139,17 +142,44 @@ static enum exits plan_object(struct run *run, const struct site_object *object)
                : outcome;
 }
 
-static enum exits plan(struct run *run) {
+static enum exits begin_plan(struct run *run) {
     char line[80];
     (void)snprintf(line, sizeof line, "{\"command\":\"apply_begin\",\"allow_self_registered\":%s}\n",
                    run->args->allow_self_registered ? "true" : "false");
     buf_truncate(&run->steps, 0);
     control_exchange(run->args, run->fd, str_of(line), &run->response);
-    enum exits outcome = judge_response(run);
+    return judge_response(run);
+}
+
+static enum exits plan_file(struct run *run) {
+    enum exits outcome = begin_plan(run);
+    if (outcome != EXIT_DONE) return outcome;
     for (size_t i = 0; outcome == EXIT_DONE && i < run->file.count; i++)
         outcome = plan_object(run, &run->file.objects[i]);
     advice_say(&run->advice, site_file_title(&run->file));
-    return run->file.mistakes > 0 ? EXIT_REFUSED : outcome;
+    run->is_refused = run->file.mistakes > 0 || outcome == EXIT_REFUSED;
+    if (run->is_refused && !run->has_written) buf_truncate(&run->warnings, 0);
+    return outcome;
+}
+
+static enum exits plan_leavers(struct run *run) {
+    enum exits outcome = EXIT_DONE;
+    const unsigned mistakes = run->file.mistakes;
+    bool has_begun = false;
+    buf_truncate(&run->steps, 0);
+    for (size_t i = 0; outcome == EXIT_DONE && i < run->file.count; i++) {
+        if (!run->file.objects[i].disables) continue;
+        if (!has_begun) outcome = begin_plan(run);
+        has_begun = true;
+        if (outcome == EXIT_DONE) outcome = plan_part(run, &run->file.objects[i], "leaver", NULL);
+        if (run->file.mistakes > mistakes) outcome = EXIT_REFUSED; // The server is older than this command.
+    }
+    return outcome;
+}
+
+static enum exits plan(struct run *run) {
+    enum exits outcome = run->is_refused ? EXIT_REFUSED : plan_file(run);
+    return run->is_refused ? plan_leavers(run) : outcome;
 }
 
 // --- writing -----------------------------------------------------------------------------------------------
@@ -219,11 +249,16 @@ static enum exits conclude(const struct run *run, enum exits outcome) {
     for (struct str rest = buf_str(&run->warnings), line;
          (outcome == EXIT_DONE || run->has_written) && text_line(&rest, &line);)
         say("warning: %.*s", (int)line.len, line.ptr);
-    if (outcome != EXIT_DONE) {
+    if (outcome == EXIT_DONE && run->is_refused && run->steps.len > 0) {
+        say("the file is refused, but its users with disabled: yes are disabled anyway");
+        if (run->args->dry_run) say("this was a dry run, so nothing was changed");
+        return EXIT_REFUSED;
+    }
+    if (outcome != EXIT_DONE || run->is_refused) {
         say(run->has_written
                 ? "the file may have been applied only in part; run the command again to continue"
                 : "nothing was changed");
-        return outcome;
+        return outcome != EXIT_DONE ? outcome : EXIT_REFUSED;
     }
     outcome = output_line(
         &out, buf_printf(&out, run->args->json ? "{\"changed\":%u}" : "changed %u", run->changed));
@@ -265,7 +300,8 @@ const struct cli_row apply_command = {
         "With absent: yes, an entry deletes a setting, application, webhook or token.",
     .manual = "`docs/admin/site-file.md` describes the file. The exit status is 2 for a mistake in its keys "
               "or secret files, and 1 "
-              "for an entry that the server refuses. With --json, each change has `kind`, `name` and "
+              "for an entry that the server refuses. The run then only disables the users with `disabled: "
+              "yes`. With --json, each change has `kind`, `name` and "
               "`action`, and may have `member` "
               "or `was`, which has the former values, or null for a secret. The last line has `changed`.",
 };

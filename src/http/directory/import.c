@@ -401,6 +401,40 @@ static bool take_person(struct call *call) {
     return take_account(call);
 }
 
+static bool make_modification(struct call *call) {
+    return edit_new(call, CHANGE_MODIFY);
+}
+
+static void note_leaver(struct import *import, bool disabled) {
+    import_note_with_code(import, str_of(disabled ? LINE_DISABLED_ANYWAY : LINE_STAYS_ENABLED),
+                          disabled ? "disabled" : "status");
+}
+
+// Returns true if the account of the refused line is to be disabled now.
+static bool take_leaver(struct call *call) {
+    struct import *import = call->kept;
+    struct store *store = worker_store(call->worker);
+    struct account account;
+    struct login login;
+    import->checks_leaver = false;
+    if (!line_has_leaver(&import->record, &import->options.rules) ||
+        login_parse(buf_str(&import->record.login), &login, NULL) != 0 ||
+        store_find(store, login.fold, &account, NULL, &import->trouble) != 1)
+        return false;
+    const struct line_account facts = import_account(store, &(struct buf){0}, &account);
+    enum line_leaver plan = line_plan_leaver(&import->record, &facts, &import->options.rules);
+    if (plan == LINE_LEAVER_IGNORED) return false;
+    struct change *change =
+        plan == LINE_LEAVER_DISABLE && !import->preview ? try(call, make_modification) : NULL;
+    if (change == NULL) {
+        note_leaver(import, plan == LINE_LEAVER_DISABLE && import->preview);
+        return false;
+    }
+    import_plan_to_change(&(struct line_plan){.sets = CHANGE_SETS_DISABLED}, &account, call->edit);
+    import->disables_leaver = true;
+    return true;
+}
+
 // The time starts at the first new record, so each response gets further than the one before.
 static bool is_late(struct import *import) {
     if (import->until_ms == 0) import->until_ms = clock_monotonic_ms() + PIECE_MS;
@@ -452,12 +486,14 @@ bool import_next(struct call *call) {
         struct err err = {0};
         if (import->reassignment.repeats && take_account(call)) return true;
         if (next_group(call) || next_departure(call)) return true;
+        if (import->checks_leaver && take_leaver(call)) return true;
         if (import_reader_is_empty(&import->reader) || clock_monotonic_ms() >= until_ms ||
             (!import->preview && has_lost_client(call)))
             break;
         if (!read_one(call, &result, &err)) return false;
         if (result == LIST_WRONG) import_refuse(import, str_of(err.text));
         import->present += result == LIST_AGAIN;
+        import->checks_leaver |= result == LIST_DELETED;
         if (result == LIST_RECORD && take_person(call)) return true;
     }
     suspend(call);
@@ -472,6 +508,11 @@ bool import_took(struct call *call) {
     if (answer->outcome == OUTCOME_FAILED || answer->outcome == OUTCOME_UNKNOWN ||
         answer->outcome == OUTCOME_CREDENTIAL)
         return false;
+    if (import->disables_leaver) {
+        import->disables_leaver = false;
+        note_leaver(import, answer->outcome == OUTCOME_DONE);
+        return true;
+    }
     if (import_reassignment_took(&import->reassignment, &call->edit->proposal.change, answer->outcome))
         return true;
     if (kind == CHANGE_MEMBER_REMOVE && answer->outcome == OUTCOME_ABSENT) return true;

@@ -39,6 +39,7 @@ void import_respond(struct call *call, bool more) {
 }
 
 void import_refuse_with_code(struct import *import, struct str why, const char *code) {
+    import->checks_leaver = true;
     if (import->refused++ < LINES_MOST &&
         import_put_line(&import->lines, import->reader.line, &import->record, why,
                         import->codes ? code : NULL) != 0)

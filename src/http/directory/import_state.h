@@ -25,6 +25,8 @@ struct import {
     bool joins;                    // `who` has groups in the record, from this place on
     size_t group_at;
     struct uuid who;
+    // The line was refused or skipped, which may leave a leaver enabled; that account is being disabled.
+    bool checks_leaver, disables_leaver;
     struct import_options options;
     struct import_reassignment reassignment;
     uint64_t updated;                            // existing accounts that change or leave a group

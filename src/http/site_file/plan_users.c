@@ -115,16 +115,19 @@ static bool counts_as_admin(const struct account *account) {
     return account->admin && !account->disabled && account->has_secret;
 }
 
+static bool removes_last_admin(const struct site_plan *plan, const struct user *user) {
+    return counts_as_admin(&user->before) && !counts_as_admin(&user->after) && plan->admins == 1;
+}
+
 static bool keep_an_admin(struct site_entry *entry, const struct user *user) {
-    int gain = counts_as_admin(&user->after) - counts_as_admin(&user->before);
-    if (gain < 0 && entry->plan->admins == 1)
+    if (removes_last_admin(entry->plan, user))
         return SITE_REFUSE(entry, user->after.admin ? "disabled" : "admin",
                            "no other admin has a password; make another user an admin");
-    entry->plan->admins += gain;
+    entry->plan->admins += counts_as_admin(&user->after) - counts_as_admin(&user->before);
     return true;
 }
 
-// Users can rename themselves, and a refusal would leave such a leaver enabled. With the old name, the next run still
+// Users can rename themselves, and such a leaver must not stop every run. With the old name, the next run still
 // notices another person.
 static bool plan_only_disabling(struct site_entry *entry, struct user *user) {
     const struct account *before = &user->before;
@@ -189,10 +192,10 @@ static void warn_of_account(struct site_entry *entry, const struct account *befo
     else if (before->admin && !after->admin)
         site_warn(entry,
                   "any outgoing webhook that this admin has configured is paused; check herald webhook list");
-    if (after->disabled && !entry->posts && value_member(entry->body, "disabled") == NULL)
+    if (before->disabled && after->disabled && !entry->posts && value_member(entry->body, "disabled") == NULL)
         site_warn(entry, "stays disabled although the entry does not say so; write disabled: yes, or use "
                          "herald user enable");
-    if (after->admin && value_member(entry->body, "admin") == NULL)
+    if (after->admin && value_member(entry->body, "admin") == NULL && !entry->only_disables)
         site_warn(entry, "stays an admin although the entry does not say so; write admin: yes or admin: no");
     if (!before->has_secret && value_member(entry->body, "password") != NULL)
         site_warn(
@@ -248,4 +251,21 @@ bool site_plan_user(struct site_entry *entry) {
     return planned_add_account(&entry->plan->planned, login->fold, &user.after) == 0
                ? planned
                : site_refuse_memory(entry);
+}
+
+// It refuses nothing that concerns one user, because that would leave the other leavers enabled.
+bool site_plan_leaver(struct site_entry *entry) {
+    struct user user = {.change = {.kind = CHANGE_MODIFY, .sets = CHANGE_SETS_DISABLED, .disabled = true}};
+    struct login login;
+    int found = login_parse(entry->name, &login, NULL) == 0
+                    ? store_find(entry->plan->store, login.fold, &user.before, NULL, &entry->err)
+                    : 0;
+    if (found < 0) return site_refuse_storage(entry);
+    if (found == 0 || user.before.disabled) return true;
+    user.change.uuid = user.before.uuid;
+    user.after = user.before;
+    user.after.disabled = entry->only_disables = true;
+    if (!removes_last_admin(entry->plan, &user)) return keep_an_admin(entry, &user) && modify(entry, &user);
+    site_warn(entry, "stays enabled, because no other admin has a password");
+    return true;
 }

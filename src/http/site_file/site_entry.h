@@ -30,8 +30,9 @@ struct site_entry {
     struct str name;
     uint64_t line; // in the file
     const struct value *body;
-    bool absent; // The object is to be deleted.
-    bool posts;  // A webhook names this user.
+    bool absent;        // The object is to be deleted.
+    bool only_disables; // The entry comes without its keys.
+    bool posts;         // A webhook names this user.
     struct app_refusal *refusal;
     struct buf *explanation; // See site_plan_add.
     struct err err;          // for lookups in the database
@@ -42,7 +43,7 @@ struct site_entry {
 
 typedef bool site_planner(struct site_entry *entry);
 site_planner site_plan_setting;                                          // plan_settings.c
-site_planner site_plan_user;                                             // plan_users.c
+site_planner site_plan_user, site_plan_leaver;                           // plan_users.c
 site_planner site_plan_group, site_plan_member, site_plan_other_members; // plan_groups.c
 site_planner site_plan_app;                                              // plan_apps.c
 site_planner site_plan_webhook;                                          // plan_webhooks.c

@@ -3,7 +3,7 @@
 //   entry ──► checked against the database and the earlier entries ──► steps, each with one line of the report
 //
 // Nothing here writes. The control socket (internal/control_apply.c) proposes the steps only after all entries have
-// passed, so a mistake changes nothing, and a dry run reports the same steps as a real one. A plan lives only as long as
+// passed, so a plan with a mistake changes nothing, and a dry run reports the same steps as a real one. A plan lives only as long as
 // its connection. A change in place requires the version that was read, so that its report has the right former values.
 #pragma once
 

@@ -98,8 +98,9 @@ const listed = (lines, file = "refused.csv") => [
 /** @param {Line[]} notes */
 const sortNotes = (notes) => ({
   enabled: notes.filter(({ code }) => code === "enabled"),
+  disabled: notes.filter(({ code }) => code === "disabled"),
   status: notes.filter(({ code }) => code === "status"),
-  other: notes.filter(({ code }) => code !== "enabled" && code !== "status"),
+  other: notes.filter(({ code = "" }) => !["enabled", "disabled", "status"].includes(code)),
 });
 
 /** @type {Tab} */
@@ -305,7 +306,7 @@ export const open = (root, page) => {
       ),
       seen.first.length < all && make("div", "foot soft", `First ${seen.first.length} of ${all.toLocaleString()}`),
     );
-    const { enabled, status, other } = sortNotes(seen.notes);
+    const { enabled, disabled, status, other } = sortNotes(seen.notes);
     const what = make(
       "div",
       "sheet form",
@@ -322,6 +323,7 @@ export const open = (root, page) => {
         ...count("to update", seen.updated),
         ...count(seen.present === 1 ? "already exists" : "already exist", seen.present),
         ...count("cannot be imported:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
+        ...countNotes("to disable anyway:", disabled, "disabled.csv"),
         ...countNotes("to enable again:", enabled, "enabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
         ...countNotes("to review:", other, "check.csv"),
@@ -345,14 +347,16 @@ export const open = (root, page) => {
       ? `Import ${people(seen.made)}${seen.updated ? ` and update ${seen.updated.toLocaleString()}` : ""}`
       : seen.updated
         ? `Update ${people(seen.updated)}`
-        : `Add ${people(seen.joined)} to groups`;
+        : disabled.length
+          ? `Disable ${people(disabled.length)}`
+          : `Add ${people(seen.joined)} to groups`;
     if (!update.input.checked && (seen.present || seen.lines.some(({ code }) => code === "login_taken"))) {
       what.append(make("p", "soft", "To change users who already exist, select “Update existing users” above."));
     }
     if (!allow.whole.hidden && !allow.input.checked) {
       what.append(make("p", "soft", "To accept self-registered accounts, select “Allow self-registered accounts” above."));
     }
-    if (seen.made || seen.updated || seen.joined)
+    if (seen.made || seen.updated || seen.joined || disabled.length)
       what.append(inRow(make("button", { className: "main", onclick: () => work(seen, what) }, label)));
     fill(body, what, seen.columns.length && picks, seen.first.length && table);
     about.textContent = [
@@ -484,8 +488,9 @@ export const open = (root, page) => {
           page.about.mail ? "Create passwords or send invitations…" : "Create passwords or invitation links…",
         );
       const heading = make("h2", { tabIndex: -1 }, over ? results : `Stopped: ${results}`);
-      const { enabled, status } = sortNotes(notes);
+      const { enabled, disabled, status } = sortNotes(notes);
       const changes = [
+        ...countNotes("disabled anyway:", disabled, "disabled.csv"),
         ...countNotes("enabled again:", enabled, "enabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
       ];

@@ -152,7 +152,7 @@ def assert_refuses_only_dates(site):
     text = f"login,account_expires_at,email\n{dated},{FUTURE},\n{old},{PAST},\n{plain},never,a@example.org\n"
     for preview in ["preview"], []:
         assert site.report(text, "update", *preview).count("the expiry date cannot be stored") == 2
-    assert not site.user(dated) and state(site, old) == ("", False) and site.user(plain)["email"] == "a@example.org"
+    assert not site.user(dated) and state(site, old) == ("", True) and site.user(plain)["email"] == "a@example.org"
 
 
 @pytest.mark.long

@@ -1,8 +1,13 @@
 """A list keeps each account with its owner. All names are invented."""
 
+import json
+import re
+import uuid
+
 import pytest
-from herald_harness import new_name
+from herald_harness import control, new_name
 from herald_harness.importer import Importer
+from herald_harness.list_story import exported
 
 PASSWORD = "a long password"
 
@@ -76,3 +81,50 @@ def test_a_matching_last_name_is_no_other_name_and_does_not_identify_a_user(site
     assert f"herald user modify {login} --email {other}\n" in refusal(site, login, text + other, "update")
     site.report(text, "update")
     assert (site.user(login)["name"], site.user(login)["groups"]) == ("Nora van der Veen", [group])
+
+
+@pytest.mark.parametrize("status", ["status,inactive", "account_expires_at,2020-07-31"])
+def test_a_refused_line_still_disables_its_user(site, status):
+    (heading, mark), taken = status.split(","), address()
+    site.add(email=taken, email_verified=True)
+    mistakes = [b",no address,,,", b"J\xe4na,,,,", b",,,$2b$12$" + b"a" * 53 + b",", f",{taken},yes,,".encode(), b",,,,\x01"]
+    logins = [site.add(name="Jana Meier") for _ in mistakes]
+    text = f"login,{heading},full name,email,email_verified,password,groups\n".encode() + b"".join(
+        f"{login},{mark},".encode() + cells + b"\n" for login, cells in zip(logins, mistakes, strict=True))
+    before = [site.user(login) for login in logins]
+    for options in [], ["update", "preview"], ["update"]:
+        assert [site.user(login) for login in logins] == before
+        named = re.findall(r"(\S+) is disabled, although the rest of the line is refused", site.report(text, *options))
+        assert sorted(named) == (sorted(logins) if options else [])
+    for old in before:
+        assert site.user(old["login"]) | {"modified_at": ""} == old | {"disabled": True, "modified_at": ""}
+    assert "is disabled, although" not in site.report(text, "update")
+
+
+def test_a_leaver_with_a_new_name_address_and_group_is_disabled(site):
+    login = site.add(name="Jana Meier", email=address())
+    assert "keeps its name" in site.report(f"login,name,email,groups,status\n{login},Jana Berg,{address()},alumni,inactive", "update")
+    assert (site.user(login)["name"], site.user(login)["disabled"], site.user(login).get("groups")) == ("Jana Meier", True, None)
+
+
+def test_a_json_field_of_the_wrong_type_does_not_keep_a_leaver_enabled(site):
+    login = site.add()
+    assert "although" in site.report(json.dumps({"login": login, "email_verified": [], "email": address(), "disabled": True}), "update", name="a.jsonl")
+    assert site.user(login)["disabled"]
+
+
+def test_a_refused_line_disables_no_other_user(site):
+    successor, repeated, admin = site.add(), site.add(), site.add()
+    assert control(site.server, command="admin_add", login=admin)["ok"]
+    lines = [{"login": successor, **exported(str(uuid.uuid4())), "disabled": True, "email": "no address"},
+             {"login": repeated, "disabled": False}, {"login": repeated, "disabled": True},
+             {"login": admin, "disabled": True, "email": "no address"}]
+    report = site.report("\n".join(map(json.dumps, lines)), "update", name="a.jsonl")
+    assert re.findall(r"(\S+) has left according to the file, but the account stays enabled", report) == [admin]
+    assert not any(site.user(login).get("disabled") for login in (successor, repeated, admin))
+
+
+def test_an_update_names_a_deleted_user_whose_account_stays_enabled(site):
+    enabled, disabled = site.add(), site.add(disabled=True)
+    report = refusal(site, enabled, f"login,status\n{enabled},deleted\n{disabled},deleted\n{new_name()},deleted\n", "update")
+    assert re.findall(r"(\S+) has left .* stays enabled; use herald user disable", report) == [enabled]

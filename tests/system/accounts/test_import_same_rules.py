@@ -21,6 +21,7 @@ from herald_harness.list_story import GAINS, NAMESAKES, Story, as_csv, by_login,
 
 PASSWORD = "a long password"
 NAMES = [("Jon", "Lee"), ("Jade", "Lin"), ("Åsa", "Öst")]
+PAST = "2020-07-31"
 PUPILS = ["a", "b", "c", "d", "e", "f"]
 KINDS = ["visitor", "admin", "bot", "disabled", *PUPILS]
 OPTIONS = {"update": 0.7, "replace_groups": 0.2, "enable_listed": 0.3, "reassign": 0.4, "allow_self_registered": 0.3,
@@ -115,7 +116,7 @@ def random_line(random, login, school, account):
                                     [16, 6, 3, 1])[0],
             "groups": ";".join(f"{group}{school}" for group in random.sample("wxyzXY", random.randrange(3))),
             "disabled": random.choice(["", "no", "no", "yes"]), "email_verified": random.choice(["", "no", "yes"]),
-            "account_expires_at": random.choices(["", "never", "2020-07-31", "2998-07-31", "2999-07-31T12:00Z", "03/04/2999"],
+            "account_expires_at": random.choices(["", "never", PAST, "2998-07-31", "2999-07-31T12:00Z", "03/04/2999"],
                                                  [30, 30, 15, 40, 30, 1])[0],
             "status": random.choice(["", "Member", "Member", "Single-Channel Guest", "Bot", "Deactivated"]),
             # Later lines overtake a line whose password is hashed.
@@ -193,6 +194,16 @@ def check_access(before, after, lines, options):
             assert new == old, "the export of another account took effect"
 
 
+def check_leavers(before, after, lines, options, as_user):
+    """An update disables every user whom the first line with that login marks as disabled, whatever else the line has."""
+    listed = {line["login"]: line for line in reversed(lines)}
+    for uuid, old in before.items():
+        line = listed.get(old["login"], {})
+        marks = line.get("disabled") == "yes" or line.get("status") == "Deactivated" or line.get("account_expires_at") == PAST
+        if marks and UPDATES & set(options) and line.get("uuid", uuid) == uuid and (as_user or not old["admin"]):
+            assert after[uuid]["disabled"], f"{line} has left {old} enabled"
+
+
 def check_dry_run(before, after, dry):
     """Carries out the printed lines on a copy of the accounts."""
     expected, actual = copy.deepcopy(by_login(before)), by_login(after)
@@ -224,6 +235,7 @@ def check_preview(before, after, preview):
     for uuid, old in before.items():
         new, notes = after[uuid], "; ".join(note["why"] for note in preview.notes if note["login"] == old["login"])
         changed = {field for field in old if old[field] != new[field]}
+        notes = notes.replace("is disabled, although", "the account is disabled")
         assert ("passes to a new owner" in notes) == ("login" in changed)
         announcements = {f'to "{new["name"]}", and': "name" in changed, "expiry date changes": "expires_at" in changed,
                          f"address becomes {new['email']}": changed & {"email", "email_verified"},
@@ -279,6 +291,7 @@ def test_the_command_and_the_route_give_the_same_accounts_and_groups(start, home
         after = [site.accounts() for site in sites]
         for states in zip(before, after, files, strict=True):
             check_access(*states, options)
+            check_leavers(*states, options, as_user)
         check_dry_run(before[0], after[0], dry)
         check_preview(before[1], after[1], preview)
         assert dry.counts == done.counts == preview.counts == result.counts and preview.refused == result.refused

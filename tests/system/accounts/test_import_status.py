@@ -199,13 +199,15 @@ def test_case_and_spacing_do_not_make_another_person(importer):
 
 def test_the_command_names_the_users_that_it_disables_and_those_that_a_refusal_spares(start, home, tmp_path):
     site = Importer("command", start(), home, tmp_path)
-    refused, marked, *missing = [site.add(name="Jon Lee") for _ in range(150)]
+    refused, invalid, *missing = [site.add(name="Jon Lee") for _ in range(150)]
+    marked = missing.pop()
     text = f"login,name,email,groups,disabled\n{refused},Jade Lee,jade@example.org,5b,\n{marked},Jon Lee,,,yes\n"
-    for preview, disabled in (["preview"], []), ([], [" ".join([marked, *missing])]), ([], []):
+    text += f"{invalid},Jon Lee,no address,,yes\n"
+    for preview, disabled in (["preview"], []), ([], [sorted([marked, invalid, *missing])]), ([], []):
         report = site.report(text, "update", "disable_missing", "yes", *preview)
         assert f"stay enabled, because their lines were refused: {refused};" in report
         assert re.findall(r"(line .*): .* imported as disabled", report) == ["line 3"]
-        assert re.findall(r"run: herald user disable (.*)", report) == disabled
+        assert [sorted(words.split()) for words in re.findall(r"run: herald user disable (.*)", report)] == disabled
 
 
 @pytest.mark.parametrize("way", ["command", "http"])

@@ -97,6 +97,22 @@ def test_a_disabled_account_keeps_its_name_and_a_doubtful_entry_still_disables(s
         assert "for a disabled account" in site.refusal({"users": {"mweber": {"name": "Markus Weber"} | keys}})
 
 
+@pytest.mark.parametrize("keys, sections", [
+    ({"email": "home@example.org"}, {"groups": {"staff": {"members": "mweber"}}}), ({"email": "no address"}, {}),
+    ({}, {"groups": {"staff": {"members": "nobody"}}})], ids=["doubt", "invalid entry", "other entry"])
+def test_a_refused_file_still_disables_its_leavers(site, keys, sections):
+    site.apply({"users": {"head": {"admin": True, "initial-password": PASSWORD}}})
+    users = {"head": {"disabled": True}, "mweber": keys | {"disabled": True}, "new": {"disabled": True}, "tom": None}
+    file, expected = {"users": users} | sections, site.state()
+    for options in ["--dry-run"], []:
+        assert site.state() == expected
+        done = site.attempt(file, *options)
+        assert (done.returncode, done.stdout) == (1, "user mweber: changed disabled (was no)\n"), done
+        assert "are disabled anyway" in done.stderr and "warning: user head: stays enabled" in done.stderr
+    expected["users"]["mweber"][4] = 1
+    assert site.state() == expected and site.refusal(file)
+
+
 @pytest.mark.parametrize("command", ["delete mweber", "modify mweber --login mia"])
 def test_a_former_login_is_refused_without_an_application(site, command):
     file = {"users": {"MWeber": {"admin": True, "initial-password": PASSWORD}}, "groups": {"staff": {"members": "mweber"}}}
