@@ -20,6 +20,10 @@ bool line_uuid(const struct list_record *record, struct uuid *uuid); // Returns 
     "LOGIN, "                                                                                                \
     "and import again"
 
+#define LINE_NEW_LOGIN_REMEDY                                                                                \
+    "if a user only has a new login, run herald user modify OLD --login NEW; do that before an import "      \
+    "creates a second account"
+
 // Returns true if the line comes from another directory or sign-in provider, and applications will get its login in
 // another spelling, which is then in `login->fold` unless `login` is NULL.
 bool line_changes_username(const struct list *reader, const struct list_record *record, struct login *login);

@@ -6,6 +6,8 @@
 void line_forecast_fini(struct line_forecast *forecast) {
     seen_fini(&forecast->claimed);
     seen_fini(&forecast->freed);
+    seen_fini(&forecast->holders);
+    buf_free(&forecast->logins);
 }
 
 static uint64_t find(const struct seen *seen, struct str address) {
@@ -23,6 +25,17 @@ uint64_t line_forecast_claim(const struct line_forecast *forecast, struct str ad
     return find(&forecast->claimed, address);
 }
 
+const char *line_forecast_holder(const struct line_forecast *forecast, struct str address) {
+    uint64_t position = find(&forecast->holders, address);
+    return position > 0 ? forecast->logins.data + position - 1 : NULL;
+}
+
+static int claim(struct line_forecast *forecast, const struct line_user *user, uint64_t line) {
+    size_t position = forecast->logins.len + 1;
+    return buf_append_str(&forecast->logins, user->login) || buf_append(&forecast->logins, "", 1) ||
+           put(&forecast->holders, user->email, position) || put(&forecast->claimed, user->email, line);
+}
+
 bool line_forecast_is_freed(const struct line_forecast *forecast, struct str address) {
     return find(&forecast->freed, address) > 0;
 }
@@ -36,7 +49,7 @@ int line_forecast_add(struct line_forecast *forecast, const struct line_user *us
         before = seen_put(&forecast->claimed,
                           (struct str){(const char *)user->uuid.bytes, sizeof user->uuid.bytes}, line);
     if (before > 0) return err_set(err, ERR_EXISTS, "line %lld has the same uuid", (long long)before);
-    if (before < 0 || (plan->verifies && put(&forecast->claimed, user->email, line)) ||
+    if (before < 0 || (plan->verifies && claim(forecast, user, line)) ||
         (plan->frees_address && account->verified && put(&forecast->freed, account->email, line)))
         return err_set(err, ERR_MEMORY, "out of memory");
     return 0;

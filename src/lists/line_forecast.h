@@ -6,11 +6,15 @@
 
 struct line_forecast { // Zero it first.
     struct seen claimed, freed;
+    struct seen holders; // For each claimed address, one more than the position of its login in `logins`.
+    struct buf logins;
 };
 void line_forecast_fini(struct line_forecast *forecast);
 
 // Returns the number of the line that would verify this address, or 0.
 uint64_t line_forecast_claim(const struct line_forecast *forecast, struct str address);
+// Returns the login of that line, or NULL. It is valid until the next line is added.
+const char *line_forecast_holder(const struct line_forecast *forecast, struct str address);
 // Returns true if the account that has verified this address in the database would have given it up.
 bool line_forecast_is_freed(const struct line_forecast *forecast, struct str address);
 

@@ -73,7 +73,8 @@ static const struct {
      "this line comes from an export, and the account has expired since; to let the user return, add "
      "--enable-listed"},
     {NOT_DECLARED, LINE_ADDRESS_TAKEN,
-     "give this user another address, or mark it as unverified in the file"},
+     "give this user another address, mark it as unverified in the file, or first change the other user's "
+     "address"},
 };
 
 bool line_is_same_address(struct str one, struct str other) {

@@ -101,6 +101,7 @@ bool line_plan_creates(const struct line_plan *plan); // Returns true if the lin
 bool line_plan_uses_address(const struct line_plan *plan);
 // Explains a status that the admin may not expect after an accepted line, or returns NULL. The text follows the login.
 const char *line_plan_remark(const struct line_plan *plan, const struct list_record *record);
+#define LINE_PASSWORD_KEPT "the full name changes; the password is kept"
 
 // A leaver must not stay enabled because of a mistake elsewhere on the line. These two functions decide a line that
 // was refused for any reason, or skipped as deleted. The first returns true if the caller must look up its account.

@@ -74,6 +74,30 @@ const char *line_remedy(const struct line_plan *plan, const struct line_user *us
 
 // --- the refusals that need the database -------------------------------------------------------------------
 
+static int add_new_login(struct buf *out, struct str login, const char *holder) {
+    struct buf options = {0};
+    int status = add_option(&options, "login", login) ||
+                 buf_printf(out, "; if %s only has a new login, first run", holder) ||
+                 add_command(out, "user modify", str_of(holder), buf_str(&options));
+    buf_free(&options);
+    return status;
+}
+
+const char *line_remedy_address(const char *cause, const struct line_plan *plan, struct str login,
+                                const char *holder, bool is_new, struct buf *out) {
+    buf_truncate(out, 0);
+    return finish(out, buf_printf(out, "%s; %s", cause, plan->why) ||
+                           (is_new && holder[0] != '\0' && add_new_login(out, login, holder)));
+}
+
+const char *line_remedy_uuid(struct str login, const char *holder, bool is_new, struct buf *out) {
+    buf_truncate(out, 0);
+    return finish(out, buf_printf(out, "the account %s has this uuid; %s", holder,
+                                  is_new ? "if it was renamed, correct the login in the file"
+                                         : "leave the uuid empty for a new owner") ||
+                           (is_new && add_new_login(out, login, holder)));
+}
+
 #define FORMER "\nremove that user from the file, or correct the login\nto create a new account, "
 
 const char *line_remedy_former(struct str login, const char *holder, bool reserved, struct buf *out) {

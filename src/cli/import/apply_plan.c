@@ -107,9 +107,11 @@ static void refuse(struct import *import, struct slot *slot, const struct line_a
                 login.ptr);
         work_refuse(import, slot, err.text);
     } else if (plan->refusal == LINE_ADDRESS_TAKEN) {
-        err_set(&err, ERR_EXISTS, "%.*s: another account has already verified this e-mail address; %s",
-                (int)login.len, login.ptr, plan->why);
-        work_refuse(import, slot, err.text);
+        err_set(&err, ERR_EXISTS, "%.*s: %s has already verified this e-mail address", (int)login.len,
+                login.ptr, slot->holder[0] ? slot->holder : "another account");
+        work_refuse(import, slot,
+                    line_remedy_address(err.text, plan, login, slot->holder, slot->identity.len == 0,
+                                        &import->words));
     } else {
         work_refuse(import, slot, remedy != NULL ? remedy : plan->why);
     }
@@ -207,7 +209,9 @@ void apply_plan(struct import *import, struct slot *slot, bool previewed) {
     struct str address = user.email;
     struct err err;
     bool exists = slot->identity.len > 0;
-    bool taken = slot->address_taken || line_forecast_claim(&import->forecast, address) > 0;
+    const char *holder = line_forecast_holder(&import->forecast, address);
+    bool taken = slot->address_taken || holder != NULL;
+    if (holder != NULL) str_copy(str_of(holder), slot->holder, sizeof slot->holder);
     struct line_account account = exists ? read_account(import, slot) : (struct line_account){0};
     slot->plan = line_plan(&slot->record, exists ? &account : NULL, taken, &import->rules);
     if (plan->frees_address && turns_wait_to_free(import, slot, account.email)) return;

@@ -152,7 +152,7 @@ void work_note(struct import *import, const struct slot *slot) {
     struct str login = buf_str(&record->login), none = {0};
     struct login folded;
     if (plan->action == LINE_UPDATE && plan->sets & CHANGE_SETS_NAME)
-        work_say_rename(import, slot, "the full name changes; the password is kept", "");
+        work_say_rename(import, slot, LINE_PASSWORD_KEPT, "");
     if (plan->action == LINE_UPDATE && plan->sets & CHANGE_SETS_DISABLED && !plan->enables)
         work_add_leaver(import, login);
     if (record->disabled && !record->guest && !record->expired && !plan->stays_enabled)
@@ -167,7 +167,8 @@ void work_note(struct import *import, const struct slot *slot) {
     bool declined =
         record->declared_unverified || (import->api.args->email_verified && !import->source.verifies);
     if (plan->unverified && !declined && !import->rules.names_only)
-        noted_add(plan->shares_address ? &import->shared : &import->unverified, login, none);
+        noted_add(plan->shares_address ? &import->shared : &import->unverified, login,
+                  plan->shares_address ? str_of(slot->holder) : none);
     if (plan->other_uuid) noted_add(&import->other_uuid, login, none);
     if (plan->kept_expiry) noted_add(&import->kept_expiry, login, none);
     if (plan->extends) noted_add(&import->extended, login, none);
@@ -246,10 +247,10 @@ enum exits work_report(struct import *import) {
     noted_say(&import->unverified,
               "applications do not receive the unverified e-mail addresses of these users",
               "if the addresses are correct, import with --update --email-verified yes");
-    noted_say(&import->shared,
-              "these users share an e-mail address with another user, so it is not verified for them",
-              "give them their own addresses if applications need one; if a user only has a new login, "
-              "run herald user modify OLD --login NEW; do that before an import creates a second account");
+    noted_say(
+        &import->shared,
+        "these users share an e-mail address with the user in parentheses, so it is not verified for them",
+        "give them their own addresses if applications need one; " LINE_NEW_LOGIN_REMEDY);
     bool shown = print_counts(import, &all);
     // If the import cannot be resumed, write these passwords now, because no later run will list them.
     for (uint64_t number = import->first; number < import->next && !import->name[0]; number++)

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "cli/manage/server_features.h"
+#include "lists/line_gate.h"
 #include "wire/known_settings.h"
 
 #include <stdio.h>
@@ -101,6 +102,18 @@ static void take_shared_address(struct import *import, struct slot *slot) {
     slot->conflicts = 0;
     if (turns_wait_after_conflict(import, slot)) return;
     slot->address_taken = true;
+    work_send(import, slot, STEP_FIND_HOLDER, 0);
+}
+
+// Only messages need the holder, so a server that cannot search for an address is no obstacle.
+static void take_holder(struct import *import, struct slot *slot) {
+    struct err err;
+    const struct value *page = value_read(import->api.parser, buf_str(&slot->ask.answer), &err), *identity;
+    struct value_walk walk = value_walk(value_member(page, "identities"));
+    while ((identity = value_next(&walk)))
+        if (value_is_true(value_member(identity, "email_verified")) &&
+            line_is_same_address(value_member_text(identity, "email"), buf_str(&slot->record.email)))
+            str_copy(value_member_text(identity, "login"), slot->holder, sizeof slot->holder);
     apply_plan(import, slot, false);
 }
 
@@ -112,9 +125,8 @@ static void take_creation(struct import *import, struct slot *slot) {
         str_copy(field_of(import, slot, "uuid"), slot->uuid, sizeof slot->uuid);
     slot->ours = status == 201 && (import->resumed || slot->doubt || slot->ask.doubt);
     slot->address_conflict = status == 409 && !slot->address_taken && has_code(import, slot, "email_taken");
-    // If 409 repeats although no account has the login, the login is reserved or is another account's verified address.
-    bool may_exist =
-        status == 409 && !has_code(import, slot, "uuid_taken") && slot->conflicts++ < CONFLICTS_MOST;
+    // If no account has the login, a preview explains the 409: the login is reserved, or another account has the UUID.
+    bool may_exist = status == 409 && slot->conflicts++ < CONFLICTS_MOST;
     if (status == 201 && !slot->ask.replayed)
         work_finish(import, slot, CREATED);
     else if (status == 201 || status == 412 || may_exist || slot->address_conflict)
@@ -292,6 +304,7 @@ static void take_answer(struct import *import, struct slot *slot) {
     case STEP_CREATE: take_creation(import, slot); break;
     case STEP_LOOK_UP: take_lookup(import, slot); break;
     case STEP_UPDATE: take_update(import, slot); break;
+    case STEP_FIND_HOLDER: take_holder(import, slot); break;
     case STEP_FEATURES: take_features(import, slot); break;
     case STEP_PREVIEW_NEW:
     case STEP_PREVIEW_OWNER:

@@ -215,6 +215,8 @@ void work_send(struct import *import, struct slot *slot, enum step step, unsigne
         fill(import, slot, "GET", "/v1/identities?login=", login);
     else if (step == STEP_CHOOSE_FORMER || step == STEP_FIND_FORMER)
         fill(import, slot, "GET", "/v1/identities?login=", buf_str(&slot->change));
+    else if (step == STEP_FIND_HOLDER)
+        fill(import, slot, "GET", "/v1/identities?email=", buf_str(&slot->record.email));
     else if (step == STEP_FEATURES)
         fill(import, slot, "GET", "/v1/features", STR(""));
     else if (step == STEP_RELEASE_LOGIN)

@@ -4,6 +4,7 @@
 #include "cli/import/import_mark.h"
 #include "cli/manage/api.h"
 #include "lists/line_plan.h"
+#include "wire/change.h"
 
 #define HANDOUT_PASSWORD 25 // "4829-7352-9463-2857-3924" and the terminator
 
@@ -14,7 +15,8 @@ enum step {
     STEP_CREATE,
     STEP_LOOK_UP,
     STEP_UPDATE,
-    STEP_FEATURES, // Only the first record with an expiry date has this step.
+    STEP_FIND_HOLDER, // finds the account that has verified the line's address
+    STEP_FEATURES,    // Only the first record with an expiry date has this step.
     // Previews apply the checks that only the server can make, such as the minimum password length.
     STEP_PREVIEW_NEW,
     STEP_PREVIEW_OWNER,
@@ -63,9 +65,10 @@ struct slot {
     unsigned conflicts;    // 409 responses so far
     bool address_conflict; // The last of them was about the address, which the line's own account may hold.
     bool address_taken;    // Another account has verified the line's address.
-    bool tried_creating;   // That request has let the server check the password and the UUID.
-    bool doubt;            // an earlier request for this record got no response
-    bool busy, done;       // a request is in flight; the record is finished
-    uint64_t begun_ms, due_ms; // when the record was read; when its next request is due
-    enum record_end end;       // the result, once `done` is set
+    char holder[LOGIN_MAX_BYTES + 1]; // the login of that account, or "" if it is unknown
+    bool tried_creating;              // That request has let the server check the password and the UUID.
+    bool doubt;                       // an earlier request for this record got no response
+    bool busy, done;                  // a request is in flight; the record is finished
+    uint64_t begun_ms, due_ms;        // when the record was read; when its next request is due
+    enum record_end end;              // the result, once `done` is set
 };

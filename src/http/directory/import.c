@@ -298,11 +298,11 @@ static bool guard(struct call *call, const struct line_user *user, const struct 
         why = import_guard_account(store, account, plan, &import->record.groups, &import->why);
         if (why != NULL) code = IMPORT_GUARD_CODE;
     }
-    bool predicts =
-        plan->other_uuid || plan->action == LINE_REASSIGN || (plan->action == LINE_CREATE && import->preview);
-    if (why == NULL && ((predicts && import_check_conflicts(store, change, account, &err) != 0) ||
-                        (import->preview && line_forecast_add(&import->forecast, user, import->reader.line,
-                                                              facts, plan, &err) != 0)))
+    bool predicts = plan->other_uuid || plan->action == LINE_REASSIGN ||
+                    (plan->action == LINE_CREATE && (import->preview || user->moved));
+    if (why == NULL && predicts) why = import_check_conflicts(store, change, account, &import->why);
+    if (why == NULL && import->preview &&
+        line_forecast_add(&import->forecast, user, import->reader.line, facts, plan, &err) != 0)
         why = err.text;
     if (why != NULL) import_refuse_with_code(import, str_of(why), code);
     return why == NULL;
@@ -317,18 +317,18 @@ static bool decide(struct call *call, const struct account *account) {
     const struct line_user user = line_user_of(record);
     struct line_account facts =
         account ? import_account(store, &record->groups, account) : (struct line_account){0};
-    struct err err;
-    char why[CHANGE_NAME_MAX + sizeof err.text];
+    struct import_holder *holder = &import->holder;
+    char why[CHANGE_NAME_MAX + 64];
     bool taken =
-        import_address_is_taken(store, &import->forecast, &call->edit->proposal.change, account, &err);
+        import_address_is_taken(store, &import->forecast, &call->edit->proposal.change, account, holder);
     import->plan = line_plan(record, account ? &facts : NULL, taken, &import->options.rules);
     if (plan->refusal == LINE_OTHER_NAME) {
         (void)snprintf(why, sizeof why, "the login is already taken by %s",
                        facts.name.len > 0 ? facts.name.ptr : "a user without a full name");
         import_refuse_with_code(import, str_of(why), "login_taken");
     } else if (plan->refusal == LINE_ADDRESS_TAKEN) {
-        (void)snprintf(why, sizeof why, "%s; %s", err.text, plan->why);
-        import_refuse(import, str_of(why));
+        import_refuse(import, str_of(line_remedy_address(holder->cause.text, plan, user.login, holder->login,
+                                                         account == NULL, &import->why)));
     } else if (plan->action == LINE_REFUSE) {
         const char *remedy = line_remedy(plan, &user, &facts, &import->why);
         import_refuse(import, str_of(remedy != NULL ? remedy : plan->why));

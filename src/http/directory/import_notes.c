@@ -2,7 +2,9 @@
 #include "http/directory/import_notes.h"
 
 #include "http/directory/import_columns.h"
+#include "wire/change.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static void drop_last_plain(struct import_notes *notes) {
@@ -29,7 +31,11 @@ int import_notes_add(struct import_notes *notes, uint64_t line, const struct lis
 }
 
 int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struct list_record *record,
-                          const struct line_plan *plan, bool updates, bool with_code) {
+                          const struct line_plan *plan, const char *holder, bool updates, bool with_code) {
+    char shares[LOGIN_MAX_BYTES + 200];
+    (void)snprintf(shares, sizeof shares,
+                   "shares its e-mail address with %s, so the address is not verified%s", holder,
+                   plan->action == LINE_CREATE ? "; " LINE_NEW_LOGIN_REMEDY : "");
     const char *remark = line_plan_remark(plan, record);
     const struct {
         bool applies;
@@ -37,7 +43,7 @@ int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struc
     } all[] = {
         {record->locked && !plan->stays_enabled, LIST_LOCKED},
         {remark != NULL, remark, "status"},
-        {plan->shares_address, "shares its e-mail address with another user, so the address is not verified"},
+        {plan->shares_address, shares},
         {plan->kept_attributes, LIST_ATTRIBUTES_KEPT},
         {plan->kept_expiry, "has another expiry date in the file; only an update sets it"},
         {plan->other_uuid,

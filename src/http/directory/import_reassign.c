@@ -1,6 +1,7 @@
 // Plans how an import gives a login to another person. See import_reassign.h.
 #include "http/directory/import_reassign.h"
 
+#include "lists/line_remedy.h"
 #include "store/signin/apps.h"
 
 #include <string.h>
@@ -12,37 +13,35 @@ static bool is_verified_by_other(struct store *store, const char *fold, const st
 }
 
 bool import_address_is_taken(struct store *store, const struct line_forecast *forecast,
-                             const struct change *change, const struct account *owner, struct err *cause) {
+                             const struct change *change, const struct account *owner,
+                             struct import_holder *holder) {
     struct str address = str_of(change->email.text);
     struct account other;
     if (!change->verified) return false;
-    uint64_t line = line_forecast_claim(forecast, address);
-    if (line > 0)
-        err_set(cause, ERR_EXISTS, "line %llu has the same verified e-mail address",
-                (unsigned long long)line);
+    const char *login = line_forecast_holder(forecast, address);
+    if (login != NULL)
+        err_set(&holder->cause, ERR_EXISTS, "line %llu has the same verified e-mail address",
+                (unsigned long long)line_forecast_claim(forecast, address));
     else if (!line_forecast_is_freed(forecast, address) &&
              is_verified_by_other(store, change->email.fold, owner, &other))
-        err_set(cause, ERR_EXISTS, "the account %s " LINE_ADDRESS_HELD, other.login);
+        err_set(&holder->cause, ERR_EXISTS, "the account %s " LINE_ADDRESS_HELD, other.login);
     else
         return false;
+    (void)str_copy(str_of(login != NULL ? login : other.login), holder->login, sizeof holder->login);
     return true;
 }
 
-int import_check_conflicts(struct store *store, const struct change *change, const struct account *owner,
-                           struct err *err) {
+const char *import_check_conflicts(struct store *store, const struct change *change,
+                                   const struct account *owner, struct buf *out) {
     struct account account;
     if (change->moved && store_find_uuid(store, &change->uuid, &account, NULL, NULL) == 1)
-        return owner != NULL ? err_set(err, ERR_EXISTS,
-                                       "the account %s has this uuid; leave the uuid empty for a new owner",
-                                       account.login)
-                             : err_set(err, ERR_EXISTS,
-                                       "the account %s has this uuid; it may have been renamed, so correct "
-                                       "the login in the file",
-                                       account.login);
-    if (!change->moved && is_verified_by_other(store, change->login.fold, owner, &account))
-        return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of the account %s",
-                       account.login);
-    return 0;
+        return line_remedy_uuid(str_of(change->login.name), account.login, owner == NULL, out);
+    if (change->moved || !is_verified_by_other(store, change->login.fold, owner, &account)) return NULL;
+    buf_truncate(out, 0);
+    return buf_printf(out, "the login is the verified e-mail address of the account %s", account.login) ||
+                   buf_append(out, "", 1)
+               ? "out of memory"
+               : out->data;
 }
 
 int import_rename_owner(const struct import_reassignment *state, const struct list_record *record,

@@ -13,15 +13,21 @@ struct import_reassignment { // Zero it for each line.
     bool repeats; // The line needs another write.
 };
 
-// Returns true if `change` would verify an address that an account other than `owner`, which may be NULL, has verified.
-// `cause` then names that account, or the earlier line of a preview.
+struct import_holder {
+    char login[LOGIN_MAX_BYTES + 1];
+    struct err cause; // names the account, or the earlier line of a preview
+};
+
+// Returns true and fills `holder` if `change` would verify an address that an account other than `owner`, which may be
+// NULL, has verified.
 bool import_address_is_taken(struct store *store, const struct line_forecast *forecast,
-                             const struct change *change, const struct account *owner, struct err *cause);
+                             const struct change *change, const struct account *owner,
+                             struct import_holder *holder);
 
 // Predicts the other conflicts that the store would find when it creates the account. `owner` is the account that has
-// the login now, or NULL. Returns -1 and sets `err` for a conflict.
-int import_check_conflicts(struct store *store, const struct change *change, const struct account *owner,
-                           struct err *err);
+// the login now, or NULL. Returns NULL, or the refusal, which is in `out`.
+const char *import_check_conflicts(struct store *store, const struct change *change,
+                                   const struct account *owner, struct buf *out);
 
 // Returns true if an earlier import has taken the new account's login from its owner, but has not released the login.
 bool import_was_interrupted(struct store *store, const struct change *change,

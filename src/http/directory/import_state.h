@@ -33,6 +33,7 @@ struct import {
     uint64_t new_uuids, new_subs, new_usernames; // Only the first of these accounts get a note.
     bool noted_attributes;       // LIST_ATTRIBUTES_DROPPED is in `notes`, where it appears once.
     struct line_plan plan;       // for the current line
+    struct import_holder holder; // of the line's address, if the plan has `shares_address`
     struct buf leaving;          // a `struct uuid` for each group that `who` still has to leave
     struct buf summary;          // describes the update of the current line
     struct buf without_password; // JSON, as in the response

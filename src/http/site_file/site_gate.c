@@ -23,6 +23,7 @@ struct comparison {
     struct line_user user;
     struct line_account account;
     struct line_plan plan;
+    struct import_holder holder; // for plan.shares_address
     char joined_before[CHANGE_NAME_MAX + 1], joined_after[CHANGE_NAME_MAX + 1];
 };
 
@@ -80,6 +81,29 @@ static bool refuse(struct site_entry *entry, const struct account *account, cons
                                                          : site_refuse_memory(entry);
 }
 
+static bool refuse_address(struct site_entry *entry, const struct comparison *seen,
+                           const struct line_plan *verdict, bool creates) {
+    struct buf text = {0};
+    bool is_stored = line_forecast_holder(&entry->plan->forecast, seen->user.email) == NULL;
+    const char *why = line_remedy_address(seen->holder.cause.text, verdict, seen->user.login,
+                                          seen->holder.login, creates && is_stored, &text);
+    if (buf_append_text(entry->explanation, why) != 0) buf_truncate(entry->explanation, 0);
+    (void)SITE_REFUSE(entry, "email", "%s", why);
+    buf_free(&text);
+    return false;
+}
+
+// A file cannot tell a marriage from a mistake, and a later run may give this account more access.
+static bool warn_of_name(struct site_entry *entry, const struct comparison *seen) {
+    const struct str from = seen->account.name, to = seen->user.name;
+    return buf_printf(&entry->warnings,
+                      "\"%.*s\" to \"%.*s\": " LINE_PASSWORD_KEPT
+                      "; for another person, keep or restore the old name, "
+                      "and use another login; " LINE_FREE_LOGIN "\n",
+                      (int)from.len, from.ptr, (int)to.len, to.ptr) == 0 ||
+           site_refuse_memory(entry);
+}
+
 // `creation` is NULL for an existing account.
 static bool judge(struct site_entry *entry, const struct comparison *seen, const struct account *before,
                   const struct account *after, const struct change *creation) {
@@ -90,8 +114,7 @@ static bool judge(struct site_entry *entry, const struct comparison *seen, const
     // A renamed user usually still has the entry's address, so the former login is the better explanation.
     const char *why = creation != NULL ? import_guard_login(plan->store, creation, true, &text) : NULL;
     if (why == NULL && verdict.refusal == LINE_ADDRESS_TAKEN)
-        return SITE_REFUSE(entry, "email", "%s; %s, or change the other user's address in an earlier run",
-                           entry->err.text, verdict.why);
+        return refuse_address(entry, seen, &verdict, creation != NULL);
     if (why == NULL && verdict.action == LINE_REFUSE) {
         why = line_remedy(&verdict, &seen->user, &seen->account, &text);
         if (why == NULL) why = verdict.why;
@@ -127,14 +150,19 @@ bool site_gate_user(struct site_entry *entry, const struct account *before, cons
     struct comparison seen;
     compare(entry, before, after, &seen);
     seen.plan.shares_address = seen.plan.verifies && import_address_is_taken(plan->store, &plan->forecast,
-                                                                             change, before, &entry->err);
+                                                                             change, before, &seen.holder);
     if (!judge(entry, &seen, before, after, creates ? change : NULL)) return false;
-    if ((creates && !line_forecast_is_freed(&plan->forecast, seen.user.login) &&
-         import_check_conflicts(plan->store, change, NULL, &entry->err) != 0) ||
-        line_forecast_add(&plan->forecast, &seen.user, entry->line, &seen.account, &seen.plan, &entry->err) !=
-            0)
-        return SITE_REFUSE(entry, "", "%s; change that user's address in an earlier run", entry->err.text);
-    return true;
+    struct buf text = {0};
+    const char *why = creates && !line_forecast_is_freed(&plan->forecast, seen.user.login)
+                          ? import_check_conflicts(plan->store, change, NULL, &text)
+                          : NULL;
+    if (why == NULL && line_forecast_add(&plan->forecast, &seen.user, entry->line, &seen.account, &seen.plan,
+                                         &entry->err) != 0)
+        why = entry->err.text;
+    bool passes =
+        why == NULL || SITE_REFUSE(entry, "", "%s; change that user's address in an earlier run", why);
+    buf_free(&text);
+    return passes && (creates || before->bot || !seen.plan.renames || warn_of_name(entry, &seen));
 }
 
 bool site_gate_gain(struct site_entry *entry, const struct account *after) {

@@ -163,9 +163,10 @@ def test_a_shared_address_stays_unverified_and_is_refused_only_if_the_file_marks
         assert done.returncode == REFUSED and f"line 2: {child}: " in done.stderr and f"line 3: {existing}: " in done.stderr, done
         assert "as unverified in the file" in done.stderr and "new groups" not in done.stderr
     text = f"login,email,password\n{first},{other},{NEW}\n{second},{other},\n{child},{address},\n{existing},{address},\n"
+    shared = f"{second} ({first}), {child} ({parent}), {existing} ({parent})"
     for flags in ["--dry-run"], []:
         done = site.load(text, "--update", "--email-verified", "yes", *flags)
-        assert done.returncode == DONE and f"not verified for them: {second}, {child}, {existing};" in done.stderr, done
+        assert done.returncode == DONE and f"not verified for them: {shared};" in done.stderr, done
     assert [one for one in (parent, existing, child, first, second) if site.user(one).get("email_verified")] == [parent, first]
     assert site.user(child)["email"] == site.user(existing)["email"] == address
 

@@ -7,7 +7,7 @@ import uuid
 import pytest
 from herald_harness import control, new_name
 from herald_harness.importer import Importer
-from herald_harness.list_story import exported
+from herald_harness.list_story import as_csv, exported
 
 PASSWORD = "a long password"
 
@@ -128,3 +128,18 @@ def test_an_update_names_a_deleted_user_whose_account_stays_enabled(site):
     enabled, disabled = site.add(), site.add(disabled=True)
     report = refusal(site, enabled, f"login,status\n{enabled},deleted\n{disabled},deleted\n{new_name()},deleted\n", "update")
     assert re.findall(r"(\S+) has left .* stays enabled; use herald user disable", report) == [enabled]
+
+
+@pytest.mark.parametrize("field", ["email", "uuid"])
+def test_the_refusal_of_a_new_login_names_the_old_account_and_the_command(site, field):
+    old, new = site.user(site.add(email=address(), email_verified=True)), new_name()
+    cells = exported(old["uuid"]) if field == "uuid" else {"email": old["email"], "email_verified": True}
+    report = refusal(site, new, as_csv([{"login": new, **cells}]))
+    assert report.endswith(f"first run: herald user modify {old['login']} --login {new}\n")
+
+
+def test_the_notice_about_a_shared_address_names_the_other_account(site):
+    stored, listed = site.add(email=address(), email_verified=True), new_name()
+    text = f"login,email\n{listed},{listed}@example.org\n{new_name()},{listed}@example.org\n{new_name()},{site.user(stored)['email']}"
+    for preview in ["preview"], []:
+        assert sorted(re.findall(r"(?:\(|address with )(user-\w+)", site.report(text, "verified", *preview))) == sorted([stored, listed])

@@ -70,6 +70,23 @@ def test_a_corrected_spelling_and_a_name_alone_need_no_command(site):
     assert len(site.converge({"users": {"mweber": {"first-name": "Mia"}}, "groups": {"office": {"members": "mweber"}}})) == 2
 
 
+@pytest.mark.parametrize("keys", [{"name": "Markus Weber"}, {"first-name": "Markus"}])
+def test_a_new_name_gets_the_warning_that_the_password_is_kept(site, keys):
+    assert warnings(site, {"users": {"mweber": {"name": "Mía Weber"}}}) == ""
+    site.by_hand("user", "modify", "mweber", "--name", "Mia Weber")
+    warning = warnings(site, {"users": {"mweber": keys}})
+    assert 'user mweber: "Mia Weber" to "Markus Weber": the full name changes; the password is kept' in warning
+    assert recipe_in(warning, "mweber") == manual_recipe("mweber") and warnings(site, {"users": {"mweber": keys}}) == ""
+
+
+def test_a_changed_login_gets_the_command_that_keeps_the_account(site):
+    address, uuid = {"email": "mia@example.org", "email-verified": True}, site.user("mweber")["uuid"]
+    site.apply({"users": {"mweber": address}})
+    file = {"users": {"mia": address}}
+    site.by_hand(*shlex.split(site.refusal(file).splitlines()[0].split("first run: herald ")[1]))
+    assert site.converge(file) == [] and site.user("mia")["uuid"] == uuid
+
+
 def test_an_entry_without_a_name_cannot_bring_another_address_and_a_group(site):
     file = {"users": {"mweber": {"email": "markus@example.org"}}, "groups": {"staff": {"members": "mweber"}}}
     run_remedies(site, site.refusal(file))
