@@ -246,6 +246,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Include `trouble_code`, and `code` in the rejected lines and notes that have a code."
+        - name: moves
+          in: query
+          schema: {type: boolean, default: false}
+          description: "In the preview of an update, add a note with the code `rare_move` for each user whose move between groups at most three users make."
         - name: after
           in: query
           schema: {type: string}

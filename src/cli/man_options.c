@@ -90,7 +90,9 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_with_settings] = "Moderators and room options are included too. When an admin imports the "
                                  "file, these are created unless they already exist.",
     [CLI_OPTION_dry_run] =
-        "An import prints the users that would be created or changed and the number that would be skipped.",
+        "An import prints the users that would be created or changed and the number that would be skipped. "
+        "An update ends with its moves between groups on standard error, and names the users of each move "
+        "that at most three make.",
     [CLI_OPTION_update] =
         "This needs an admin. Passwords do not change, and an empty cell changes nothing. A new full name "
         "clears the old first and last name, but one of these alone never replaces a full name. A disabled "

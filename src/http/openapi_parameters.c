@@ -44,6 +44,9 @@ const struct openapi_parameter core_parameters[] = {
      "Accept lines that give a self-registered account access to an application."},
     {"codes", "query", "{type: boolean, default: false}",
      "Include `trouble_code`, and `code` in the rejected lines and notes that have a code."},
+    {"moves", "query", "{type: boolean, default: false}",
+     "In the preview of an update, add a note with the code `rare_move` for each user whose move between "
+     "groups at most three users make."},
     {"verified", "query", "{type: boolean, default: false}",
      "Mark the e-mail addresses as verified, unless the file says otherwise or another user has "
      "already verified them."},

@@ -78,7 +78,7 @@ static const struct route routes[] = {
      .steps = import_steps,
      .query =
          "file columns encoding update replace_groups enable_listed reassign allow_self_registered verified "
-         "preview codes after",
+         "preview codes moves after",
      .operation = "importPeople", .tag = "identities", .summary = "Import users from a file",
      .about =
          "Creates users and their groups from a file in any format that `herald user import` reads. Existing "

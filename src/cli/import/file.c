@@ -129,6 +129,7 @@ static enum exits import_file(struct import *import) {
     if (settings > outcome) outcome = settings;
     enum exits groups = update_groups(import),
                missing = args->disable_missing ? missing_disable(import) : EXIT_DONE;
+    work_say_moves(import);
     if (outcome == EXIT_DONE && import->incomplete) outcome = EXIT_REFUSED;
     return outcome != EXIT_DONE ? outcome : groups != EXIT_DONE ? groups : missing;
 }
@@ -178,6 +179,7 @@ enum exits import_run(struct args *args) {
         buf_free(&import->refused_logins);
         buf_free(&import->unmatched.names);
         line_forecast_fini(&import->forecast);
+        moves_fini(&import->moves);
         update_forget(import);
         secret_wipe(&import->key, sizeof import->key);
         secret_wipe(&import->mark.seed, sizeof import->mark.seed);

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "cli/output.h"
+#include "lists/line_remedy.h"
 #include "render/plain.h"
 #include "wire/change.h"
 
@@ -188,15 +189,50 @@ static void say_existing(struct import *import) {
     noted_say(&import->other_uuid,
               "these existing accounts have another UUID than the file, so applications will see new users",
               LINE_OTHER_UUID_REMEDY);
-    noted_say(&import->joined, "these existing accounts get new groups and keep their passwords",
-              "check that they belong to the people in the file");
+    // Nobody can check the accounts of a yearly list, so its dry run names those with rare moves.
+    if (import->rules.update && import->joined.count > NAMED_MOST) {
+        say("existing accounts that get new groups and keep their passwords: %" PRIu64, import->joined.count);
+        buf_free(&import->joined.names);
+    } else {
+        noted_say(&import->joined, "these existing accounts get new groups and keep their passwords",
+                  "check that they belong to the people in the file");
+    }
     noted_say(&import->kept_expiry, "these users have another expiry date in the file", "--update sets it");
     noted_say(&import->extended, "the file postpones or removes the expiry of these accounts",
               "check that the file is current");
     noted_say(&import->still_disabled, "these users are in the file but stay disabled",
-              "--enable-listed enables them");
+              "--enable-listed enables them all with their old passwords and messages, and herald user "
+              "enable LOGIN enables "
+              "one; for another person, use another login; " LINE_FREE_LOGIN);
     noted_say(&import->still_enabled, "these users are disabled in the file but stay enabled",
               "--update disables them");
+}
+
+// Appends "7b to 8b: 28", or for a rare move "12c to 5b: ls, tk".
+static int write_move(struct buf *out, const struct move *users) {
+    int status = moves_describe(users, out);
+    if (!users->rare) return status || buf_printf(out, ": %zu", users->users);
+    for (size_t i = 0; !status && i < users->users; i++)
+        status = buf_printf(out, "%s%s", i > 0 ? ", " : ": ", users[i].login);
+    return status;
+}
+
+void work_say_moves(struct import *import) {
+    struct buf text = {0};
+    const struct move *list;
+    size_t count = 0, at = 0;
+    int status = import->omits_moves ? 0 : moves_list(&import->moves, &list, &count);
+    for (; !status && at < count && !list[at].rare; at += list[at].users)
+        status = buf_append_text(&text, at > 0 ? "; " : "") || write_move(&text, &list[at]);
+    if (!status && at > 0) say("frequent moves between groups: %.*s", (int)text.len, text.data);
+    if (!status && at < count) say("rare moves; check that each account belongs to the person in the file:");
+    for (; !status && at < count; at += list[at].users) {
+        buf_truncate(&text, 0);
+        status = write_move(&text, &list[at]);
+        if (!status) say("- %.*s", (int)text.len, text.data);
+    }
+    if (status) (void)output_out_of_memory();
+    buf_free(&text);
 }
 
 static void say_doubt(const struct list_doubt *doubt, const char *what) {

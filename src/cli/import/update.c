@@ -44,8 +44,12 @@ int update_note(struct import *import, const struct list_record *record) {
     struct str login = buf_str(&record->login);
     struct buf *pairs = &import->listed.pairs;
     struct pair pair;
+    struct login parsed;
     if (!args->update && !args->dry_run) return 0;
     if (line_mention_groups(record, &import->listed.groups) != 0) return -1;
+    if (args->dry_run && record->groups.len > 0 && login_parse(login, &parsed, NULL) == 0 &&
+        seen_put(&import->listed.first_pairs, str_of(parsed.fold), pairs->len + 1) < 0)
+        return -1;
     for (size_t at = 0; at < record->groups.len;) {
         struct str group = next_text(&record->groups, &at);
         if (!pair_of(login, group, &pair)) continue;
@@ -85,6 +89,11 @@ static bool has_login(const struct seen *logins, struct str login) {
     return login_parse(login, &parsed, NULL) == 0 && seen_has(logins, str_of(parsed.fold));
 }
 
+static bool is_same_login(struct str text, const struct login *login) {
+    struct login parsed;
+    return login_parse(text, &parsed, NULL) == 0 && strcmp(parsed.fold, login->fold) == 0;
+}
+
 void update_forget(struct import *import) {
     seen_fini(&import->listed.refused);
     seen_fini(&import->listed.without_joins);
@@ -92,23 +101,52 @@ void update_forget(struct import *import) {
     seen_fini(&import->listed.reassigned);
     seen_fini(&import->listed.groups);
     seen_fini(&import->listed.members);
+    seen_fini(&import->listed.first_pairs);
     buf_free(&import->listed.pairs);
 }
 
-struct moves {
+struct memberships {
     struct import *import;
     struct seen stay;   // memberships that the file confirms
     struct buf leaving; // UUID, login and group of each membership to remove, NUL-terminated
     struct noted kept;  // memberships in groups that the file does not mention
 };
 
-static int add_moves(void *context, struct buf *out, const struct value *identity) {
-    struct moves *moves = context;
-    const struct import *import = moves->import;
+// Counts a user's move for the summary of a dry run. The user's entries in found->leaving begin at `leaves`.
+static int add_move(struct memberships *found, struct str login, size_t leaves) {
+    struct import *import = found->import;
+    const struct buf *pairs = &import->listed.pairs;
+    struct buf left = {0}, joined = {0};
+    struct login parsed;
+    struct pair pair;
+    int status = 0;
+    if (login_parse(login, &parsed, NULL) != 0) return 0;
+    while (!status && leaves < found->leaving.len) {
+        (void)next_text(&found->leaving, &leaves);
+        (void)next_text(&found->leaving, &leaves);
+        status = put_text(&left, next_text(&found->leaving, &leaves));
+    }
+    uint64_t first = seen_line(&import->listed.first_pairs, str_of(parsed.fold));
+    size_t at = first > 0 && !has_login(&import->listed.without_joins, login) ? first - 1 : pairs->len;
+    while (!status && at < pairs->len && is_same_login(next_text(pairs, &at), &parsed)) {
+        struct str group = next_text(pairs, &at);
+        if (pair_of(login, group, &pair) && !seen_has(&found->stay, pair.both))
+            status = put_text(&joined, group);
+    }
+    if (!status) status = moves_add(&import->moves, login, 0, buf_str(&left), buf_str(&joined));
+    buf_free(&left);
+    buf_free(&joined);
+    return status;
+}
+
+static int add_memberships(void *context, struct buf *out, const struct value *identity) {
+    struct memberships *found = context;
+    const struct import *import = found->import;
     struct str login = value_member_text(identity, "login");
     struct value_walk walk = value_walk(value_member(identity, "groups"));
     const struct value *group;
     struct pair pair;
+    size_t leaves = found->leaving.len;
     int status = 0;
     (void)out;
     if (!list_has(&import->reader, login) || has_login(&import->listed.refused, login) ||
@@ -117,37 +155,38 @@ static int add_moves(void *context, struct buf *out, const struct value *identit
     while (!status && (group = value_next(&walk))) {
         if (!pair_of(login, value_text(group), &pair)) continue;
         if (seen_has(&import->listed.members, pair.both))
-            status = put(&moves->stay, pair.both);
+            status = put(&found->stay, pair.both);
         else if (line_leaves_group(pair.group, &import->listed.groups, &import->rules))
-            status = put_text(&moves->leaving, value_member_text(identity, "uuid")) ||
-                     put_text(&moves->leaving, login) || put_text(&moves->leaving, value_text(group));
+            status = put_text(&found->leaving, value_member_text(identity, "uuid")) ||
+                     put_text(&found->leaving, login) || put_text(&found->leaving, value_text(group));
         else if (import->rules.update)
-            noted_add(&moves->kept, login, value_text(group));
+            noted_add(&found->kept, login, value_text(group));
     }
-    return status;
+    return status || !import->api.args->dry_run || !import->rules.update ? status
+                                                                         : add_move(found, login, leaves);
 }
 
-static bool print_move(const char *what, struct str login, struct str group) {
+static bool print_membership(const char *what, struct str login, struct str group) {
     struct buf line = {0};
     return output_line(&line, buf_append_text(&line, what) || plain_append(&line, login) ||
                                   plain_append_after(&line, "  ", group)) == EXIT_DONE;
 }
 
-static enum exits tell_moves(const struct moves *moves) {
-    const struct buf *pairs = &moves->import->listed.pairs;
+static enum exits tell_memberships(const struct memberships *found) {
+    const struct buf *pairs = &found->import->listed.pairs;
     struct pair pair;
     bool shown = true;
     for (size_t at = 0; shown && at < pairs->len;) {
         struct str login = next_text(pairs, &at), group = next_text(pairs, &at);
-        if (pair_of(login, group, &pair) && !seen_has(&moves->stay, pair.both) &&
-            !has_login(&moves->import->listed.refused, login) &&
-            !has_login(&moves->import->listed.without_joins, login))
-            shown = print_move("join    ", login, group);
+        if (pair_of(login, group, &pair) && !seen_has(&found->stay, pair.both) &&
+            !has_login(&found->import->listed.refused, login) &&
+            !has_login(&found->import->listed.without_joins, login))
+            shown = print_membership("join    ", login, group);
     }
-    for (size_t at = 0; shown && at < moves->leaving.len;) {
-        (void)next_text(&moves->leaving, &at);
-        struct str login = next_text(&moves->leaving, &at);
-        shown = print_move("leave   ", login, next_text(&moves->leaving, &at));
+    for (size_t at = 0; shown && at < found->leaving.len;) {
+        (void)next_text(&found->leaving, &at);
+        struct str login = next_text(&found->leaving, &at);
+        shown = print_membership("leave   ", login, next_text(&found->leaving, &at));
     }
     return shown ? EXIT_DONE : EXIT_REFUSED;
 }
@@ -172,17 +211,17 @@ static enum exits leave(struct import *import, struct str uuid, struct str group
     return outcome;
 }
 
-static enum exits leave_all(const struct moves *moves) {
+static enum exits leave_all(const struct memberships *found) {
     enum exits outcome = EXIT_DONE;
     uint64_t done = 0;
-    for (size_t at = 0; outcome == EXIT_DONE && at < moves->leaving.len; done += outcome == EXIT_DONE) {
-        struct str uuid = next_text(&moves->leaving, &at);
-        (void)next_text(&moves->leaving, &at);
-        outcome = leave(moves->import, uuid, next_text(&moves->leaving, &at));
+    for (size_t at = 0; outcome == EXIT_DONE && at < found->leaving.len; done += outcome == EXIT_DONE) {
+        struct str uuid = next_text(&found->leaving, &at);
+        (void)next_text(&found->leaving, &at);
+        outcome = leave(found->import, uuid, next_text(&found->leaving, &at));
     }
     if (done > 0)
         say("memberships removed because %s: %llu",
-            moves->import->rules.replace_groups ? "--replace-groups keeps only the groups on the user's line"
+            found->import->rules.replace_groups ? "--replace-groups keeps only the groups on the user's line"
                                                 : "the file lists the group without the user",
             (unsigned long long)done);
     return outcome;
@@ -190,28 +229,29 @@ static enum exits leave_all(const struct moves *moves) {
 
 enum exits update_groups(struct import *import) {
     const struct args *args = import->api.args;
-    struct moves moves = {.import = import};
+    struct memberships found = {.import = import};
     const struct pages pages = {.api = &import->api,
                                 .path = "/v1/identities?groups=true&" PAGES_LIMIT,
                                 .things = "identities",
                                 .fd = STDOUT_FILENO,
                                 .where = "standard output",
                                 .patient = true,
-                                .add = add_moves,
-                                .context = &moves};
+                                .add = add_memberships,
+                                .context = &found};
     if (import->listed.groups.count == 0 || !import->api.is_admin || import->no_groups) return EXIT_DONE;
     enum exits outcome = pages_write(&pages);
-    if (moves.leaving.len > 0 && (import->unread > 0 || import->refused_earlier)) {
+    if (found.leaving.len > 0 && (import->unread > 0 || import->refused_earlier)) {
         say("no user was removed from a group, because the refused lines could be about any user; correct "
             "those lines and import again");
-        buf_truncate(&moves.leaving, 0);
+        buf_truncate(&found.leaving, 0);
         import->incomplete = true;
+        import->omits_moves = true;
     }
-    if (outcome == EXIT_DONE && !args->dry_run) outcome = leave_all(&moves);
-    if (outcome == EXIT_DONE && args->dry_run && !args->json) outcome = tell_moves(&moves);
-    noted_say(&moves.kept, "these users stay in groups that the file does not name",
+    if (outcome == EXIT_DONE && !args->dry_run) outcome = leave_all(&found);
+    if (outcome == EXIT_DONE && args->dry_run && !args->json) outcome = tell_memberships(&found);
+    noted_say(&found.kept, "these users stay in groups that the file does not name",
               "--replace-groups removes them");
-    seen_fini(&moves.stay);
-    buf_free(&moves.leaving);
+    seen_fini(&found.stay);
+    buf_free(&found.leaving);
     return outcome;
 }

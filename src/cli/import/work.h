@@ -18,6 +18,7 @@
 #include "cli/import/slot.h"
 #include "cli/manage/progress.h"
 #include "lists/line_forecast.h"
+#include "lists/moves.h"
 
 #define WINDOW   256u  // maximum number of records in flight
 #define LEAVE_MS 5000u // After a signal, the import waits this long for the next record to finish.
@@ -62,7 +63,10 @@ struct import {
         struct seen without_joins; // logins whose lines only disable the account
         struct seen disabled;      // logins of refused lines that disable the account anyway
         struct buf pairs;          // --dry-run: the memberships as written; login and group, NUL-terminated
+        struct seen first_pairs;   // for each login, one more than the position of its first entry in `pairs`
     } listed;
+    struct moves moves; // --dry-run with --update
+    bool omits_moves;   // The run would not make them.
     // Lines of the file that hold group settings, which are applied after the accounts. Each entry is a line
     // number and the NUL-terminated line.
     struct buf deferred;
@@ -178,6 +182,7 @@ void work_tell(struct import *import, struct slot *slot, const char *what, struc
 void work_note(struct import *import,
                const struct slot *slot);       // collects the warnings about an accepted user
 enum exits work_report(struct import *import); // prints the summary, and saves the checkpoint for resuming
+void work_say_moves(struct import *import);    // It comes last, so that a terminal still shows it.
 void work_add_leaver(struct import *import, struct str login);
 void work_say_leavers(struct import *import);                             // also frees the list
 void noted_add(struct noted *noted, struct str login, struct str detail); // `detail` may be empty

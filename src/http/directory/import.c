@@ -34,6 +34,7 @@ static void forget(void *kept) {
     buf_free(&import->lines);
     buf_free(&import->notes.json);
     line_forecast_fini(&import->forecast);
+    moves_fini(&import->moves);
     buf_free(&import->why);
     buf_free(&import->leaving);
     buf_free(&import->summary);
@@ -46,7 +47,8 @@ static void forget(void *kept) {
 static bool take_place(struct call *call, struct import *import) {
     struct str value;
     bool found;
-    if (!call_switch(call, "preview", &import->preview) || !call_switch(call, "codes", &import->codes))
+    if (!call_switch(call, "preview", &import->preview) || !call_switch(call, "codes", &import->codes) ||
+        !call_switch(call, "moves", &import->counts_moves))
         return false;
     if (!call_parameter(call, "after", &found, &value)) return false;
     if (!found || cursor_parse(value, &import->reader.after)) return true;
@@ -182,19 +184,42 @@ static void join(struct import *import, const struct account *account) {
     import->joins = !import->preview && !import->plan.kept_name;
 }
 
+static int describe_departures(struct buf *summary, const struct buf *names) {
+    int status = 0;
+    for (size_t at = 0; !status && at < names->len; at += strlen(names->data + at) + 1)
+        status = buf_printf(summary, "%s%s",
+                            at > 0             ? ", "
+                            : summary->len > 0 ? "; leaves "
+                                               : "leaves ",
+                            names->data + at);
+    return status;
+}
+
+static int add_move(struct call *call, const struct account *account, const struct buf *left) {
+    struct import *import = call->kept;
+    struct buf joined = {0};
+    if (!import->preview || !import->counts_moves || !import->options.rules.update ||
+        import->reader.scan.incomplete)
+        return 0;
+    int status = (import->plan.joins && import_groups_to_join(worker_store(call->worker),
+                                                              &import->record.groups, account, &joined)) ||
+                 moves_add(&import->moves, buf_str(&import->record.login), import->reader.line, buf_str(left),
+                           buf_str(&joined));
+    buf_free(&joined);
+    return status;
+}
+
 // Finds the groups that the account leaves, and adds them to the summary.
 static void plan_departures(struct call *call, const struct account *account) {
     struct import *import = call->kept;
     struct buf names = {0};
-    struct buf *summary = &import->summary;
     if (import_groups_to_leave(worker_store(call->worker), &import->options, &import->reader.scan,
                                &import->record, account, &import->leaving, &names, &import->trouble) != 0) {
         buf_truncate(&import->leaving, 0);
     } else if (names.len > 0 && import->reader.scan.incomplete) {
         buf_truncate(&import->leaving, 0);
         import_note(import, "stays in its old groups, because an unreadable line could be about this user");
-    } else if (names.len > 0 && buf_printf(summary, "%sleaves %.*s", summary->len > 0 ? "; " : "",
-                                           (int)names.len, names.data) != 0) {
+    } else if (describe_departures(&import->summary, &names) || add_move(call, account, &names)) {
         err_set(&import->trouble, ERR_MEMORY, "out of memory");
     }
     buf_free(&names);
@@ -453,6 +478,7 @@ static bool read_one(struct call *call, enum list_result *result, struct err *er
         import->trouble.text[0] ? LIST_FAILED : import_reader_take(&import->reader, &import->record, err);
     if (*result != LIST_END && *result != LIST_FAILED) return true;
     if (*result == LIST_FAILED && import->trouble.text[0] == '\0') import->trouble = *err;
+    import_note_rare_moves(import);
     import_respond(call, false);
     return false;
 }

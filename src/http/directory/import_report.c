@@ -70,3 +70,22 @@ void import_note_plan(struct import *import) {
                               import->holder.login, import->options.rules.update, import->codes) != 0)
         err_set(&import->trouble, ERR_MEMORY, "out of memory");
 }
+
+void import_note_rare_moves(struct import *import) {
+    struct list_record user = {0};
+    struct buf text = {0};
+    const struct move *list;
+    size_t count;
+    int status = moves_list(&import->moves, &list, &count);
+    for (size_t i = 0; !status && i < count; i++) {
+        if (!list[i].rare) continue;
+        buf_truncate(&user.login, 0);
+        buf_truncate(&text, 0);
+        status =
+            buf_append_text(&user.login, list[i].login) || moves_describe(&list[i], &text) ||
+            import_notes_add(&import->notes, list[i].line, &user, buf_str(&text), "rare_move", import->codes);
+    }
+    if (status) err_set(&import->trouble, ERR_MEMORY, "out of memory");
+    list_record_fini(&user);
+    buf_free(&text);
+}

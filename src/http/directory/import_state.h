@@ -5,12 +5,13 @@
 #include "http/directory/import_reader.h"
 #include "http/directory/import_reassign.h"
 #include "http/directory/import_update.h"
+#include "lists/moves.h"
 
 #define IMPORT_FIRST_MOST 5u // The response shows this many records as examples.
 
 struct import {
     char file[IMPORT_TEXT_SIZE], columns[IMPORT_TEXT_SIZE], encoding[IMPORT_TEXT_SIZE];
-    bool preview, codes;
+    bool preview, codes, counts_moves;
     uint64_t until_ms; // 0 before the first record
     struct import_reader reader;
     struct list_record record;
@@ -20,6 +21,7 @@ struct import {
     uint64_t joined;         // existing accounts that get a new group
     struct buf first, lines; // JSON, as in the response
     struct import_notes notes;
+    struct moves moves;
     struct line_forecast forecast; // empty unless this is a preview
     struct buf why;                // the one who is looked at just now is refused
     bool joins;                    // `who` has groups in the record, from this place on
@@ -47,4 +49,5 @@ void import_note(struct import *import, const char *text);
 void import_note_with_code(struct import *import, struct str text, const char *code);
 void import_note_plan(struct import *import);
 
+void import_note_rare_moves(struct import *import); // Call it after the last line.
 void import_respond(struct call *call, bool more); // With `more`, the response says where the file continues.

@@ -60,17 +60,28 @@ void import_scan_fini(struct import_scan *scan) {
     seen_fini(&scan->groups);
 }
 
+static bool is_member(struct store *store, const char *group_name, const struct account *account) {
+    struct membership membership;
+    struct group group;
+    struct login name;
+    return group_name_parse(str_of(group_name), &name, NULL) == 0 &&
+           store_group_named(store, name.fold, &group, NULL) == 1 &&
+           store_membership(store, &group.uuid, &account->uuid, &membership, NULL) == 1;
+}
+
 static bool lacks_group(struct store *store, const struct buf *names, const struct account *account) {
-    for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1) {
-        struct membership membership;
-        struct group group;
-        struct login name;
-        if (group_name_parse(str_of(names->data + at), &name, NULL) != 0 ||
-            store_group_named(store, name.fold, &group, NULL) != 1 ||
-            store_membership(store, &group.uuid, &account->uuid, &membership, NULL) != 1)
-            return true;
-    }
+    for (size_t at = 0; at < names->len; at += strlen(names->data + at) + 1)
+        if (!is_member(store, names->data + at, account)) return true;
     return false;
+}
+
+int import_groups_to_join(struct store *store, const struct buf *groups, const struct account *account,
+                          struct buf *names) {
+    for (size_t at = 0; at < groups->len; at += strlen(groups->data + at) + 1)
+        if (!is_member(store, groups->data + at, account) &&
+            buf_append(names, groups->data + at, strlen(groups->data + at) + 1) != 0)
+            return -1;
+    return 0;
 }
 
 struct departures {
@@ -90,7 +101,7 @@ static bool add_departure(const struct group *group, const struct membership *me
         return true;
     if (!line_leaves_group(str_of(name.fold), &found->scan->groups, &found->options->rules)) return true;
     found->status = buf_append(found->leaving, &group->uuid, sizeof group->uuid) |
-                    buf_printf(found->names, "%s%s", found->names->len > 0 ? ", " : "", group->name);
+                    buf_append(found->names, group->name, strlen(group->name) + 1);
     return found->status == 0;
 }
 

@@ -38,8 +38,12 @@ void import_scan_fini(struct import_scan *scan);
 struct line_account import_account(struct store *store, const struct buf *groups,
                                    const struct account *account);
 
+// Appends those of the NUL-terminated `groups` that the account is not in. Returns -1 if out of memory.
+int import_groups_to_join(struct store *store, const struct buf *groups, const struct account *account,
+                          struct buf *names);
+
 // Appends a `struct uuid` to `leaving` for each group that the account must leave, and appends the names of those
-// groups to `names`, separated by commas. Returns -1 and sets `err` on failure.
+// groups to `names`, each NUL-terminated. Returns -1 and sets `err` on failure.
 int import_groups_to_leave(struct store *store, const struct import_options *options,
                            const struct import_scan *scan, const struct list_record *record,
                            const struct account *account, struct buf *leaving, struct buf *names,

@@ -100,7 +100,8 @@ const sortNotes = (notes) => ({
   enabled: notes.filter(({ code }) => code === "enabled"),
   disabled: notes.filter(({ code }) => code === "disabled"),
   status: notes.filter(({ code }) => code === "status"),
-  other: notes.filter(({ code = "" }) => !["enabled", "disabled", "status"].includes(code)),
+  moves: notes.filter(({ code }) => code === "rare_move"),
+  other: notes.filter(({ code = "" }) => !["enabled", "disabled", "status", "rare_move"].includes(code)),
 });
 
 /** @type {Tab} */
@@ -306,7 +307,7 @@ export const open = (root, page) => {
       ),
       seen.first.length < all && make("div", "foot soft", `First ${seen.first.length} of ${all.toLocaleString()}`),
     );
-    const { enabled, disabled, status, other } = sortNotes(seen.notes);
+    const { enabled, disabled, status, moves, other } = sortNotes(seen.notes);
     const what = make(
       "div",
       "sheet form",
@@ -326,6 +327,7 @@ export const open = (root, page) => {
         ...countNotes("to disable anyway:", disabled, "disabled.csv"),
         ...countNotes("to enable again:", enabled, "enabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
+        ...countNotes("with a rare change of groups. Check that these are the same people:", moves, "moves.csv"),
         ...countNotes("to review:", other, "check.csv"),
       ),
     );
@@ -377,7 +379,7 @@ export const open = (root, page) => {
     body.inert = true;
     try {
       if (file.size > MOST) throw new Error("This file is larger than 1 MB. Split it, or use the herald user import command.");
-      const seen = await ask({ preview: "true" });
+      const seen = await ask({ preview: "true", moves: update.input.checked ? "true" : "" });
       if (mine !== previews) return;
       if (newFile && seen.columns.some(({ is }) => is === "email_verified")) {
         verified.input.checked = false;

@@ -2,12 +2,15 @@
 
 import json
 import re
+import textwrap
 import uuid
 
 import pytest
 from herald_harness import control, new_name
+from herald_harness.command import DONE
 from herald_harness.importer import Importer
 from herald_harness.list_story import as_csv, exported
+from herald_harness.server import ROOT
 
 PASSWORD = "a long password"
 
@@ -48,9 +51,9 @@ def test_a_plain_import_adds_no_group_that_an_update_would_refuse(site):
     group, taken = new_name(), address()
     site.add(email=taken, email_verified=True)
     for fields, heading, cells, cause in [
-            ({"email": address()}, "email", address(), "another person"),
-            ({"email": address()}, "email,disabled", f"{address()},yes", "another person"),
-            ({"disabled": True}, "email", address(), "another person"),
+            ({"email": address()}, "email", address(), "could mean another person"),
+            ({"email": address()}, "email,disabled", f"{address()},yes", "could mean another person"),
+            ({"disabled": True}, "email", address(), "could mean another person"),
             ({"bot": True}, "name,email", f"Mia Weber,{address()}", "for a bot"),
             ({}, "name,email,email_verified", f"Mia Weber,{taken},yes", "as unverified in the file")]:
         login = site.add(name="Mia Weber", **fields)
@@ -143,3 +146,31 @@ def test_the_notice_about_a_shared_address_names_the_other_account(site):
     text = f"login,email\n{listed},{listed}@example.org\n{new_name()},{listed}@example.org\n{new_name()},{site.user(stored)['email']}"
     for preview in ["preview"], []:
         assert sorted(re.findall(r"(?:\(|address with )(user-\w+)", site.report(text, "verified", *preview))) == sorted([stored, listed])
+
+
+def test_the_dry_run_of_a_yearly_list_shows_its_rare_moves_on_one_screen(start, home, tmp_path):
+    site, file = Importer("command", start(), home, tmp_path), tmp_path / "next.csv"
+    classes = {f"p{year}{letter}{number}": (year, letter) for year in range(5, 13) for letter in "abc" for number in range(30)}
+
+    def write(groups):
+        file.write_text(as_csv([{"login": login, "name": f"Pupil {login}", "groups": names} for login, names in groups.items()]))
+    site.ask("POST", "/v1/groups", {"name": "choir"})
+    write({login: f"{year}{letter}" + ";choir" * login.endswith("1") for login, (year, letter) in classes.items()})
+    assert site.command(file).returncode == DONE
+    site.modify("p12a0", disabled=True)
+    moved = {login: f"{year + 1}{letter.upper() if login.endswith('3') else letter}" + ";choir" * login.endswith("2")
+             for login, (year, letter) in classes.items() if year < 12}
+    write(moved | {"p7a0": "8b", "p7a1": "8b", "p7a4": "8b", "p9c0": "9c", "p12c4": "5b;choir", "p12a0": "5a", "newcomer": "5a"})
+    command = re.search(r"herald user import next.csv (.*) >plan.txt", (ROOT / "docs/admin/importing.md").read_text())
+    dry = site.command(file, *command[1].split())
+    assert dry.returncode == DONE and "would create 1, would change 0, there already 632, refused 0; " in dry.stdout
+    assert sum(len(textwrap.wrap(line, 80)) for line in dry.stderr.splitlines()) <= 24, dry.stderr
+    *_, frequent, _, first, second, third, fourth = dry.stderr.splitlines()
+    assert [line.removeprefix("herald: - ") for line in (first, second, third, fourth)] == [
+        "7a to 8b: p7a0, p7a4", "12a to 5a: p12a0", "12c to 5b, choir: p12c4", "choir, 7a to 8b: p7a1"]
+    assert "; 7a to 8a: 27; 7b to 8b: 30; " in frequent and frequent.count(" to ") == 21
+    assert "get new groups and keep their passwords: 631\n" in dry.stderr and "stay disabled: p12a0;" in dry.stderr
+    rare = ["p7a0 7a to 8b", "p7a4 7a to 8b", "p12a0 12a to 5a", "p12c4 12c to 5b, choir", "p7a1 choir, 7a to 8b"]
+    for moves, expected in ("true", rare), ("", []):
+        (preview,) = site.pieces(file.read_bytes(), preview="true", replace_groups="true", codes="true", moves=moves)
+        assert [f"{note['login']} {note['why']}" for note in preview["notes"] if note.get("code") == "rare_move"] == expected

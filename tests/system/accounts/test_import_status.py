@@ -66,7 +66,7 @@ def test_the_yearly_import_of_the_manual(start, home, tmp_path, monkeypatch):
     def paste(file, lines):
         (tmp_path / file).write_text("login,name,email,groups\n" + lines)
         block = next(block for block in blocks if f"import {file}" in block)
-        return [herald_run(home, *shlex.split(line, comments=True)[1:], HERALD_SERVERS=url(site.server),
+        return [herald_run(home, *shlex.split(line.removesuffix(">plan.txt"), comments=True)[1:], HERALD_SERVERS=url(site.server),
                            HERALD_TOKEN=site.token).returncode for line in block.splitlines()]
 
     assert paste("users.csv", "jm,Jon Moe,jm@example.org,10a\nida,Ida Roth,,7b\ntim,Tim Aas,,10a\n") == [DONE, DONE]

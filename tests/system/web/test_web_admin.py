@@ -98,6 +98,26 @@ def test_the_import_names_whom_it_enables_or_disables_and_the_export_has_the_dat
     assert refused["login"] == "lea" and "comes from an export" in refused["why"]
 
 
+@pytest.mark.long
+def test_the_import_shows_rare_moves_and_disables_the_user_of_a_refused_line(driver, start, tmp_path):
+    server = with_admin(start())
+    window, file = signed_in(driver, server), tmp_path / "next.csv"
+    ask(server, "POST", "/v1/import", b"login,groups\nls,12c\nlea,12c\n")
+    window.press("Users")
+    window.press("Import users")
+    file.write_text("login,groups\nls,5b\nlea,12c\n")
+    window.type("[type=file]:not([hidden])", str(file))
+    window.reads("Add 1 user to groups")
+    window.click("[name=update]")
+    for text in "with a rare change of groups", "ls 12c to 5b":
+        window.reads(text)
+    (tmp_path / "left.csv").write_text("login,email,status\nlea,no address,inactive\n")
+    window.type("[type=file]:not([hidden])", str(tmp_path / "left.csv"))
+    window.press("Disable 1 user")
+    window.reads("disabled anyway:")
+    assert user(server, "lea")["disabled"]
+
+
 def test_the_import_asks_which_of_several_columns_is_the_username(window, tmp_path):
     window.press("Users")
     window.press("Import users")
