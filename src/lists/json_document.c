@@ -1,6 +1,7 @@
 // Locates the user objects in a JSON file. See json_document.h.
 #include "lists/json_document.h"
 
+#include "base/scan.h"
 #include "lists/bulk_line.h"
 
 #include <stdio.h>
@@ -146,12 +147,27 @@ static enum document_kind guess(struct document *document, struct str text, size
     return last ? DOCUMENT_LINES : DOCUMENT_UNKNOWN;
 }
 
+// Skips whitespace and comments. Nothing remains after an incomplete comment.
+static struct str skip_comments(struct str text, bool *found) {
+    for (;;) {
+        while (text.len > 0 && is_space(text.ptr[0])) text = str_skip(text, 1);
+        const char *end = str_starts_with(text, "/*")                                ? "*/"
+                          : str_starts_with(text, "/") || str_starts_with(text, "#") ? "\n"
+                                                                                     : NULL;
+        if (end == NULL) return text;
+        const char *at = memmem(text.ptr, text.len, end, strlen(end));
+        text = str_skip(text, at != NULL ? (size_t)(at - text.ptr) + strlen(end) : text.len);
+        *found = true;
+    }
+}
+
 void document_begin(struct document *document, struct str text, size_t most, bool last) {
     static const char setting_begins[] = "{\"setting\":";
-    size_t blanks = 0;
+    bool commented = false;
     *document = (struct document){0};
-    while (blanks < text.len && is_space(text.ptr[blanks])) blanks++;
-    text = (struct str){text.ptr + blanks, text.len - blanks};
+    const size_t whole = text.len;
+    text = skip_comments(text, &commented);
+    last |= commented && whole > most;
     bool setting = text.len >= sizeof setting_begins - 1 &&
                    memcmp(text.ptr, setting_begins, sizeof setting_begins - 1) == 0;
     if (text.len == 0)
@@ -160,5 +176,7 @@ void document_begin(struct document *document, struct str text, size_t most, boo
         document->kind = text.ptr[0] == '[' ? DOCUMENT_VALUES : DOCUMENT_LINES;
     else
         document->kind = guess(document, text, most, last);
+    // In JSON Lines, a comment is only one invalid line.
+    if (commented && document->kind > DOCUMENT_LINES) document->kind = DOCUMENT_COMMENTED;
     *document = (struct document){.kind = document->kind, .keyed = document->keyed};
 }

@@ -18,6 +18,7 @@ enum document_kind {
     DOCUMENT_LINES,
     DOCUMENT_VALUES,
     DOCUMENT_INSIDE,
+    DOCUMENT_COMMENTED, // A comment precedes one of the last two layouts, so the file cannot be read.
 };
 
 struct document {

@@ -321,6 +321,11 @@ static enum taken take_record(struct list *reader, struct str *record, struct er
         bool passed = false;
         size_t len = left.len > 0 ? measure(reader, left, &passed) : 0;
         size_t most = most_of(reader, left);
+        if (reader->document.kind == DOCUMENT_COMMENTED) {
+            (void)err_set(err, ERR_INVALID,
+                          "the file begins with a comment, which JSON does not allow; remove it");
+            return TAKEN_FAILED;
+        }
         if (!passed && (len > most || (len == 0 && left.len > most))) {
             if (bulk_kind(reader, left) != BULK_LINE_NONE) return TAKEN_LONG_LINE;
             (void)is_too_long(reader, err);

@@ -485,3 +485,13 @@ def test_the_command_stores_no_argument_that_is_not_utf8(shared, home, tmp_path)
                   ["group", "add", text], ["admin", "token", "add", text, "--data", shared.directory]):
         done = herald_run(home, *words, HERALD_SERVERS=url(shared), HERALD_TOKEN=importer.token)
         assert done.returncode == REFUSED and "is not UTF-8" in done.stderr, (words, done.stderr)
+
+
+@pytest.mark.parametrize("comment", ["// users\n", "\ufeff# users\r\n", "/* all\n users */ "])
+def test_a_comment_before_a_json_array_gets_one_error(importer, comment):
+    users = [{"login": new_name()} for _ in range(3)]
+    for document in users, {"users": users}:
+        accepted, report = importer("users.json", comment + json.dumps(document, indent=1))
+        assert not accepted and "begins with a comment" in report and "line " not in report
+    assert not importer("users.jsonl", comment + "".join("\n" + json.dumps(user) for user in users))[0]
+    assert all(importer.user(user["login"]) for user in users)
