@@ -100,6 +100,7 @@ static enum exits import_file(struct import *import) {
                                           .enable_listed = args->enable_listed,
                                           .reassign = args->reassign,
                                           .disable_missing = args->disable_missing};
+    import->still_disabled.names_all = args->dry_run && args->update; // The admin decides who returns.
     if (work_open(import, &err)) {
         say("%s", err.text);
         return EXIT_USAGE;

@@ -114,13 +114,13 @@ static bool print_counts(struct import *import, const struct import_mark *all) {
 }
 
 void noted_add(struct noted *noted, struct str login, struct str detail) {
-    if (noted->count++ >= NAMED_MOST) return;
+    if (noted->count++ >= NAMED_MOST && !noted->names_all) return;
     (void)buf_printf(&noted->names, "%s%.*s", noted->count > 1 ? ", " : "", (int)login.len, login.ptr);
     if (detail.len > 0) (void)buf_printf(&noted->names, " (%.*s)", (int)detail.len, detail.ptr);
 }
 
 void noted_say(struct noted *noted, const char *what, const char *remedy) {
-    if (noted->count > NAMED_MOST)
+    if (noted->count > NAMED_MOST && !noted->names_all)
         (void)buf_printf(&noted->names, " and %" PRIu64 " more", noted->count - NAMED_MOST);
     if (noted->names.len > 0) say("%s: %.*s; %s", what, (int)noted->names.len, noted->names.data, remedy);
     buf_free(&noted->names);

@@ -36,6 +36,7 @@ struct handout {
 struct noted {
     uint64_t count;
     struct buf names;
+    bool names_all;
 };
 
 struct import {

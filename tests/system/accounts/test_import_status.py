@@ -81,6 +81,12 @@ def test_the_yearly_import_of_the_manual(start, home, tmp_path, monkeypatch):
     assert "Jade Moe" in (tmp_path / "new.csv").read_text()
 
 
+def test_the_dry_run_of_an_update_names_every_user_who_stays_disabled(importer):
+    leavers = [importer.add(disabled=True) for _ in range(12)]
+    report = importer.report("\n".join(["login", *leavers]), "update", "preview")
+    assert all(login in report for login in leavers) and " more;" not in report
+
+
 def test_every_account_that_a_list_enables_is_named(importer):
     leavers, colleague = [importer.add(disabled=True) for _ in range(22)], importer.add()
     text = "login,disabled\n" + "".join(f"{login},no\n" for login in [colleague, *leavers])
