@@ -107,7 +107,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "happens for every line that would enable a user, so this option never enables an existing account. "
         "It also happens if a line has another name and a new group, and either has another e-mail address "
         "or "
-        "matches a disabled account. A bot is replaced by a line with another name or address, and an admin never.",
+        "matches a disabled account. A bot is replaced by a line with another name or address, and an admin "
+        "never.",
     [CLI_OPTION_allow_self_registered] =
         "This accepts lines that give a self-registered account access to "
         "an application, or make it a moderator. `apply` needs it in each run "

@@ -56,8 +56,12 @@ static void read_side(struct str names, struct side *side) {
     if (side->count == 0) side->count = 1;
 }
 
+static void *items_of(const struct buf *array) {
+    return array->data;
+}
+
 static struct kind *kinds_of(const struct moves *moves) {
-    return (struct kind *)(void *)moves->kinds.data;
+    return items_of(&moves->kinds);
 }
 
 static int count_kind(struct moves *moves, const struct login *from, const struct login *to, size_t *index) {
@@ -118,7 +122,7 @@ static int compare_users(const void *left, const void *right) {
 }
 
 int moves_list(struct moves *moves, const struct move **list, size_t *count) {
-    struct entry *entries = (struct entry *)(void *)moves->entries.data;
+    struct entry *entries = items_of(&moves->entries);
     const size_t users = choose(entries, moves->entries.len / sizeof *entries, kinds_of(moves));
     const char *texts = moves->texts.data;
     *count = 0;
@@ -132,7 +136,7 @@ int moves_list(struct moves *moves, const struct move **list, size_t *count) {
                                   .rare = rare};
         if (buf_append(&moves->result, &move, sizeof move) != 0) return -1;
     }
-    struct move *all = (struct move *)(void *)moves->result.data;
+    struct move *all = items_of(&moves->result);
     if (users > 0) qsort(all, users, sizeof *all, compare_users);
     for (size_t first = 0, end = 0; first < users; first = end) {
         while (end < users && compare_moves(&all[first], &all[end]) == 0) end++;

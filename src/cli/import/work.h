@@ -15,6 +15,7 @@
 #pragma once
 
 #include "cli/advice.h"
+#include "cli/import/passwords.h"
 #include "cli/import/slot.h"
 #include "cli/manage/progress.h"
 #include "lists/line_forecast.h"
@@ -22,15 +23,6 @@
 
 #define WINDOW   256u  // maximum number of records in flight
 #define LEAVE_MS 5000u // After a signal, the import waits this long for the next record to finish.
-
-// The file of generated passwords that --passwords writes (passwords.c).
-struct handout {
-    int fd; // -1 if no password file is written
-    char separator;
-    struct buf lines;
-    uint64_t count;
-    bool fresh; // this process created the password file
-};
 
 // A set of accounts for the import's final report: their number, and the names of the first few.
 struct noted {
@@ -67,7 +59,6 @@ struct import {
         struct seen first_pairs;   // for each login, one more than the position of its first entry in `pairs`
     } listed;
     struct moves moves; // --dry-run with --update
-    bool omits_moves;   // The run would not make them.
     // Lines of the file that hold group settings, which are applied after the accounts. Each entry is a line
     // number and the NUL-terminated line.
     struct buf deferred;
@@ -83,6 +74,7 @@ struct import {
     struct noted unmatched;              // --disable-missing: refused lines that have no account
     struct buf leavers;                  // the logins that this run has disabled, as shell words
     bool incomplete;                     // a group could not be changed as the file asks
+    bool omits_moves;                    // The run would not make the moves in `moves`.
     bool refused_earlier;                // lines were rejected before the import resumed
     struct advice *advice;               // the refusals that the report prints under their advice
     struct buf words;                    // buffer for the reason why a line was rejected
@@ -189,18 +181,6 @@ void work_say_leavers(struct import *import);                             // als
 void noted_add(struct noted *noted, struct str login, struct str detail); // `detail` may be empty
 // Prints "WHAT: a, b and 7 more; REMEDY" unless the list is empty, and frees the list.
 void noted_say(struct noted *noted, const char *what, const char *remedy);
-
-// passwords.c: opens the file that lists the generated passwords. With `goes_on` (a resumed import), the file
-// may already exist. Prints the cause and returns false on failure.
-bool handout_open(struct handout *handout, const char *path, bool goes_on);
-void handout_check(const char *path); // Warns if handout_open could not create the file.
-// Gives the record a generated password, which depends only on the seed and the login. Returns -1 if out of
-// memory.
-int handout_make(const struct secret_key *seed, struct slot *slot);
-void handout_add(struct handout *handout, const struct slot *slot); // call once the account exists
-// Writes the pending rows to the password file. Prints the cause and returns false on failure.
-bool handout_write(struct handout *handout);
-void handout_close(struct handout *handout, const char *path); // prints the path, or deletes an empty file
 
 // update.c: records the group memberships that the file lists, for line_leaves_group.
 int update_note(struct import *import, const struct list_record *record);     // returns -1 if out of memory

@@ -106,13 +106,15 @@ def test_a_refused_line_still_disables_its_user(site, status):
 
 def test_a_leaver_with_a_new_name_address_and_group_is_disabled(site):
     login = site.add(name="Jana Meier", email=address())
-    assert "keeps its name" in site.report(f"login,name,email,groups,status\n{login},Jana Berg,{address()},alumni,inactive", "update")
+    text = f"login,name,email,groups,status\n{login},Jana Berg,{address()},alumni,inactive"
+    assert "keeps its name" in site.report(text, "update")
     assert (site.user(login)["name"], site.user(login)["disabled"], site.user(login).get("groups")) == ("Jana Meier", True, None)
 
 
 def test_a_json_field_of_the_wrong_type_does_not_keep_a_leaver_enabled(site):
     login = site.add()
-    assert "although" in site.report(json.dumps({"login": login, "email_verified": [], "email": address(), "disabled": True}), "update", name="a.jsonl")
+    line = json.dumps({"login": login, "email_verified": [], "email": address(), "disabled": True})
+    assert "although" in site.report(line, "update", name="a.jsonl")
     assert site.user(login)["disabled"]
 
 
@@ -143,9 +145,11 @@ def test_the_refusal_of_a_new_login_names_the_old_account_and_the_command(site, 
 
 def test_the_notice_about_a_shared_address_names_the_other_account(site):
     stored, listed = site.add(email=address(), email_verified=True), new_name()
-    text = f"login,email\n{listed},{listed}@example.org\n{new_name()},{listed}@example.org\n{new_name()},{site.user(stored)['email']}"
+    text = f"login,email\n{listed},{listed}@example.org\n{new_name()},{listed}@example.org\n"
+    text += f"{new_name()},{site.user(stored)['email']}"
     for preview in ["preview"], []:
-        assert sorted(re.findall(r"(?:\(|address with )(user-\w+)", site.report(text, "verified", *preview))) == sorted([stored, listed])
+        named = re.findall(r"(?:\(|address with )(user-\w+)", site.report(text, "verified", *preview))
+        assert sorted(named) == sorted([stored, listed])
 
 
 def test_the_dry_run_of_a_yearly_list_shows_its_rare_moves_on_one_screen(start, home, tmp_path):
