@@ -365,6 +365,19 @@ static bool decide(struct call *call, const struct account *account) {
     return false;
 }
 
+static bool is_skipped(struct call *call) {
+    struct import *import = call->kept;
+    struct store *store = worker_store(call->worker);
+    struct account account;
+    struct login login;
+    if (!import->record.foreign_bot || login_parse(buf_str(&import->record.login), &login, NULL) != 0)
+        return false;
+    int found = store_find(store, login.fold, &account, NULL, &import->trouble);
+    if (found != 1) return found == 0;
+    const struct line_account facts = import_account(store, &import->record.groups, &account);
+    return line_plan(&import->record, &facts, false, &import->options.rules).action == LINE_SKIP;
+}
+
 // Returns true if the account is to be created or changed now.
 static bool take_account(struct call *call) {
     struct import *import = call->kept;
@@ -374,10 +387,7 @@ static bool take_account(struct call *call) {
     int found = change != NULL ? store_find(worker_store(call->worker), change->login.fold, &account, NULL,
                                             &import->trouble)
                                : -1;
-    struct login login;
-    if (change == NULL && import->record.foreign_bot &&
-        login_parse(buf_str(&import->record.login), &login, NULL) == 0 &&
-        store_find(worker_store(call->worker), login.fold, &account, NULL, &import->trouble) == 0)
+    if (change == NULL && is_skipped(call))
         import_note(import, LIST_BOT_SKIPPED); // It gets no account, so its password does not matter.
     else if (change == NULL)
         import_refuse(import, buf_str(&import->why));

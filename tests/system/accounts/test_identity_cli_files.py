@@ -625,7 +625,7 @@ def test_who_was_renamed_since_an_export_is_not_made_twice(run, shared, tmp_path
     path.write_text(run("lookup", login, "--json").stdout)
     assert run("modify", login, "--login", new).returncode == DONE
     done = run("import", path)
-    assert done.returncode == REFUSED and "an account with another login has this uuid; it may have been renamed" in done.stderr, done
+    assert done.returncode == REFUSED and f"the account {new} has this uuid; if it was renamed" in done.stderr, done
     run("delete", new)
     assert run("import", path).returncode == REFUSED and run("app", "release", new).returncode == DONE
     assert run("import", path).returncode == DONE

@@ -172,7 +172,7 @@ def test_the_dry_run_of_a_yearly_list_shows_its_rare_moves_on_one_screen(start, 
     *_, frequent, _, first, second, third, fourth = dry.stderr.splitlines()
     assert [line.removeprefix("herald: - ") for line in (first, second, third, fourth)] == [
         "7a to 8b: p7a0, p7a4", "12a to 5a: p12a0", "12c to 5b, choir: p12c4", "choir, 7a to 8b: p7a1"]
-    assert "; 7a to 8a: 27; 7b to 8b: 30; " in frequent and frequent.count(" to ") == 21
+    assert "; 7a to 8a: 27; 7b to 8b: 30; " in frequent.lower() and frequent.count(" to ") == 21
     assert "get new groups and keep their passwords: 631\n" in dry.stderr and "stay disabled: p12a0;" in dry.stderr
     rare = ["p7a0 7a to 8b", "p7a4 7a to 8b", "p12a0 12a to 5a", "p12c4 12c to 5b, choir", "p7a1 choir, 7a to 8b"]
     for moves, expected in ("true", rare), ("", []):

@@ -255,6 +255,8 @@ def test_the_route_skips_a_foreign_bot_with_a_short_password(start, home, tmp_pa
     site = Importer("http", start(password_min=8), home, tmp_path)
     text = f"login,status,password\n{new_name()},Bot,"
     assert site.report(text + "short") == site.report(text)
+    text = f"login,status,password\n{site.add(disabled=True)},Bot,short"
+    assert "is a bot in the file and is skipped" in site.report(text, "reassign", "enable_listed")
 
 
 def test_corrected_spellings_need_no_command_and_the_advice_appears_once(site):
