@@ -14,7 +14,7 @@
 //   byte      The kind's number in the replicated log and in the table `changes`. It is never reused.
 //   name      The name of the kind's event in the change feed.
 //   family    What the change is about (enum change_family).
-//   level     The batch level that a node needs in order to apply the kind (cluster/log/order_batch.h).
+//   level     The batch level that a node needs in order to apply the kind (batch_rules.h).
 //   queue     Where the change waits to be written (enum change_queue).
 //   audience  Which clients see its event in the change feed (enum change_audience).
 //   traits    PLAIN, or any of these:

@@ -50,7 +50,7 @@ struct proposer *proposer_open_ordered(const char *directory, struct cache *cach
 void proposer_news(void *proposer);
 // Whose batches tell how much time has passed (store_tick): the coordinator's. Any thread.
 void proposer_keep_time(struct proposer *proposer, bool keeps);
-// What every member knows (order_batch.h); alone it is all. `why`: a sentence that names the member which knows no more. By it
+// What every member knows (wire/batch_rules.h); alone it is all. `why`: a sentence that names the member which knows no more. By it
 // groups and all else of level 4 are refused: OUTCOME_FAILED, ERR_VERSION. Any thread.
 #define PROPOSER_WHY 192
 void proposer_agree(struct proposer *proposer, uint8_t level, const char *why);

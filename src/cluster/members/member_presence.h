@@ -28,7 +28,7 @@ uint64_t presence_ms(const struct presence *presence, const char *id,
                      uint64_t now_ms); // time online; 0 if offline
 uint64_t presence_away_ms(const struct presence *presence, const char *id,
                           uint64_t now_ms); // time offline; 0 if the node is online or unknown
-// Returns the highest feature level of database changes (order_batch.h) that all nodes can apply. An online
+// Returns the highest feature level of database changes (wire/batch_rules.h) that all nodes can apply. An online
 // node that has not reported its level yet may run an older release, and counts as level 1. An offline node
 // that has never reported is ignored, since it may have been admitted and never started. Sets *oldest to the
 // first node at the returned level, or to NULL if no node is at a lower level than this node.

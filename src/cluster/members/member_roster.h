@@ -73,7 +73,7 @@ struct roster_member {
     char http[ROSTER_ADDRESS], stream[ROSTER_ADDRESS]; // client addresses; empty if not served
     char server[SECRET_TOKEN_SIZE];                    // its ID on server links (stream/links/server_id.h)
     char version[16];
-    unsigned level;       // highest feature level of changes that it can apply (order_batch.h)
+    unsigned level;       // highest feature level of changes that it can apply (wire/batch_rules.h)
     uint64_t number;      // random number drawn at startup (member_election.h)
     uint64_t wall_ms;     // its Unix time (member_advance_clocks); 0 for an older node
     char url[ROSTER_URL]; // its option `address`; known only if wall_ms is not 0

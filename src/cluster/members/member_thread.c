@@ -198,7 +198,7 @@ static void tend_child(struct member *member, uint64_t now_ms) {
 
 // --- telling the proposer about the other nodes -----------------------------------------------------------
 
-// Limits new database changes to the feature level (order_batch.h) that all nodes can apply.
+// Limits new database changes to the feature level (wire/batch_rules.h) that all nodes can apply.
 static void agree(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     const struct roster_member *oldest;
     char why[PROPOSER_WHY] = "";

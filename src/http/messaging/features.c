@@ -6,7 +6,7 @@
 #include "store/messages/rooms.h"
 #include "wire/json_writer.h"
 
-// Each row has a feature's name, its batch level (order_batch.h), and the rest of the sentence that describes it.
+// Each row has a feature's name, its batch level (wire/batch_rules.h), and the rest of the sentence that describes it.
 // All nodes need the level, because a client's next request may reach another node. Add new rows at the end.
 #define FEATURES(FIRST, NEXT)                                                                                \
     FIRST(presence, BATCH_REVISED,                                                                           \
