@@ -40,10 +40,10 @@ static int refuse_running(const char *directory, struct err *err) {
 
 int data_lock_for_server(int fd, const char *directory, struct err *err) {
     if (!is_locked(fd, LOCK_SH)) return 0;
-    return err_set(
-        err, ERR_BUSY,
-        "a restore, reset or shrink is using the data directory %s: start the server when it has finished",
-        directory);
+    return err_set(err, ERR_BUSY,
+                   "a restore, reset, shrink or import is using the data directory %s: start the server when "
+                   "it has finished",
+                   directory);
 }
 
 int data_lock_for_command(int fd, const char *directory, struct err *err) {
@@ -64,6 +64,18 @@ static bool join_path(const char *directory, const char *name, char path[PATH_MA
 bool data_has(const char *directory, const char *name) {
     char path[PATH_MAX];
     return join_path(directory, name, path) && has_entry(AT_FDCWD, path);
+}
+
+int data_find_database(const char *directory, struct stat *found, struct err *err) {
+    char path[PATH_MAX];
+    if (!join_path(directory, STORE_FILE, path))
+        return err_set(err, ERR_INVALID, "the path of the data directory is too long");
+    if (lstat(path, found) == 0) return 0;
+    if (errno == ENOENT || errno == ENOTDIR)
+        return err_set(err, ERR_ABSENT,
+                       "%s has no database: name the server's data directory with --data DIR", directory);
+    return err_system(err, errno, "run this command as the server's user or with sudo: cannot access %s",
+                      path);
 }
 
 static int give_to_owner(int directory_fd, int fd) {

@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/stat.h>
 
 #define RESET_UNFINISHED  "resetting"
 #define RESET_MARKER      "was_reset"
@@ -32,6 +33,8 @@ int data_lock_for_command(int fd, const char *directory, struct err *err);
 
 // Returns true if `directory` has an entry with this name.
 bool data_has(const char *directory, const char *name);
+// Gets the status of the database file, for a command that must not create one. Fails with ERR_ABSENT if there is none.
+int data_find_database(const char *directory, struct stat *found, struct err *err);
 // Creates RESTORE_MARKER in the open directory `fd`, for the restored database with this epoch.
 int data_mark_restored(int fd, const char *directory, uint64_t epoch, struct err *err);
 // Returns 1 if a restore has produced the directory's database and no server has used it since, 0 if not, or -1.

@@ -34,14 +34,7 @@ static int enter(struct shrinking *shrinking, struct err *err) {
     if (snprintf(shrinking->copy_path, PATH_MAX, "%s/" COPY_FILE, directory) >= PATH_MAX)
         return err_set(err, ERR_INVALID, "the path of the data directory is too long");
     (void)snprintf(shrinking->path, PATH_MAX, "%s/" STORE_FILE, directory);
-    if (lstat(shrinking->path, &shrinking->original) != 0)
-        return errno == ENOENT || errno == ENOTDIR
-                   ? err_set(err, ERR_ABSENT,
-                             "%s has no database: name the server's data directory with --data DIR",
-                             directory)
-                   : err_system(err, errno,
-                                "run this command as the server's user or with sudo: cannot access %s",
-                                shrinking->path);
+    if (data_find_database(directory, &shrinking->original, err) != 0) return -1;
     if (!S_ISREG(shrinking->original.st_mode))
         return err_set(err, ERR_INVALID,
                        "%s is not a regular file: move the database into the data directory",
