@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import sqlite3
 import subprocess
 import tempfile
@@ -20,38 +21,10 @@ from herald_harness.places import Volume
 from herald_harness.released import RELEASED
 from herald_harness.room_requests import await_texts, publish, texts
 from herald_harness.rooms import School
+from herald_harness.write_faults import WriteFaults
 
 MIB = 1 << 20
 FILES = {"state.db", "lock"}
-
-# From the call number FAULT_STEP on, this library kills the process or reports a full disk. Every eighth write counts.
-FAULT = r"""
-#define _GNU_SOURCE
-#include <errno.h>
-#include <signal.h>
-#include <stdlib.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-
-static int fails(int counts) {
-    static int step;
-    step += counts;
-    if (step <= atoi(getenv("FAULT_STEP"))) return 0;
-    write(1, "injected", 8);
-    if (KILLS) raise(SIGKILL);
-    errno = ENOSPC;
-    return 1;
-}
-ssize_t pwrite64(int fd, const void *bytes, size_t len, off64_t at) {
-    static int writes;
-    return fails(writes++ % 8 == 0) ? -1 : syscall(SYS_pwrite64, fd, bytes, len, at);
-}
-int fsync(int fd) { return fails(1) ? -1 : 0; }
-int fdatasync(int fd) { return fails(1) ? -1 : 0; }
-int renameat(int from, const char *old, int to, const char *new) {
-    return fails(1) ? -1 : syscall(SYS_renameat2, from, old, to, new, 0);
-}
-"""
 
 
 def query(data, sql):
@@ -182,14 +155,11 @@ def test_it_checks_the_free_space_first(start, tmp_path, data):
 @pytest.mark.long
 @pytest.mark.parametrize("kills", [1, 0])
 def test_a_kill_or_a_full_disk_at_any_step_loses_nothing(tmp_path, kills):
-    library = tmp_path / "fault.so"
-    subprocess.run(["cc", "-shared", "-fPIC", f"-DKILLS={kills}", "-x", "c", "-o", library, "-"], input=FAULT, text=True,
-                   check=True)
+    faults = WriteFaults(tmp_path)
     expected = contents(copy_of_release(tmp_path / "twin"))
     for step in itertools.count():
         data = copy_of_release(tmp_path / "data")
-        done = herald_run(tmp_path, "shrink", "--data", data, LD_PRELOAD=str(library), FAULT_STEP=str(step),
-                          ASAN_OPTIONS="verify_asan_link_order=0")
+        done = herald_run(tmp_path, "shrink", "--data", data, **faults.at(step, signal.SIGKILL if kills else 0))
         if done.returncode != DONE:
             assert kills or (done.returncode == REFUSED and not list(data.glob("shrinking*"))), (step, done.stderr)
             assert shrink(tmp_path, data).returncode == DONE, step
