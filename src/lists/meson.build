@@ -32,8 +32,9 @@ lists_lib = static_library('herald-lists',
     'slack_roles.c',
     'workbook.c',
     'yaml_tree.c',
+    'zip.c',
   ),
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [wire, dependency('expat'), dependency('minizip'), dependency('yaml-0.1')])
+  dependencies: [wire, dependency('expat'), dependency('minizip'), dependency('yaml-0.1'), dependency('zlib')])
 lists = declare_dependency(link_with: lists_lib, include_directories: src, dependencies: [wire])

@@ -1,4 +1,4 @@
-// Unpacks and parses the XML files of a workbook within fixed limits. This is the only file that uses minizip and Expat.
+// Unpacks and parses the XML files of a workbook within fixed limits. This is the only file that uses Expat.
 #include "lists/sheet.h"
 
 #include "base/secret.h"
