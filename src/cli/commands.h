@@ -34,6 +34,7 @@ struct cli_row {
     enum exits (*action)(struct api *api);
     const void *request; // The command's file defines the type.
     bool one_node;       // The command concerns the named node, so it must not fail over.
+    bool offline; // The subcommand opens a stopped server's database, so no option for a connection applies.
 
     const char *more;                  // the rest of the help; an indented line is an example
     const char *manual;                // details that only herald(1) shows, with literal text in backticks

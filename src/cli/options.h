@@ -206,6 +206,8 @@
     X(mark_read, "--mark-read", NULL, NULL, NONE, CLI_IN(history),                                           \
       "move your read marker to the last printed message")                                                   \
     X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message) | CLI_IN(history), "the author's login or UUID")       \
+    X(open_team, "--open", NULL, "TEAM", ONE, CLI_IN(message),                                               \
+      "let every user join this team's public channels; repeatable")                                         \
     X(conversations, "--conversations", NULL, NULL, NONE, CLI_IN(user),                                      \
       "also erase the direct messages that the user received")                                               \
     X(private_room, "--private", NULL, NULL, NONE, CLI_IN(room), "only members can see the room")            \

@@ -6,12 +6,14 @@
 //     state.db-wal   what was committed since; synced at every commit
 //     state.db-shm   where in it everything is; rebuilt when lost
 //     unnamed_files  since when files/ has files that the database does not name (files/unnamed_files.h)
+//     imported_files the files of an import that has not finished (files/imported_files.h)
 //     damaged        exists if state.db was found corrupted (damage.h)
 //     damaged_files  the files to verify after a restart (files/damaged_files.h)
 //     files_volume   exists if files/ is a volume that must be mounted (files/file_volume.h)
 //     files/         the contents of uploaded files (files/file_bytes.h)
 #include "store/directory/account_history.h"
 #include "store/files/files_private.h"
+#include "store/files/imported_files.h"
 #include "store/messages/message_index_private.h"
 #include "store/signin/ended_sessions.h"
 #include "store/signin/logouts.h"
@@ -201,6 +203,7 @@ struct store *store_open_writer(const char *directory, struct err *err) {
         return NULL;
     }
     disk_note_files(store);
+    imported_files_settle(store);
     return store;
 }
 

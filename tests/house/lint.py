@@ -26,7 +26,7 @@ FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lis
 SIDES = {"client": {"base", "wire", "net"}, "ask": {"base", "net"},
          "cli": {"base", "wire", "net", "store", "lists", "render", "client", "ask"}}
 # The layers within a folder, where "" is the folder itself. main.c may include all of them.
-DRAWERS = {"cli": {"": 0, "local": 1, "manage": 2, "site_file": 3, "import": 3, "live": 3, "mirror": 3},
+DRAWERS = {"cli": {"": 0, "local": 1, "manage": 2, "site_file": 3, "import": 3, "history": 3, "mirror": 3, "live": 4},
            "cluster": {"": 0, "log": 1, "files": 2, "merge": 3, "members": 4}}
 
 # Folders that must be free of I/O, with the folders that they may include.
@@ -39,7 +39,7 @@ SYSTEM_CALLS = re.compile(r"(?<![\w.>])(?:socket|bind|listen|accept4?|connect|sh
 # The one folder that may include a library's header.
 DOORS = {
     "sodium.h": "base", "utf8proc.h": "base", "crypt.h": "base", "openssl/evp.h": "base", "openssl/kdf.h": "base",
-    "expat.h": "lists", "minizip/unzip.h": "lists", "yaml.h": "lists", "cbor.h": "auth",
+    "expat.h": "lists", "minizip/unzip.h": "lists", "zlib.h": "lists", "yaml.h": "lists", "cbor.h": "auth",
     "yyjson.h": "wire", "uv.h": "net", "idn2.h": "net",
     "sqlite3.h": "store", "libdeflate.h": "store", "raft.h": "cluster", "llhttp.h": "http", "wslay/wslay.h": "http",
     "qrencode.h": "http", "lber.h": "ldap", "ini.h": "daemon", "ares.h": "client", "histedit.h": "cli", "editline/readline.h": "cli",

@@ -3,6 +3,7 @@
 
 #include "base/secret.h"
 #include "cli/confirm.h"
+#include "cli/history/history.h"
 #include "cli/live/locate.h"
 #include "cli/live/note.h"
 #include "cli/live/thread.h"
@@ -233,13 +234,24 @@ static const struct cli_row subcommands[] = {
      .check = check_purge, .options = "--by --to --yes",
      .more = "Give --by, --to, or both for that user's messages in that room.\n" NEEDS_ADMIN,
      .manual = "This cannot be undone."},
+    {"import", "FILE", 1, 1, "import the history of Mattermost's bulk export", .run = history_import_run,
+     .offline = true, .options = "--open --yes",
+     .more =
+         "FILE is the export's ZIP archive. Import its users first, stop the server, and run the command as "
+         "the server's user or with sudo. Without --yes, it only prints a preview. A database takes one "
+         "import, and only a backup can undo it.\n\n"
+         "  herald message import export.zip --open staff",
+     .manual =
+         "Each channel becomes a new private room, unless it is a public channel of an `--open` team. "
+         "Run by root, the command acts as the database's owner. An interrupted import changes nothing. "
+         "See docs/admin/mattermost.md."},
     {0},
 };
 
 const struct cli_row message_command = {
     .name = "message",
     .words = "SUBCOMMAND",
-    .does = "edit or delete stored room messages",
+    .does = "edit, delete or import stored room messages",
     .section = CLI_MESSAGING,
     .run = message_run,
     .subcommands = subcommands,

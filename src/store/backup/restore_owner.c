@@ -49,7 +49,7 @@ bool restore_owner_set(int directory) {
     static const char *const kept[] = {FILES_FOLDER,     "node.id",       "server.id",     "unnamed_files",
                                        "invitations",    "problems",      "reel",          "neighbours",
                                        "server_secret",  "damaged_files", "backup_volume", "last_running",
-                                       "signup_summary", "registrations"};
+                                       "signup_summary", "registrations", "imported_files"};
     struct stat owner;
     bool are_given = true;
     if (fstat(directory, &owner) != 0) return false;

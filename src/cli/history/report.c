@@ -1,0 +1,172 @@
+// Prints what an import has done, or would do. It names no member of a conversation, and quotes no message.
+#include "cli/history/job.h"
+
+#include "base/size_text.h"
+#include "cli/output.h"
+#include "cli/table.h"
+#include "render/plain.h"
+#include "store/files/files.h"
+#include "store/messages/messages.h"
+
+#include <inttypes.h>
+
+struct report {
+    struct history_job *job;
+    struct buf rows;
+    int status; // It is not 0 once memory or the database has failed.
+    enum exits outcome;
+};
+
+static void add_number(struct report *report, const char *before, uint64_t number) {
+    report->status |= buf_append_text(&report->rows, before) || progress_number(&report->rows, number);
+}
+
+static void add_name(struct report *report, const char *before, struct str name) {
+    report->status |= plain_append_after(&report->rows, before, name);
+}
+
+static void add_text(struct report *report, const char *text) {
+    report->status |= buf_append_text(&report->rows, text);
+}
+
+// Prints the heading and the collected rows, unless there are none.
+static void print_section(struct report *report, const char *heading, const char *columns) {
+    struct buf line = {0}, table = {0};
+    if (report->outcome == EXIT_DONE && report->rows.len > 0 && heading != NULL)
+        report->outcome = output_line(&line, report->status || buf_append_text(&line, heading));
+    if (report->outcome == EXIT_DONE && report->rows.len > 0)
+        report->outcome = report->status || buf_append_text(&table, columns) ||
+                                  buf_append_str(&table, buf_str(&report->rows))
+                              ? output_out_of_memory()
+                              : table_print(buf_str(&table));
+    buf_free(&table);
+    buf_truncate(&report->rows, 0);
+}
+
+static void print_rooms(struct report *report) {
+    const struct chat_place *place;
+    for (size_t i = 0; (place = catalog_place_at(&report->job->catalog, i)) != NULL; i++) {
+        if (place->kind != PLACE_CHANNEL) continue;
+        add_name(report, "  ", place->team->name);
+        add_name(report, "/", place->name);
+        add_name(report, "\t", buf_str(&place->room_name));
+        add_text(report, place_is_open(place) ? "\topen" : "\tprivate");
+        add_number(report, place->is_archived ? ", archived\t" : "\t", place->accounts);
+        add_number(report, "\t", place->messages);
+        add_text(report, "\n");
+    }
+    add_text(report, report->rows.len > 0 ? "\n" : "");
+    print_section(report, "Rooms:", "  CHANNEL\tROOM\tACCESS\tMEMBERS\tMESSAGES\n");
+}
+
+static void print_authors(struct report *report) {
+    static const char *const kinds[] = {[AUTHOR_UNLISTED] = "\tnot in the export",
+                                        [AUTHOR_ACTIVE] = "\tuser",
+                                        [AUTHOR_DEACTIVATED] = "\tdeactivated user",
+                                        [AUTHOR_BOT] = "\tbot",
+                                        [AUTHOR_WEBHOOK] = "\twebhook"};
+    const struct author *author;
+    char uuid[UUID_TEXT_SIZE + 1] = "";
+    bool is_preview = report->job->is_preview; // The import chooses other UUIDs.
+    for (size_t i = 0; (author = catalog_author_at(&report->job->catalog, i)) != NULL; i++) {
+        if (author->has_account || author->messages == 0) continue;
+        uuid_format(&author->uuid, uuid);
+        add_name(report, "  ", buf_str(&author->login));
+        add_text(report, kinds[author->kind]);
+        add_number(report, "\t", author->messages);
+        if (!is_preview) add_name(report, "\t", str_of(uuid));
+        add_text(report, "\n");
+    }
+    add_text(report, report->rows.len > 0 ? "\n" : "");
+    print_section(report,
+                  is_preview
+                      ? "Authors without an account:"
+                      : "Authors without an account (herald message purge --by UUID deletes their messages):",
+                  is_preview ? "  SHOWN AS\tKIND\tMESSAGES\n" : "  SHOWN AS\tKIND\tMESSAGES\tUUID\n");
+}
+
+static void print_omissions(struct report *report) {
+#define OMISSION_TEXT(name, text) "\t" text "\n",
+    static const char *const texts[] = {OMISSIONS(OMISSION_TEXT)};
+#undef OMISSION_TEXT
+    const uint64_t *counts = report->job->catalog.omitted;
+    for (size_t i = 0; i < OMISSION_COUNT; i++) {
+        if (counts[i] == 0) continue;
+        add_number(report, "  ", counts[i]);
+        add_text(report, texts[i]);
+    }
+    add_text(report, report->rows.len > 0 ? "\n" : "");
+    print_section(report, "Left out:", "");
+}
+
+static void print_quotas(struct report *report) {
+    struct history_job *job = report->job;
+    const struct author *author;
+    struct file_usage usage;
+    char size[SIZE_TEXT_SIZE];
+    for (size_t i = 0; (author = catalog_author_at(&job->catalog, i)) != NULL; i++) {
+        if (!author->has_account || store_file_usage(job->database.store, &author->uuid, &usage, NULL) != 0 ||
+            (usage.bytes <= job->settings.files.user && usage.count < ACCOUNT_FILES_MAX))
+            continue;
+        add_name(report, "  ", buf_str(&author->login));
+        add_name(report, "\t", str_of(size_text(usage.bytes, size)));
+        add_number(report, " in ", usage.count);
+        add_text(report, usage.count == 1 ? " file\n" : " files\n");
+    }
+    add_text(report, report->rows.len > 0 ? "\n" : "");
+    print_section(report,
+                  "Users who cannot upload until they delete files, or you raise herald.files.user:", "");
+}
+
+static void add_count(struct report *report, const char *before, uint64_t count, const char *noun) {
+    add_number(report, before, count);
+    report->status |= buf_printf(&report->rows, " %s%s", noun, count == 1 ? "" : "s");
+}
+
+static void print_totals(struct report *report) {
+    const struct history_job *job = report->job;
+    const struct chat_place *place;
+    struct history_state history;
+    uint64_t places[PLACE_GROUP + 1] = {0}, closed = 0;
+    char size[SIZE_TEXT_SIZE], limit[SIZE_TEXT_SIZE];
+    for (size_t i = 0; (place = catalog_place_at(&job->catalog, i)) != NULL; i++) {
+        places[place->kind] += place->kind == PLACE_CHANNEL || place->messages > 0;
+        closed += place->is_public && !place_is_open(place);
+    }
+    add_count(report, job->is_preview ? "Would import " : "Imported ", job->messages, "message");
+    add_count(report, " in ", places[PLACE_CHANNEL], "room");
+    add_count(report, ", ", places[PLACE_DIRECT], "direct conversation");
+    add_count(report, " and ", places[PLACE_GROUP], "group conversation");
+    add_count(report, ", with ", job->reactions, "reaction");
+    add_count(report, ", ", job->pins, "pin");
+    add_count(report, " and ", job->files, "file");
+    report->status |= buf_printf(&report->rows, " (%s).\n", size_text(job->file_bytes, size));
+    if (store_history_state(job->database.store, &history, NULL) == 0)
+        report->status |=
+            buf_printf(&report->rows, "The history then takes %s of the %s in herald.history.size.\n",
+                       size_text(history.bytes, size), size_text(job->settings.size, limit));
+    add_text(report,
+             "Imported messages and files age from the import, and not from their dates. A message that "
+             "precedes one in Herald has the age of that message.\n");
+    if (job->settings.age_ms == 0)
+        add_text(report, "To leave old messages out, set herald.history.age before the import.\n");
+    if (closed > 0) {
+        add_count(report, "Warning: a private room can never become open, and that affects ", closed,
+                  "public channel");
+        add_text(report, ". --open TEAM lets every user join the public channels of a team.\n");
+    }
+    if (job->is_preview)
+        add_text(report, "This was a preview, and nothing has changed. To import, add --yes.\n");
+    print_section(report, NULL, "");
+}
+
+enum exits report_print(struct history_job *job) {
+    struct report report = {.job = job};
+    print_rooms(&report);
+    print_authors(&report);
+    print_omissions(&report);
+    print_quotas(&report);
+    print_totals(&report);
+    buf_free(&report.rows);
+    return report.outcome;
+}

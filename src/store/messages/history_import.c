@@ -1,0 +1,130 @@
+// Imports the history of another chat. See history_import.h.
+#include "store/messages/history_import.h"
+
+#include "store/backup/reset.h"
+#include "store/files/imported_files.h"
+#include "store/messages/messages_private.h"
+#include "store/send_cursors.h"
+#include "wire/batch_rules.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <unistd.h>
+
+#define NEWEST_LEVEL UINT8_MAX // A single server needs no agreement of other nodes.
+
+// This cursor records the import. Unlike the imported messages, it outlasts every deletion.
+static const struct uuid import_cursor_id = {{'i', 'm', 'p', 'o', 'r', 't'}};
+
+// --- the transaction -----------------------------------------------------------------------------------------
+
+static int lock_directory(struct history_import *import, const char *directory, struct err *err) {
+    if (data_find_database(directory, &(struct stat){0}, err) != 0) return -1;
+    import->directory = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (import->directory < 0) return err_system(err, errno, "cannot open the data directory %s", directory);
+    if (data_has(directory, "cluster/member.json") || data_has(directory, "cluster/left.json"))
+        return err_set(err, ERR_INVALID,
+                       "%s belongs to a cluster node: restore a backup into another directory, import there, "
+                       "and restore the cluster from the result",
+                       directory);
+    return data_lock_for_command(import->directory, directory, err);
+}
+
+int history_import_open(struct history_import *import, const char *directory, int64_t now_us,
+                        struct err *err) {
+    *import = (struct history_import){.directory = -1, .now_us = now_us};
+    if (lock_directory(import, directory, err) != 0) return -1;
+    import->store = store_open_writer(directory, err);
+    if (import->store == NULL || store_begin(import->store, err) != 0) return -1;
+    import->revision = import->store->meta.clock;
+    int found = store_send_cursor(import->store, &import_cursor_id, &(struct send_cursor){0}, err);
+    if (found != 1) return found;
+    return err_set(err, ERR_EXISTS,
+                   "this database already has an imported history, and a second import would duplicate it: "
+                   "to import again, restore a backup from before the first import");
+}
+
+int history_import_commit(struct history_import *import, struct err *err) {
+    if (send_cursor_start(import->store, &import_cursor_id, import->last_id, err) != 0) return -1;
+    return store_commit(import->store, err);
+}
+
+void history_import_close(struct history_import *import) {
+    if (import->store != NULL) {
+        store_rollback(import->store);
+        // After a failed sync, only the next start knows whether the commit has reached the disk.
+        if (!store_unsettled(import->store)) imported_files_settle(import->store);
+        store_close(import->store);
+    }
+    if (import->directory >= 0) close(import->directory);
+    *import = (struct history_import){.directory = -1};
+}
+
+// --- changes -------------------------------------------------------------------------------------------------
+
+enum outcome history_import_apply(struct history_import *import, struct change *change, struct answer *answer,
+                                  struct err *err) {
+    if (change->at_ms == 0) change->at_ms = import->now_us / 1000;
+    change->message.now_us = (uint64_t)import->now_us;
+    batch_choose_rules(change, NEWEST_LEVEL);
+    batch_choose_latest_rules(change, NEWEST_LEVEL, false);
+    return store_apply(import->store, change, answer, err);
+}
+
+static bool ignore_row(const struct stored_message *message, void *context) {
+    (void)message, (void)context;
+    return true;
+}
+
+enum outcome history_import_message(struct history_import *import, struct change *change,
+                                    struct answer *answer, struct err *err) {
+    struct message_change *message = &change->message;
+    uint64_t id = message->sent_us > import->last_id ? message->sent_us : import->last_id + 1;
+    bool hidden;
+    int used;
+    while ((used = message_read(import->store, id, &hidden, ignore_row, NULL, err)) == 1) id++;
+    if (used < 0) return OUTCOME_FAILED;
+    // Clients derive a message's name from its ID, so another origin would hide deletions from them. The origin is
+    // still stored, because that tells the unread counts to trust the revision (markers_sql.h).
+    (void)str_copy(STR(MESSAGE_ORIGIN), message->origin, sizeof message->origin);
+    import->last_id = message->id = message->sent_us = id;
+    message->clock = import->revision;
+    return history_import_apply(import, change, answer, err);
+}
+
+// --- read markers --------------------------------------------------------------------------------------------
+
+struct unread_search {
+    const struct uuid *account;
+    uint64_t until;
+};
+
+static bool stop_at_unread(const struct stored_message *message, void *context) {
+    struct unread_search *search = context;
+    if (message->id > search->until) return false;
+    if (uuid_equal(&message->author, search->account)) return true;
+    search->until = message->id - 1;
+    return false;
+}
+
+int history_import_mark_read(struct history_import *import, const struct uuid *account,
+                             const struct uuid *peer, uint64_t id, struct err *err) {
+    struct store *store = import->store;
+    struct read_marker marker = {.account = *account, .room = {.uuid = *peer, .direct = true}};
+    struct message_query query = {.kinds = MESSAGE_POSTED, .scan_max = UINT_MAX}; // It skips imported rows.
+    struct unread_search search = {account, id};
+    struct room_view view;
+    struct buf value = {0};
+    int found = store_room_view(store, account, &marker.room, &view, err);
+    if (found != 1) return found;
+    if (store_read_marker(store, account, &view, &query.position, err) != 0 ||
+        store_messages_in(store, &view, 1, &query, stop_at_unread, &search, err) < 0)
+        return -1;
+    marker.id = search.until;
+    if (read_marker_append(&value, &marker) != 0) return err_set(err, ERR_MEMORY, "out of memory");
+    struct change change = {.kind = CHANGE_READ, .value = buf_str(&value)};
+    enum outcome outcome = history_import_apply(import, &change, &(struct answer){0}, err);
+    buf_free(&value);
+    return outcome == OUTCOME_DONE ? 0 : -1;
+}

@@ -1,0 +1,151 @@
+"""After `herald message import`, every user reads exactly what the same person could read in the export."""
+
+import contextlib
+import dataclasses
+import re
+import sqlite3
+import uuid
+
+import pytest
+from herald_harness.command import DONE, REFUSED, herald_run
+from herald_harness.dice import new_dice
+from herald_harness.mattermost import Export, Move
+
+TEAMS = ["school", "staff", "board"]
+# The account that has a user's login in Herald: whether it belongs to the same person, and how it differs from the export.
+ACTIVE = {
+    "member": (True, {}),
+    "respelled": (True, {"name": "RENE MUELLER"}),
+    "nameless": (True, {"name": ""}),
+    "guest": (True, {"disabled": True}),
+    "address": (False, {"email": "other@example.net"}),
+    "unverified": (False, {"verified": False}),
+    "name": (False, {"name": "Mia Weber"}),
+}
+DEACTIVATED = {
+    "leaver": (True, {"disabled": True}),
+    "gone": (False, None),
+    "namesake": (False, {}),
+    "successor": (False, {"name": "Mia Weber"}),
+    "paused": (False, {"name": "Mia Weber", "disabled": True}),
+    "former": (False, {"email": "former@example.net", "disabled": True}),
+    "claimed": (False, {"verified": False, "disabled": True}),
+}
+
+
+@dataclasses.dataclass
+class Story:
+    dice: object
+    export: Export = dataclasses.field(default_factory=Export)
+    users: list = dataclasses.field(default_factory=list)
+    readers: dict = dataclasses.field(default_factory=dict)  # the usernames that could read each message
+    public: set = dataclasses.field(default_factory=set)  # the messages in the public channels of the open team
+    dropped: set = dataclasses.field(default_factory=set)  # the direct messages whose author is not in the conversation
+
+    def message(self, user, readers, is_public=False):
+        """The file of a message has its text as its name and contents."""
+        text = f"secret-{len(self.readers)}"
+        self.readers[text] = set(readers)
+        self.public |= {text} if is_public else set()
+        fields = {"attachments": [self.export.file(text, text.encode())]} if self.dice.random() < 0.15 else {}
+        if self.dice.random() < 0.1:
+            fields["props"] = {"from_webhook": "true", "override_username": self.dice.choice(self.users)}
+        return user, text, fields | {"create_at": self.dice.randrange(10**12, 10**12 + 40)}
+
+    def thread(self, add, place, authors, readers, is_public=False):
+        (user, text, fields), *replies = messages = [self.message(author, readers, is_public) for author in authors]
+        add(place, user, text, *replies, **fields)
+        return messages
+
+
+def tell_story(dice):
+    story = Story(dice, users=[*ACTIVE, *DEACTIVATED, "member2", "Member"])
+    export, everybody = story.export, [*story.users, "bot", "unlisted"]
+    channels = {f"{team}/{name}": dice.sample(story.users, dice.randint(2, 7)) for team in TEAMS for name in ("town", "ideas",
+                                                                                                              "pay")}
+    for channel, members in channels.items():
+        team, name = channel.split("/")
+        export.channel(name, team, type="P" if name == "pay" else "O", deleted_at=dice.choice([0, 0, 5]))
+        for _ in range(2):
+            story.thread(export.post, channel, dice.choices(everybody, k=dice.randint(1, 3)), members,
+                         team == "school" and name != "pay")
+    for login in story.users:
+        export.user(login, *(channel for channel, members in channels.items() if login in members), first_name="René",
+                    last_name="Müller", delete_at=5 if login in [*DEACTIVATED, "Member"] else 0,
+                    roles="system_guest" if login == "guest" else "system_user",
+                    email="capital@example.org" if login == "Member" else f"{login}@example.org")
+    export.add("bot", username="bot", owner="member")
+    for login in everybody:
+        for others in [dice.choice(everybody)], ["member2"], dice.sample(everybody, 3):
+            members = dice.sample([login, *others], len(others) + 1)
+            authors = dice.sample([login, dice.choice(members), dice.choice(story.users)], 3)
+            story.dropped |= {text for user, text,
+                              _ in story.thread(export.direct, members, authors, members) if user not in members}
+    export.lines[1:] = dice.sample(export.lines[1:], len(export.lines) - 1)
+    return story
+
+
+def create_accounts(move):
+    """Returns the export's username of the person behind each login, or None for another person."""
+    owners = {}
+    for login, (is_same,
+                changes) in (ACTIVE | DEACTIVATED | {"member2": (True, {}), "bot": (False, {}), "unlisted": (False, {})}).items():
+        if changes is not None:
+            move.account(login, **{"name": "René Müller", "email": f"{login}@example.org"} | changes)
+            owners[login] = login if is_same else None
+    for name in "Town", "Pay":  # Old history must not enter the rooms that exist.
+        assert move.request("namesake", "POST", "/v1/rooms", {"name": name}).status == 201
+    return owners
+
+
+def resolve_collisions(move, owners):
+    """Follows the refusal's advice for an account of another person, and returns the logins that it names."""
+    refused = herald_run(move.home, *move.stop().words())
+    logins = re.findall(r"^herald: line \d+: (\w+),", refused.stderr, re.M)
+    assert refused.returncode == (REFUSED if logins else DONE), refused
+    move.serve()
+    for login in logins:
+        for words in ["user", "modify", login, "--login", f"{login}.other", "--email", ""], ["app", "release", login]:
+            assert herald_run(move.home, *words, "--data", move.data).returncode == DONE
+        move.people[f"{login}.other"] = dataclasses.replace(move[login], login=f"{login}.other")
+        move.account(login, "René Müller", f"{login}@example.org")
+        owners |= {f"{login}.other": None, login: login}
+    return logins
+
+
+def read_everything(move, login, files):
+    """Returns the texts that the user gets from the history, from a search and from downloads."""
+    downloads = [move.request(login, "GET", f"/v1/files/{file}") for file in files]
+    assert {response.status for response in downloads} <= {200, 404}
+    return set(move.texts(login)), set(move.texts(login,
+                                                  "q=secret")), {one.body.decode() for one in downloads if one.status == 200}
+
+
+@pytest.mark.parametrize("repeat", [0, *(pytest.param(number, marks=pytest.mark.long) for number in range(1, 10))])
+def test_no_user_reads_what_the_same_person_could_not_read(start, tmp_path, repeat):
+    story = tell_story(new_dice())
+    move = Move(start, tmp_path, story.export, accounts=False)
+    owners = create_accounts(move)
+    refused = resolve_collisions(move, owners)
+    move.run("--yes", "--open", "school")
+    with contextlib.closing(sqlite3.connect(move.data / "state.db")) as database:
+        files = {uuid.UUID(bytes=file): name for file, name in database.execute("SELECT id, name FROM files")}
+    rooms = [room["uuid"] for room in move.serve().ask("GET", "/v1/rooms?all=true&limit=1000")["rooms"]]
+    assert len(rooms) > 11 and files
+    was_enabled = set(owners) - {"guest", "leaver", "paused", "former", "claimed"}
+    seen = {}
+    for login, person in owners.items():
+        move.change(login, disabled=False)
+        assert login not in was_enabled or move.unread(login) == {}, login
+        own = {text for text, readers in story.readers.items() if person in readers}
+        before = read_everything(move, login, [])
+        assert set.union(*before) <= own, f"{login} reads the messages of others"
+        for room in rooms:
+            move.request(login, "PUT", f"/v1/rooms/{room}/members/{move[login].uuid}")
+        after = read_everything(move, login, files)
+        assert set.union(*after) <= own | story.public, f"{login} can join a room of others"
+        seen[login] = before[0], after, own - story.dropped
+    assert sorted(refused) == ["address", "name", "unverified"]
+    for login, (before, (history, found, downloads), own) in seen.items():
+        assert before == own and history == found == own | story.public, login
+        assert downloads == history & set(files.values()), login
