@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cluster/merge/merge_files.h"
 #include "store/directory/directory.h"
+#include "store/messages/history_import.h"
 #include "store/messages/messages.h"
 
 #include <stdlib.h>
@@ -37,7 +38,8 @@ struct message_merge {
     uint64_t default_age_ms;
     // The search examines windows of IDs, each twice as long as the previous one and just below it.
     uint64_t window_start, window_end;
-    uint64_t common; // ID of the newest message that both databases have; 0 if none was found
+    uint64_t import_end; // Both databases have the rows up to this ID from the same import of a history.
+    uint64_t common;     // ID of the newest message that both databases have; 0 if none was found
     struct message_query query;
     size_t erased; // number of bulk deletions that have been emitted
     struct merged_group *groups;
@@ -91,9 +93,13 @@ static void open_window(struct message_merge *merge, uint64_t end, uint64_t leng
 static int start(struct message_merge *merge, struct err *err) {
     struct history_state state;
     struct room_settings settings;
+    uint64_t import_end;
     if (store_history_state(merge->had, &state, err) != 0 ||
+        store_import_end(merge->had, &import_end, err) < 0 ||
+        store_import_end(merge->has, &merge->import_end, err) < 0 ||
         store_room_settings(merge->has, &settings, err) != 0)
         return -1;
+    if (import_end != merge->import_end) merge->import_end = 0;
     merge->default_age_ms = settings.age_ms;
     open_window(merge, state.last_id, FIRST_WINDOW_US);
     merge->phase = MERGE_SEARCHING;
@@ -108,11 +114,12 @@ static int search(struct merge_step *step) {
             step->rc != 0)
             return -1;
         if (!merge->query.finished && merge->query.position < merge->window_end) return 1;
-        if (merge->common == 0 && merge->window_start > 0)
+        if (merge->common == 0 && merge->window_start > merge->import_end)
             open_window(merge, merge->window_start, 2 * (merge->window_end - merge->window_start));
         else
             merge->phase = MERGE_ERASING;
     }
+    if (merge->common < merge->import_end) merge->common = merge->import_end;
     return 1;
 }
 

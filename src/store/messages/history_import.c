@@ -14,7 +14,7 @@
 
 #define NEWEST_LEVEL UINT8_MAX // A single server needs no agreement of other nodes.
 
-// This cursor records the import. Unlike the imported messages, it outlasts every deletion.
+// This cursor records the import, and its position is store_import_end. Unlike the messages, it outlasts every deletion.
 static const struct uuid import_cursor_id = {{'i', 'm', 'p', 'o', 'r', 't'}};
 
 // --- the transaction -----------------------------------------------------------------------------------------
@@ -38,7 +38,7 @@ int history_import_open(struct history_import *import, const char *directory, in
     import->store = store_open_writer(directory, err);
     if (import->store == NULL || store_begin(import->store, err) != 0) return -1;
     import->revision = import->store->meta.clock;
-    int found = store_send_cursor(import->store, &import_cursor_id, &(struct send_cursor){0}, err);
+    int found = store_import_end(import->store, &(uint64_t){0}, err);
     if (found != 1) return found;
     return err_set(err, ERR_EXISTS,
                    "this database already has an imported history, and a second import would duplicate it: "
@@ -46,8 +46,16 @@ int history_import_open(struct history_import *import, const char *directory, in
 }
 
 int history_import_commit(struct history_import *import, struct err *err) {
-    if (send_cursor_start(import->store, &import_cursor_id, import->last_id, err) != 0) return -1;
+    if (send_cursor_start(import->store, &import_cursor_id, import->store->history.last_id, err) != 0)
+        return -1;
     return store_commit(import->store, err);
+}
+
+int store_import_end(struct store *store, uint64_t *id, struct err *err) {
+    struct send_cursor cursor = {0};
+    int found = store_send_cursor(store, &import_cursor_id, &cursor, err);
+    *id = cursor.position;
+    return found;
 }
 
 void history_import_close(struct history_import *import) {
@@ -111,20 +119,18 @@ static bool stop_at_unread(const struct stored_message *message, void *context) 
 int history_import_mark_read(struct history_import *import, const struct uuid *account,
                              const struct uuid *peer, uint64_t id, struct err *err) {
     struct store *store = import->store;
-    struct read_marker marker = {.account = *account, .room = {.uuid = *peer, .direct = true}};
     struct message_query query = {.kinds = MESSAGE_POSTED, .scan_max = UINT_MAX}; // It skips imported rows.
     struct unread_search search = {account, id};
-    struct room_view view;
-    struct buf value = {0};
-    int found = store_room_view(store, account, &marker.room, &view, err);
+    struct room_user user = {.uuid = *account};
+    struct room_access access;
+    int found = uuid_owner(store, STATEMENT_ACCOUNT_OWNER, account, &user.created, err);
+    if (found == 1) found = room_find(store, &user, &(struct room_ref){*peer, true}, &access, err);
     if (found != 1) return found;
-    if (store_read_marker(store, account, &view, &query.position, err) != 0 ||
-        store_messages_in(store, &view, 1, &query, stop_at_unread, &search, err) < 0)
+    if (store_read_marker(store, account, &access.view, &query.position, err) != 0 ||
+        store_messages_in(store, &access.view, 1, &query, stop_at_unread, &search, err) < 0)
         return -1;
-    marker.id = search.until;
-    if (read_marker_append(&value, &marker) != 0) return err_set(err, ERR_MEMORY, "out of memory");
-    struct change change = {.kind = CHANGE_READ, .value = buf_str(&value)};
-    enum outcome outcome = history_import_apply(import, &change, &(struct answer){0}, err);
-    buf_free(&value);
-    return outcome == OUTCOME_DONE ? 0 : -1;
+    store->history_changed = true;
+    uint64_t serial = ++store->history.markers;
+    return STORE_RUN(store, STATEMENT_MARKER_ADVANCE, err, AS_NATURAL(user.created),
+                     AS_NUMBER(access.view.number), AS_NATURAL(search.until), AS_NATURAL(serial));
 }

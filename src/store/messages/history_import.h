@@ -28,6 +28,10 @@ int history_import_commit(struct history_import *import, struct err *err);
 // Rolls back unless the import is committed, and then removes the files that it has written.
 void history_import_close(struct history_import *import);
 
+// Returns 1 if the database has had an import, 0 if not, or -1. Sets *id to the highest ID at its end, or to 0. That ID comes
+// from the time of the import, so two databases with the same ID share all rows up to it.
+int store_import_end(struct store *store, uint64_t *id, struct err *err);
+
 // Applies a change under the newest rules, and sets its time. FAILED means that the import must end.
 enum outcome history_import_apply(struct history_import *import, struct change *change, struct answer *answer,
                                   struct err *err);
@@ -36,7 +40,7 @@ enum outcome history_import_apply(struct history_import *import, struct change *
 // older than every membership that the import creates, so it is not unread in those rooms.
 enum outcome history_import_message(struct history_import *import, struct change *change,
                                     struct answer *answer, struct err *err);
-// Marks a direct conversation as read up to the message `id`, for `account`. The marker stops before an unread message
-// that was not imported. Returns 0 or -1.
+// Marks a direct conversation as read up to the message `id`, for `account`, which may be disabled. The marker stops before
+// an unread message that was not imported. Returns 0 or -1.
 int history_import_mark_read(struct history_import *import, const struct uuid *account,
                              const struct uuid *peer, uint64_t id, struct err *err);

@@ -8,6 +8,7 @@
 #include "sides.h"
 #include "store/directory/directory.h"
 #include "store/directory/erasure.h"
+#include "store/messages/history_import.h"
 #include "store/messages/messages.h"
 
 #include <inttypes.h>
@@ -415,6 +416,39 @@ static void messages_that_the_cluster_has_expired_do_not_come_back(void **state)
     assert_reads(ANN, TEAM, "recent ");
 }
 
+// Imports one old message into the cluster's database, and returns its ID.
+static uint64_t import_history(void) {
+    struct history_import import;
+    struct answer answer;
+    struct change change = {
+        .kind = CHANGE_IMPORT,
+        .message = {.room.uuid = uuid_of(TEAM), .author = uuid_of(ANN), .sent_us = 1000000},
+        .value = STR("old")};
+    store_close(cluster);
+    assert_int_equal(history_import_open(&import, sides.scratch.directory, now_us += 1500, NULL), 0);
+    assert_int_equal(history_import_message(&import, &change, &answer, NULL), OUTCOME_DONE);
+    assert_int_equal(history_import_commit(&import, NULL), 0);
+    history_import_close(&import);
+    cluster = sides.now = store_open_writer(sides.scratch.directory, NULL);
+    assert_non_null(cluster);
+    return answer.message;
+}
+
+static void an_imported_history_is_shared_and_its_edits_are_merged(void **state) {
+    uint64_t missing;
+    (void)state;
+    apply(cluster, group_change(CHANGE_GROUP_MODIFY, TEAM, ROOM_SETS_MAX_AGE,
+                                (struct room_options){.max_age_ms = 86400000}));
+    uint64_t old = import_history();
+    split();
+    alter(alone, CHANGE_EDIT, old, "edited");
+    post(alone, TEAM, BOB, "new");
+    assert_int_equal(message_merge_count(sides.before, sides.scratch.directory, &missing, NULL), 0);
+    assert_int_equal(missing, 2);
+    merge();
+    assert_reads(ANN, TEAM, "edited new ");
+}
+
 static void an_interrupted_merge_continues_without_duplicates(void **state) {
     struct merger_sum sum;
     struct history_state history;
@@ -537,6 +571,7 @@ int main(void) {
         TEST(members_read_only_what_they_could_read_on_the_side_that_accepted_it),
         TEST(suspensions_on_either_side_hide_no_merged_message),
         TEST(messages_that_the_cluster_has_expired_do_not_come_back),
+        TEST(an_imported_history_is_shared_and_its_edits_are_merged),
         TEST(an_interrupted_merge_continues_without_duplicates),
         TEST(room_options_and_dismissals_are_merged_but_appointments_are_conflicts),
         TEST(users_who_joined_a_room_that_the_other_side_made_private_leave_it_first),
