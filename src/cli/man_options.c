@@ -64,7 +64,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
                        "standard input and standard error are terminals. So do `file purge`, and `group "
                        "options --max-age`, `settings set` and `settings delete` when they lower a retention "
                        "limit. Any answer but y or yes changes nothing, and the exit status is 1. `cluster "
-                       "recover` proceeds only with this option, because changes may be lost.",
+                       "recover` proceeds only with this option, because changes may be lost. Without it, "
+                       "`message import` only prints a preview.",
     [CLI_OPTION_timeout] =
         "After a lost connection, `post -`, `follow` and `chat` retry indefinitely. With --attach, it is the "
         "time without progress after which the upload ends, by default 2m.",

@@ -9,14 +9,14 @@
 #include "store/directory/directory.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 enum mismatch { MATCHES, BAD_LOGIN, BAD_ADDRESS, NO_ACCOUNT, OTHER_LOGIN, OTHER_ADDRESS, OTHER_NAME };
 
 struct comparison {
     const struct author *user;
     enum mismatch result;
-    struct account
-        account; // It has the user's login. For OTHER_LOGIN, it has the user's verified address instead.
+    struct account account; // It has the user's login, or for OTHER_LOGIN the user's verified address.
     bool lacks_address, has_other_name;
 };
 
@@ -81,7 +81,7 @@ static int add_remedy(struct buf *out, const struct comparison *found) {
         return buf_append_text(out, "the username is not a valid login: rename the user, and export again");
     case BAD_ADDRESS:
         return buf_append_text(out, "the user has no valid e-mail address: add one, or give mmetl the option "
-                                    "--default-email-domain, and export again");
+                                    "--default-email-domain users.invalid, and export again");
     case NO_ACCOUNT: return buf_append_text(out, "no account has this login: ") || add_command(out, found);
     case OTHER_LOGIN:
     case OTHER_ADDRESS:
@@ -120,6 +120,33 @@ static int assign(struct author *user, const struct account *account, struct err
     return buf_append_text(&user->login, account->login) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
+static int compare_accounts(const void *left, const void *right) {
+    const struct author *a = *(struct author *const *)left, *b = *(struct author *const *)right;
+    int order = memcmp(&a->uuid, &b->uuid, sizeof a->uuid);
+    return order != 0 ? order : (a->line > b->line) - (a->line < b->line);
+}
+
+// Access check: logins ignore case, so two usernames can match one account. Returns 0 or -1.
+static int refuse_shared_account(struct history_job *job) {
+    struct buf sorted = {0};
+    int rc = 0;
+    if (buf_append_str(&sorted, buf_str(&job->catalog.authors)) != 0)
+        return err_set(&job->err, ERR_MEMORY, "out of memory");
+    struct author **authors = (void *)sorted.data;
+    size_t count = sorted.len / sizeof(struct author *);
+    if (count > 1) qsort((void *)authors, count, sizeof(struct author *), compare_accounts);
+    for (size_t i = 1; i < count && rc == 0; i++) {
+        if (!uuid_equal(&authors[i - 1]->uuid, &authors[i]->uuid)) continue;
+        job->line = authors[i]->line;
+        rc = err_set(&job->err, ERR_INVALID,
+                     "line %" PRIu64
+                     " has a user who matches the same account: rename one of the two, and export again",
+                     authors[i - 1]->line);
+    }
+    buf_free(&sorted);
+    return rc;
+}
+
 int accounts_match(struct history_job *job) {
     struct author *user;
     uint64_t unmatched = 0;
@@ -135,9 +162,9 @@ int accounts_match(struct history_job *job) {
         if (user->has_account || !is_active) continue;
         if (say_mismatch(&found, &job->err) != 0) return -1;
         unmatched++;
-        has_conflict |= found.result == OTHER_ADDRESS || found.result == OTHER_NAME;
+        has_conflict |= found.result >= OTHER_LOGIN;
     }
-    if (unmatched == 0) return 0;
+    if (unmatched == 0) return refuse_shared_account(job);
     say("nothing was imported, because %" PRIu64
         " active %s no account with the same login, verified address "
         "and name; the author of a message cannot be corrected later",
@@ -145,8 +172,9 @@ int accounts_match(struct history_job *job) {
     say("start the server, and run the commands above, or import the users with herald user import "
         "--email-verified yes");
     if (has_conflict)
-        say("if an account belongs to another person, rename it first with herald user modify LOGIN --login "
-            "NEW "
-            "and herald app release LOGIN");
+        say("a command \"for the same person\" gives that account all private messages of the user; if the "
+            "account belongs "
+            "to another person, take the login and the address from it instead: "
+            "herald user modify LOGIN --login NEW --email '' and then herald app release LOGIN");
     return 1;
 }

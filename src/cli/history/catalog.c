@@ -82,6 +82,7 @@ void catalog_fini(struct catalog *catalog) {
         buf_free(&place->title);
         buf_free(&place->topic);
         buf_free(&place->room_name);
+        buf_free(&place->pins);
         free(place);
     }
     for (size_t i = 0; (team = catalog_team_at(catalog, i)) != NULL; i++) free(team);
@@ -320,9 +321,10 @@ static int add_user(struct catalog *catalog, uint64_t line, const struct value *
                 err) != 0 ||
         require(export_time(user, "delete_at", &deleted_ms), "delete_at", err) != 0)
         return -1;
-    if (author->line != 0) return refuse_repeat("user", author->line, err);
+    if (author->line != 0)
+        return refuse_repeat(author->kind == AUTHOR_BOT ? "bot" : "user", author->line, err);
     author->line = line;
-    if (author->kind != AUTHOR_BOT) author->kind = deleted_ms > 0 ? AUTHOR_DEACTIVATED : AUTHOR_ACTIVE;
+    author->kind = deleted_ms > 0 ? AUTHOR_DEACTIVATED : AUTHOR_ACTIVE;
     if (text_append_line(&author->email, value_member_text(user, "email"), DETAIL_MAX) < 0 ||
         text_append_line(&author->name, value_member_text(user, "first_name"), DETAIL_MAX) < 0 ||
         text_append_line(&author->name, value_member_text(user, "last_name"), DETAIL_MAX) < 0)
@@ -333,11 +335,13 @@ static int add_user(struct catalog *catalog, uint64_t line, const struct value *
     return 0;
 }
 
-static int add_bot(struct catalog *catalog, const struct value *bot, struct err *err) {
+static int add_bot(struct catalog *catalog, uint64_t line, const struct value *bot, struct err *err) {
     struct author *author;
     if (require(catalog_author(catalog, value_member_text(bot, "username"), &author, err), "username", err) !=
         0)
         return -1;
+    if (author->line != 0 && author->kind != AUTHOR_BOT) return refuse_repeat("user", author->line, err);
+    author->line = line;
     author->kind = AUTHOR_BOT;
     return 0;
 }
@@ -347,7 +351,7 @@ int catalog_add_line(struct catalog *catalog, uint64_t line, struct str type, co
     struct team *team;
     if (str_equal_text(type, "post") || str_equal_text(type, "direct_post")) return 0;
     if (str_equal_text(type, "user")) return add_user(catalog, line, content, err);
-    if (str_equal_text(type, "bot")) return add_bot(catalog, content, err);
+    if (str_equal_text(type, "bot")) return add_bot(catalog, line, content, err);
     if (str_equal_text(type, "channel")) return add_channel(catalog, line, content, err);
     if (str_equal_text(type, "team"))
         return require(find_team(catalog, value_member_text(content, "name"), &team, err), "name", err);

@@ -45,7 +45,7 @@ enum place_kind {
 struct chat_place {
     uint32_t number; // its position in catalog.places
     enum place_kind kind;
-    struct buf members; // an array of struct place_member
+    struct buf members; // an array of struct place_member; for a conversation, it is sorted by their numbers
     uint64_t line;
     struct team *team; // The next fields describe a channel.
     struct str name;
@@ -53,6 +53,7 @@ struct chat_place {
     bool is_public, is_archived;
     struct uuid room; // The remaining fields describe the result. `room` is nil until it is created.
     struct buf room_name;
+    struct buf pins; // the IDs of the messages to pin, in ascending order
     uint64_t accounts, messages, newest_id;
 };
 

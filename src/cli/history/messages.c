@@ -97,17 +97,24 @@ static int add_reactions(struct writing *writing, uint64_t id) {
     return 0;
 }
 
-// The export does not say who has pinned a message, so a moderator does it, or else any member.
-static int add_pin(struct writing *writing, uint64_t id) {
-    struct change change = {.kind = CHANGE_PIN, .message.id = id};
+// The export does not say who has pinned a message, so a moderator does it, or else any member. The newest messages come
+// first, because a room has a limit.
+static int add_pins(struct history_job *job, const struct chat_place *place) {
+    struct writing writing = {job};
+    const uint64_t *ids = (const void *)place->pins.data;
     const struct place_member *member;
-    for (size_t i = 0; (member = place_member_at(writing->place, i)) != NULL; i++) {
+    struct uuid pinner = {0};
+    for (size_t i = 0; (member = place_member_at(place, i)) != NULL; i++) {
         if (!member->author->is_enabled) continue;
-        change.message.author = member->author->uuid;
+        pinner = member->author->uuid;
         if (member->is_moderator) break;
     }
-    return count(writing, apply(writing, &change), &writing->job->pins, OMITTED_PIN_LIMIT,
-                 OMITTED_PIN_ACCESS);
+    for (size_t i = place->pins.len / sizeof *ids; i-- > 0;) {
+        struct change change = {.kind = CHANGE_PIN, .message = {.id = ids[i], .author = pinner}};
+        if (count(&writing, apply(&writing, &change), &job->pins, OMITTED_PIN_LIMIT, OMITTED_PIN_ACCESS) != 0)
+            return -1;
+    }
+    return 0;
 }
 
 // --- messages ------------------------------------------------------------------------------------------------
@@ -157,7 +164,9 @@ static int write_post(struct history_job *job, const struct post *post, uint64_t
     job->messages++;
     job->files += post->file_count;
     for (size_t i = 0; i < post->file_count; i++) job->file_bytes += post_files(post)[i].entry.size;
-    return add_reactions(&writing, id) != 0 || (post->is_pinned && add_pin(&writing, id) != 0) ? -1 : 0;
+    if (post->is_pinned && buf_append(&place->pins, &id, sizeof id) != 0)
+        return err_set(&job->err, ERR_MEMORY, "out of memory");
+    return add_reactions(&writing, id);
 }
 
 int messages_write(struct history_job *job, uint32_t threads) {
@@ -171,5 +180,8 @@ int messages_write(struct history_job *job, uint32_t threads) {
             rc = -1;
     }
     free(roots);
+    const struct chat_place *place;
+    for (size_t i = 0; rc == 0 && (place = catalog_place_at(&job->catalog, i)) != NULL; i++)
+        rc = add_pins(job, place);
     return rc;
 }

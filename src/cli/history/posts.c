@@ -6,6 +6,7 @@
 #include "wire/message_change.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 // The conversion of one post or reply.
 struct draft {
@@ -50,11 +51,16 @@ size_t post_size(const struct post *post) {
 
 // --- the author and the time ---------------------------------------------------------------------------------
 
-static bool is_member(const struct chat_place *place, const struct author *author) {
-    const struct place_member *member;
-    for (size_t i = 0; (member = place_member_at(place, i)) != NULL; i++)
-        if (member->author == author) return true;
-    return false;
+static int compare_member(const void *author, const void *member) {
+    uint32_t a = ((const struct author *)author)->number,
+             b = ((const struct place_member *)member)->author->number;
+    return (a > b) - (a < b);
+}
+
+static bool is_member(const struct chat_place *conversation, const struct author *author) {
+    const size_t size = sizeof(struct place_member);
+    return bsearch(author, conversation->members.data, conversation->members.len / size, size,
+                   compare_member) != NULL;
 }
 
 static bool is_from_webhook(const struct value *props) {
@@ -101,17 +107,25 @@ static int add_paragraph(struct buf *text, struct str paragraph) {
     return buf_append(text, "\n", text->len > 0) || text_append_message(text, paragraph);
 }
 
-// Integrations post cards, which Mattermost also calls attachments. `fallback` is the text of a whole card.
+// Integrations post cards, which Mattermost also calls attachments. `fallback` is often only a placeholder.
+static int add_card(struct buf *text, const struct value *card) {
+    struct value_walk fields = value_walk(value_member(card, "fields"));
+    size_t before = text->len;
+    int status = add_paragraph(text, value_member_text(card, "pretext")) ||
+                 add_paragraph(text, value_member_text(card, "title")) ||
+                 add_paragraph(text, value_member_text(card, "text"));
+    for (const struct value *field; status == 0 && (field = value_next(&fields)) != NULL;)
+        status = add_paragraph(text, value_member_text(field, "title")) ||
+                 add_paragraph(text, value_member_text(field, "value"));
+    return status != 0 || text->len > before ? status
+                                             : add_paragraph(text, value_member_text(card, "fallback"));
+}
+
 static int write_text(struct buf *text, const struct value *post) {
     struct value_walk cards = value_walk(value_member(value_member(post, "props"), "attachments"));
     int status = add_paragraph(text, value_member_text(post, "message"));
-    for (const struct value *card; status == 0 && (card = value_next(&cards)) != NULL;) {
-        struct str fallback = value_member_text(card, "fallback");
-        status = fallback.len > 0 ? add_paragraph(text, fallback)
-                                  : add_paragraph(text, value_member_text(card, "pretext")) ||
-                                        add_paragraph(text, value_member_text(card, "title")) ||
-                                        add_paragraph(text, value_member_text(card, "text"));
-    }
+    for (const struct value *card; status == 0 && (card = value_next(&cards)) != NULL;)
+        status = add_card(text, card);
     return status;
 }
 

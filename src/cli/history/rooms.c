@@ -118,7 +118,8 @@ static int add_member(struct history_job *job, struct chat_place *place, const s
     return err_set(
         &job->err, ERR_LIMIT,
         "%.*s would be a member of more than 1,000 rooms and group conversations: remove the user from "
-        "some channels, or export without archived channels",
+        "some channels, export without archived channels, or set herald.history.age to leave out old "
+        "conversations",
         (int)user->login.len, user->login.data);
 }
 

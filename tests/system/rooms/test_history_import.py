@@ -153,7 +153,8 @@ def test_the_report_counts_files_reactions_pins_and_members_that_are_left_out(st
     message, = move.serve().messages("bob")
     assert message["activity"]["object"]["content"] == "[file big.iso]\n[file passwd]\n[file 20.txt]"
     assert len(message["files"]) == 20
-    assert move.texts("ann", to("@Pay")).count("same") == 101
+    same = move.messages("ann", to("@Pay") + "&q=same")
+    assert [one.get("pinned", False) for one in same] == [False] + [True] * 100
 
 
 def test_rooms_get_free_names_that_fit(start, tmp_path):
@@ -175,7 +176,8 @@ def test_rooms_get_free_names_that_fit(start, tmp_path):
 def test_bots_webhooks_and_leavers_get_names_that_no_account_has(start, tmp_path):
     export = team().add("bot", username="ci")
     hook = {"from_webhook": "true", "override_username": "bob",
-            "attachments": [{"fallback": "Build :x:"}, {"title": "Log", "text": "ok"}]}
+            "attachments": [{"fallback": "Build :x:"}, {"fallback": "[no preview]", "title": "Log", "text": "ok"},
+                            {"fields": [{"title": "Branch", "value": "main"}]}]}
     export.post("town", "ci", "built").post("town", "ann", "", props=hook).post("town", "ann", "ping",
                                                                                 props={"from_webhook": "true"})
     export.direct(["ann", "bob"], "ann", "", props=hook).direct(["gone", "bob"], "gone", "farewell")
@@ -187,7 +189,8 @@ def test_bots_webhooks_and_leavers_get_names_that_no_account_has(start, tmp_path
     assert sorted(authors) == ["bob (imported)", "ci (imported)", "gone (imported)", "webhook (imported)"]
     assert (by_webhook["with"], by_webhook["activity"]["actor"]["name"]) == ("ann", "bob (imported)")
     purge = herald_run(tmp_path, "message", "purge", "--by", authors["ci (imported)"], "--data", move.data)
-    assert purge.returncode == DONE and move.texts("bob") == ["Build ❌\nLog\nok", "ping", "Build ❌\nLog\nok", "farewell"]
+    cards = "Build ❌\nLog\nok\nBranch\nmain"
+    assert purge.returncode == DONE and move.texts("bob") == [cards, "ping", cards, "farewell"]
 
 
 def test_a_used_server_keeps_its_unread_messages_and_its_deletions(start, tmp_path):

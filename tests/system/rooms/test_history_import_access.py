@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import re
+import shlex
 import sqlite3
 import uuid
 
@@ -103,9 +104,11 @@ def resolve_collisions(move, owners):
     refused = herald_run(move.home, *move.stop().words())
     logins = re.findall(r"^herald: line \d+: (\w+),", refused.stderr, re.M)
     assert refused.returncode == (REFUSED if logins else DONE), refused
+    advice = re.search(r"belongs to another person.*: herald (.*) and then herald (.*)", refused.stderr)
     move.serve()
     for login in logins:
-        for words in ["user", "modify", login, "--login", f"{login}.other", "--email", ""], ["app", "release", login]:
+        for command in advice.groups():
+            words = shlex.split(command.replace("LOGIN", login).replace("NEW", f"{login}.other"))
             assert herald_run(move.home, *words, "--data", move.data).returncode == DONE
         move.people[f"{login}.other"] = dataclasses.replace(move[login], login=f"{login}.other")
         move.account(login, "René Müller", f"{login}@example.org")
@@ -132,11 +135,10 @@ def test_no_user_reads_what_the_same_person_could_not_read(start, tmp_path, repe
         files = {uuid.UUID(bytes=file): name for file, name in database.execute("SELECT id, name FROM files")}
     rooms = [room["uuid"] for room in move.serve().ask("GET", "/v1/rooms?all=true&limit=1000")["rooms"]]
     assert len(rooms) > 11 and files
-    was_enabled = set(owners) - {"guest", "leaver", "paused", "former", "claimed"}
     seen = {}
     for login, person in owners.items():
         move.change(login, disabled=False)
-        assert login not in was_enabled or move.unread(login) == {}, login
+        assert move.unread(login) == {}, login
         own = {text for text, readers in story.readers.items() if person in readers}
         before = read_everything(move, login, [])
         assert set.union(*before) <= own, f"{login} reads the messages of others"

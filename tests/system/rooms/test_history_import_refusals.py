@@ -107,6 +107,7 @@ def test_a_bad_line_is_refused_with_its_number(move):
     for line, cause in [(b'{"type":"post",', "JSON parse error"), (b'{"type":"post","post":"\xff"}', "JSON parse error"),
                         (b" " * (64 * MIB) + b"{}\n", "the line is longer than 64 MiB"),
                         (b'{"type":"user","user":{"username":"ann"}}', "line 3 has a user with the same name"),
+                        (b'{"type":"bot","bot":{"username":"ann"}}', "line 3 has a user with the same name"),
                         (b'{"type":"channel","channel":{"team":"acme","name":"town"}}',
                          "line 2 has a channel with the same name"),
                         (b'{"type":"user","user":{"username":"bob","delete_at":true}}',
@@ -143,7 +144,7 @@ def test_active_users_without_an_account_are_listed_with_commands_that_work(move
     move.account("unverified", "", "unverified@example.org", verified=False)
     move.account("r.lee", "Renamed Lee", "renamed@example.org")
     error = move.refuses()
-    assert "6 active users have no account" in error and "belongs to another person, rename it" in error
+    assert "6 active users have no account" in error and "belongs to another person" in error
     assert 'line 8: moved, "Moved Lee": the account moved is "Moved Lee" with the address old@example.org; for the same' in error
     move.serve()
     for command in re.findall(r"^herald: line .*: herald (.*)$", error, re.M):
@@ -152,7 +153,18 @@ def test_active_users_without_an_account_are_listed_with_commands_that_work(move
     move.run()
     move.export.user("two words").user("mailless", email="").user("left", email="", delete_at=5)
     error = move.refuses()
-    assert "not a valid login" in error and "--default-email-domain" in error and "2 active users" in error
+    assert "not a valid login" in error and "--default-email-domain users.invalid" in error and "2 active users" in error
+
+
+def test_an_account_that_only_has_the_address_gets_the_advice_for_another_person(move):
+    move.export.user("new")
+    move.account("old", "", "new@example.org")
+    assert "belongs to another person" in move.refuses()
+
+
+def test_two_spellings_of_a_login_cannot_share_an_account(move):
+    move.export.user("ANN", email="ann@example.org").direct(["ANN"], "ANN", "a note")
+    assert "line 6: line 3 has a user who matches the same account" in move.refuses()
 
 
 # --- limits ----------------------------------------------------------------------------------------------------------------
