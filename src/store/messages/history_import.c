@@ -36,7 +36,11 @@ int history_import_open(struct history_import *import, const char *directory, in
     *import = (struct history_import){.directory = -1, .now_us = now_us};
     if (lock_directory(import, directory, err) != 0) return -1;
     import->store = store_open_writer(directory, err);
-    if (import->store == NULL || store_begin(import->store, err) != 0) return -1;
+    // Once one statement's journal has spilled to a temporary file, SQLite would write the journals of all later
+    // statements of the transaction there too. A journal holds only the pages that its statement changes.
+    if (import->store == NULL || store_exec(import->store, "PRAGMA temp_store = MEMORY", err) != 0 ||
+        store_begin(import->store, err) != 0)
+        return -1;
     import->revision = import->store->meta.clock;
     int found = store_import_end(import->store, &(uint64_t){0}, err);
     if (found != 1) return found;
