@@ -261,7 +261,8 @@ struct line_plan line_plan(const struct list_record *record, const struct line_a
                                               : plan_without_update(record, account, address_taken, options);
     plan = line_gate(&plan, &user, account, options);
     if (account == NULL || !options->update) return plan;
-    if (plan.refusal == LINE_UNCLEAR_OWNER && disables(record) && may_change(account, options))
+    if ((plan.refusal == LINE_UNCLEAR_OWNER || plan.action == LINE_SKIP) && disables(record) &&
+        may_change(account, options))
         plan = plan_only_disabling(record, account);
     else if (options->reassign && line_enables(&plan, &user, account))
         plan = plan_successor(record, account, address_taken, options);

@@ -111,6 +111,12 @@ def test_a_leaver_with_a_new_name_address_and_group_is_disabled(site):
     assert (site.user(login)["name"], site.user(login)["disabled"], site.user(login).get("groups")) == ("Jana Meier", True, None)
 
 
+def test_the_line_of_another_products_bot_disables_its_account_even_with_reassign(site):
+    login = site.add(name="Alerts", bot=True)
+    site.report(f"login,name,status,suspended\n{login},Reminders,Bot,yes\n", "reassign")
+    assert (site.user(login)["name"], site.user(login).get("disabled")) == ("Alerts", True)
+
+
 def test_a_json_field_of_the_wrong_type_does_not_keep_a_leaver_enabled(site):
     login = site.add()
     line = json.dumps({"login": login, "email_verified": [], "email": address(), "disabled": True})
