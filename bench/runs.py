@@ -17,6 +17,7 @@ import tempfile
 from backup import backup
 from cluster import cluster, replicas
 from files import file_runs
+from history_import import import_runs
 from identity import identity, site_file, user_list
 from ldap_searches import ldap_runs
 from organization import organization_runs
@@ -128,7 +129,7 @@ def main():
     pages = {"backup": backup, "cluster": cluster, "fanout": fanout, "files": file_runs,
              "forward": forward_auth, "identity": identity, "replicas": replicas, "reconnect": reconnect, "rooms": stored_rooms,
              "signin": sign_in, "organization": organization_runs, "push": push_fanout, "web": visits, "year": year_runs,
-             "ldap": ldap_runs, "users": user_list, "apply": site_file}
+             "ldap": ldap_runs, "users": user_list, "apply": site_file, "import": import_runs}
     if words and words[0] in pages:
         return pages[words[0]].main(words[1:])
     cut = words.index("--") if "--" in words else len(words)
