@@ -43,9 +43,9 @@ class Received:
 
 
 class MailServer:
-    def __init__(self, folder, tls="starttls", names="DNS:localhost,IP:127.0.0.1"):
+    def __init__(self, folder, tls="starttls", names="DNS:localhost,IP:127.0.0.1", host="127.0.0.1"):
         """`tls` is "starttls", "implicit" or None."""
-        self.tls, self.port, self.password = tls, reserve_port(), new_secret()
+        self.tls, self.host, self.port, self.password = tls, host, reserve_port(), new_secret()
         self.certificate, key = make_certificate(folder, "smtp", names, days=365)  # Tests advance the clock.
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.context.load_cert_chain(self.certificate, key)
@@ -72,7 +72,7 @@ class MailServer:
     def start(self):
         starttls = self.tls == "starttls"
         self._controller = Controller(
-            self, hostname="127.0.0.1", port=self.port, server_hostname="mail.example.org", ready_timeout=30,
+            self, hostname=self.host, port=self.port, server_hostname="mail.example.org", ready_timeout=30,
             ssl_context=self.context if self.tls == "implicit" else None, tls_context=self.context if starttls else None,
             require_starttls=starttls, auth_required=starttls, auth_require_tls=starttls, authenticator=self._authenticate)
         self._controller.start()

@@ -47,8 +47,9 @@ class Receiver:
     """
 
     def __init__(self, status: Reply = 204, tls: pathlib.Path | None = None,
-                 tls_version: ssl.TLSVersion = ssl.TLSVersion.TLSv1_2, names: str = "IP:127.0.0.1") -> None:
-        self.status = status
+                 tls_version: ssl.TLSVersion = ssl.TLSVersion.TLSv1_2, names: str = "IP:127.0.0.1",
+                 host: str = "127.0.0.1") -> None:
+        self.status, self.host = status, host
         self.replies: list[Reply] = []
         self.decide: Callable[[Request], Reply | None] = lambda request: None
         self.requests: list[Request] = []
@@ -63,7 +64,7 @@ class Receiver:
             self.context.load_cert_chain(self.certificate, key)
         self._server = _Server(self)
         self.port = self._server.server_address[1]
-        self.origin = f"{'http' if tls is None else 'https'}://127.0.0.1:{self.port}"
+        self.origin = f"{'http' if tls is None else 'https'}://{host}:{self.port}"
         threading.Thread(target=self._server.serve_forever, args=(0.02,), daemon=True).start()
 
     def __enter__(self) -> Receiver:
@@ -103,7 +104,7 @@ class _Server(http.server.ThreadingHTTPServer):
     request_queue_size = 256
 
     def __init__(self, receiver: Receiver) -> None:
-        super().__init__(("127.0.0.1", 0), _Handler)
+        super().__init__((receiver.host, 0), _Handler)
         self.receiver = receiver
 
     def finish_request(self, request: Any, client_address: Any) -> None:
