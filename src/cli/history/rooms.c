@@ -3,14 +3,16 @@
 
 #include "base/glyph.h"
 #include "store/messages/user_rooms.h"
+#include "wire/preference_change.h"
 #include "wire/user_room_change.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
 #define NAME_CHARS (LOGIN_MAX_CHARS - 1) // The "@" counts too.
-#define SMALL_TRIES                                                                                          \
-    100 // After this number, one counter serves all names, so that many equal names stay cheap.
+// After this number, one counter serves all names, so that many equal names stay cheap.
+#define SMALL_TRIES 100
 
 static enum outcome apply(struct history_job *job, enum change_kind kind, const struct chat_place *place,
                           const struct uuid *member, const struct user_room_change *fields) {
@@ -123,9 +125,23 @@ static int add_member(struct history_job *job, struct chat_place *place, const s
         (int)user->login.len, user->login.data);
 }
 
+// As in a conversation that the chat creates, every message notifies the members.
+static int notify_of_all(struct history_job *job, const struct chat_place *place) {
+    char bytes[NOTIFY_CHOICE_SIZE];
+    struct change change = {.kind = CHANGE_ROOM_NOTIFY_PUT,
+                            .machine = true,
+                            .uuid = place->room,
+                            .value =
+                                notify_choice_encode(&(struct notify_choice){.level = NOTIFY_ALL}, bytes)};
+    enum outcome outcome = history_import_apply(&job->database, &change, &(struct answer){0}, &job->err);
+    assert(outcome == OUTCOME_DONE || outcome == OUTCOME_FAILED);
+    return outcome == OUTCOME_DONE ? 0 : -1;
+}
+
 int rooms_create(struct history_job *job, struct chat_place *place) {
     const struct place_member *member;
-    if (add_room(job, place) != 0) return -1;
+    if (add_room(job, place) != 0 || (place->kind == PLACE_GROUP && notify_of_all(job, place) != 0))
+        return -1;
     for (size_t i = 0; (member = place_member_at(place, i)) != NULL; i++)
         if (add_member(job, place, member) != 0) return -1;
     return 0;

@@ -79,7 +79,9 @@ def test_rooms_threads_reactions_pins_and_files_arrive_as_the_preview_says(start
     assert move.texts("cy", "q=buro") == ["first"] and move.texts("ann", "with=bob") == ["psst", "yes?"]
     assert [(room["topic"], room["moderator"]) for room in (room_of(move, "ann", "@Town"), room_of(move, "ann", "@Pay"))] == \
         [("Hello all", True), ("Salaries", False)]
-    assert re.fullmatch(r"@room-\d{6}", move.messages("bob", "q=lunch")[0]["to"])
+    group = move.messages("bob", "q=lunch")[0]["to"]
+    assert re.fullmatch(r"@room-\d{6}", group) and room_of(move, "bob", group)["notify_default"] == "all"
+    assert "notify_default" not in room_of(move, "bob", "@Town")
     assert [move.unread(login) for login in ("ann", "bob", "cy")] == [{}, {}, {}]
 
     move.publish("bob", f"{to('@Town')}&thread={root['id']}", "again")
