@@ -102,7 +102,12 @@ static void refuse(struct import *import, struct slot *slot, const struct line_a
     const char *remedy = line_remedy(plan, &user, account, &import->words);
     struct str login = user.login;
     struct err err;
-    if (plan->refusal == LINE_OTHER_NAME) {
+    if (plan->refusal == LINE_OTHER_NAME && import->reader.is_bulk_export) {
+        // An update would also give the addresses of other users, and with them their messages, to existing accounts.
+        err_set(&err, ERR_EXISTS, "%s; the preview of herald message import says what to do for %.*s",
+                plan->why, (int)login.len, login.ptr);
+        work_refuse(import, slot, err.text);
+    } else if (plan->refusal == LINE_OTHER_NAME) {
         err_set(&err, ERR_EXISTS, "%s; if %.*s is the same person, add --update", plan->why, (int)login.len,
                 login.ptr);
         work_refuse(import, slot, err.text);

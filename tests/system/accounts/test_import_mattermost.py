@@ -65,6 +65,15 @@ def test_a_piped_export_creates_members_with_passwords_and_disables_guests_and_l
     assert command.signs_in(busy, passwords[busy])
 
 
+def test_a_taken_login_does_not_lead_to_an_update_of_all_users(command):
+    """An update would give a nameless user's verified address, and with it the history, to the login's owner."""
+    login = new_name()
+    assert command.command("-", "--format", "csv", input=f"login,name\n{login},Another Person\n").returncode == DONE
+    done = command.command("-", "--format", "jsonl", input=export(VERSION, user(login)))
+    assert done.returncode == REFUSED and "preview of herald message import" in done.stderr, done.stderr
+    assert "--update" not in done.stderr
+
+
 @pytest.mark.parametrize("version", [[VERSION], [{"type": "version", "version": 1}]], ids=["mattermost", "mmetl"])
 def test_users_may_come_before_and_after_long_posts(importer, version):
     first, busy, last, bot = logins = [new_name() for _ in range(4)]
