@@ -16,7 +16,9 @@
 
 void workbook_damaged(struct workbook *book) {
     if (!book->err.code)
-        err_set(&book->err, ERR_INVALID, "the file is damaged or is not an xlsx or ods spreadsheet" WAY_OUT);
+        err_set(&book->err, ERR_INVALID,
+                "the file is damaged or is not an xlsx or ods spreadsheet" WAY_OUT
+                ", or unzip an archive that contains the list");
 }
 
 static void too_large(struct workbook *book, const char *what, unsigned limit) {

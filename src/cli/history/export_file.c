@@ -135,6 +135,9 @@ int export_next(struct export_file *export, struct str *type, const struct value
     while ((more = read_line(export, &line, err)) == 1) {
         if (is_blank(line)) continue;
         const struct value *object = value_read(export->parser, line, err);
+        if (object == NULL && !text_is_utf8(line))
+            return err_set(err, ERR_INVALID,
+                           "the line is not UTF-8: use the original export, or save the file as UTF-8");
         if (object == NULL) return -1;
         *type = value_member_text(object, "type");
         *content = str_copy(*type, field, sizeof field) ? value_member(object, field) : NULL;

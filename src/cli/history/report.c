@@ -148,9 +148,9 @@ static void print_totals(struct report *report) {
     add_text(report,
              "Imported messages and files age from the import, and not from their dates. A message that "
              "precedes one in Herald has the age of that message.\n");
-    if (job->settings.age_ms == 0)
+    if (job->is_preview && job->settings.age_ms == 0)
         add_text(report, "To leave old messages out, set herald.history.age before the import.\n");
-    if (closed > 0) {
+    if (job->is_preview && closed > 0) {
         add_count(report, "Warning: a private room can never become open, and that affects ", closed,
                   "public channel");
         add_text(report, ". --open TEAM lets every user join the public channels of a team.\n");

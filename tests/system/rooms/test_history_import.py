@@ -60,12 +60,12 @@ def test_rooms_threads_reactions_pins_and_files_arrive_as_the_preview_says(start
     preview = move.run().stdout
     assert digest(move.data) == before and leftovers(move.data) == []
     report = move.run("--yes").stdout
-    assert preview.replace("Would import",
-                           "Imported") == report + "This was a preview, and nothing has changed. To import, add --yes.\n"
+    result, _, advice = preview.replace("Would import", "Imported").partition("To leave old messages out")
+    assert result == report and advice.endswith("This was a preview, and nothing has changed. To import, add --yes.\n")
     assert "Imported 8 messages in 2 rooms, 2 direct conversations and 1 group conversation, " \
         "with 4 reactions, 1 pin and 3 files" in report
     assert re.search(r"acme/town +@Town +private +3 +3\n +acme/pay +@Pay +private +1 +1\n", report) and "Left out" not in report
-    assert "age from the import" in report and "can never become open, and that affects 1 public channel." in report
+    assert "age from the import" in report and "can never become open, and that affects 1 public channel." in advice
 
     root, first, second = move.serve().messages("cy", to("@Town"))
     assert (root["at"], root["edited_at"], root["author"], root["pinned"]) == (START_MS + 1000, START_MS + 5000,
@@ -122,11 +122,11 @@ def test_the_report_counts_every_message_that_is_left_out(start, tmp_path):
     export.post("town", "ann", "root", ("bob", "early", {"create_at": 5}), flagged_by=["bob"])
     move = Move(start, tmp_path, export)
     move.set("herald.history.age", "30d")
+    assert "before the import" not in move.run().stdout
     report = move.run("--yes").stdout
     only(omissions(report), record_an_event=1, does_not_list=3, future=1, above_1_MiB=1, without_text=1, history_age=1,
          valid_author=3,
          not_in_the_conversation=1, have_no_account=1, saved=1, custom_emoji=1, other_types=2)
-    assert "before the import" not in report
     welcome, hi, recent, root, early = move.serve().messages("ann")
     assert move.texts("ann") == ["welcome", "hi", "recent", "root", "early"]
     assert [one.get("thread") for one in (welcome, hi, recent, root, early)] == [None, welcome["id"], None, None, root["id"]]

@@ -104,7 +104,7 @@ def test_a_file_that_is_no_export_is_refused(move, tmp_path):
 
 
 def test_a_bad_line_is_refused_with_its_number(move):
-    for line, cause in [(b'{"type":"post",', "JSON parse error"), (b'{"type":"post","post":"\xff"}', "JSON parse error"),
+    for line, cause in [(b'{"type":"post",', "JSON parse error"), (b'{"type":"post","post":"\xff"}', "the line is not UTF-8"),
                         (b" " * (64 * MIB) + b"{}\n", "the line is longer than 64 MiB"),
                         (b'{"type":"user","user":{"username":"ann"}}', "line 3 has a user with the same name"),
                         (b'{"type":"bot","bot":{"username":"ann"}}', "line 3 has a user with the same name"),

@@ -169,7 +169,7 @@ static void an_encoding_that_nobody_knows_is_said(void **state) {
 static void what_is_no_text_is_named(void **state) {
     (void)state;
     CSV("PK\x03\x04rest", "failed: the file is damaged or is not an xlsx or ods spreadsheet; save the sheet "
-                          "as CSV and import that file\n");
+                          "as CSV and import that file, or unzip an archive that contains the list\n");
     JSONL("\x1f\x8b\x08rest", "failed: the file is compressed; run gunzip on it first\n");
 }
 
