@@ -173,8 +173,8 @@ int accounts_match(struct history_job *job) {
         "--email-verified yes");
     if (has_conflict)
         say("a command \"for the same person\" gives that account all private messages of the user; if the "
-            "account belongs "
-            "to another person, take the login and the address from it instead: "
+            "account belongs to another person, take the login and the address from it instead, where LOGIN "
+            "is that account's login and NEW is a free one: "
             "herald user modify LOGIN --login NEW --email '' and then herald app release LOGIN");
     return 1;
 }
