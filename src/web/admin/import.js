@@ -349,9 +349,9 @@ export const open = (root, page) => {
       ? `Import ${people(seen.made)}${seen.updated ? ` and update ${seen.updated.toLocaleString()}` : ""}`
       : seen.updated
         ? `Update ${people(seen.updated)}`
-        : disabled.length
-          ? `Disable ${people(disabled.length)}`
-          : `Add ${people(seen.joined)} to groups`;
+        : seen.joined
+          ? `Add ${people(seen.joined)} to groups${disabled.length ? ` and disable ${disabled.length.toLocaleString()}` : ""}`
+          : `Disable ${people(disabled.length)}`;
     if (!update.input.checked && (seen.present || seen.lines.some(({ code }) => code === "login_taken"))) {
       what.append(make("p", "soft", "To change users who already exist, select “Update existing users” above."));
     }

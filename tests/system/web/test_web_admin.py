@@ -111,6 +111,9 @@ def test_the_import_shows_rare_moves_and_disables_the_user_of_a_refused_line(dri
     window.click("[name=update]")
     for text in "with a rare change of groups", "ls 12c to 5b":
         window.reads(text)
+    (tmp_path / "both.csv").write_text("login,email,status,groups\nlea,no address,inactive,\nls,,,12c;choir\n")
+    window.type("[type=file]:not([hidden])", str(tmp_path / "both.csv"))
+    window.reads("Add 1 user to groups and disable 1")
     (tmp_path / "left.csv").write_text("login,email,status\nlea,no address,inactive\n")
     window.type("[type=file]:not([hidden])", str(tmp_path / "left.csv"))
     window.press("Disable 1 user")
