@@ -249,7 +249,7 @@ paths:
         - name: moves
           in: query
           schema: {type: boolean, default: false}
-          description: "In the preview of an update, add a note with the code `rare_move` for each user whose move between groups at most three users make."
+          description: "In the preview of an update, add a note with the code `rare_move` for each user whose move between groups is rare. The manual defines that in `docs/admin/importing.md`."
         - name: after
           in: query
           schema: {type: string}

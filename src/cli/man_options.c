@@ -92,14 +92,16 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
                                  "file, these are created unless they already exist.",
     [CLI_OPTION_dry_run] =
         "An import prints the users that would be created or changed and the number that would be skipped. "
-        "An update ends with its moves between groups on standard error, and names the users of each move "
-        "that at most three make.",
+        "An update ends with its moves between groups on standard error, and names the users of each rare "
+        "move.",
     [CLI_OPTION_update] =
         "This needs an admin. Passwords do not change, and an empty cell changes nothing. A new full name "
         "clears the old first and last name, but one of these alone never replaces a full name. A disabled "
         "user is "
         "enabled only if the file says so explicitly. A line that disables a user does so even if it is "
-        "refused. A user in the file is removed from the groups that the "
+        "refused, unless it is unreadable, has another UUID, or another line with its login takes "
+        "precedence. A user in "
+        "the file is removed from the groups that the "
         "file lists only for other users. Groups that the file does not mention are not changed. An exported "
         "line creates no account, and enables one only with --enable-listed.",
     [CLI_OPTION_enable_listed] = "Users whom the file marks as disabled or as guests stay disabled.",

@@ -46,7 +46,7 @@ const struct openapi_parameter core_parameters[] = {
      "Include `trouble_code`, and `code` in the rejected lines and notes that have a code."},
     {"moves", "query", "{type: boolean, default: false}",
      "In the preview of an update, add a note with the code `rare_move` for each user whose move between "
-     "groups at most three users make."},
+     "groups is rare. The manual defines that in `docs/admin/importing.md`."},
     {"verified", "query", "{type: boolean, default: false}",
      "Mark the e-mail addresses as verified, unless the file says otherwise or another user has "
      "already verified them."},

@@ -1,7 +1,6 @@
 // Judges the finished plan for one account. See line_gate.h.
 #include "lists/line_gate.h"
 
-#include "base/scan.h"
 #include "lists/same_name.h"
 #include "wire/change.h"
 
@@ -87,20 +86,8 @@ bool line_is_other_address(struct str address, const struct line_account *accoun
     return address.len > 0 && !line_is_same_address(address, account->email);
 }
 
-static bool is_part_of_name(struct str part, const struct line_account *account) {
-    const struct str name = account->name;
-    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++)
-        if (user_attributes[each].part_of_name && same_name(part, account->attributes[each])) return true;
-    for (size_t at = 0; at < name.len; at++)
-        if (name.ptr[at] == ' ' &&
-            (same_name(part, (struct str){name.ptr, at}) || same_name(part, str_skip(name, at + 1))))
-            return true;
-    return false;
-}
-
-bool line_has_other_name(const struct line_user *user, const struct line_account *account) {
-    return user->name.len > 0 && !same_name(user->name, account->name) &&
-           !(user->one_part && is_part_of_name(user->name, account));
+bool line_is_other_name(struct str name, const struct line_account *account) {
+    return name.len > 0 && !same_name(name, account->name);
 }
 
 // Until the server has disabled an expired account, a later date alone lets its user return.
@@ -132,9 +119,7 @@ static unsigned find_unmet(const struct line_plan *plan, const struct line_user 
                      flag_if(exported && !options->enable_listed, CONSENT) |
                      flag_if(user->declared_verified, NOT_DECLARED);
     if (account == NULL) return unmet;
-    // Siblings share a last name, so one part identifies only a user whose name has no other.
-    bool has_names = options->name_checked || (user->name.len > 0 && account->name.len > 0 &&
-                                               (!user->one_part || same_name(user->name, account->name)));
+    bool has_names = options->name_checked || (user->name.len > 0 && account->name.len > 0);
     bool has_left = account->disabled || account->expired;
     // A leaver's first address counts too, because its holder could reset the password.
     bool replaces_address = plan->changes_address && (account->email.len > 0 || has_left);

@@ -16,7 +16,7 @@ bool line_enables(const struct line_plan *plan, const struct line_user *user,
                   const struct line_account *account);
 
 // These return true for a name or an address that is not empty, and is more than another spelling of the account's.
-// One part of a name is compared with the parts of the account's name.
-bool line_has_other_name(const struct line_user *user, const struct line_account *account);
+// Siblings share a last name, so one part of the account's name is another name.
+bool line_is_other_name(struct str name, const struct line_account *account);
 bool line_is_other_address(struct str address, const struct line_account *account);
 bool line_is_same_address(struct str one, struct str other); // Returns false if either is invalid.

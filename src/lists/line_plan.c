@@ -1,6 +1,7 @@
 // The rules of an import. See line_plan.h.
 #include "lists/line_plan.h"
 
+#include "base/scan.h"
 #include "lists/line_gate.h"
 #include "lists/same_name.h"
 #include "wire/change.h"
@@ -15,7 +16,6 @@ struct line_user line_user_of(const struct list_record *record) {
     struct line_user user = {.login = buf_str(&record->login),
                              .name = buf_str(&record->name),
                              .email = buf_str(&record->email),
-                             .name_parts = str_of(record->one_part ? record->attributes : ""),
                              .moved = line_is_moved(record),
                              .bot = line_is_bot(record),
                              .exported = record->exported,
@@ -27,8 +27,15 @@ struct line_user line_user_of(const struct list_record *record) {
 }
 
 static bool renames(const struct list_record *record, const struct line_account *account) {
-    return line_has_other_name(
-        &(struct line_user){.name = buf_str(&record->name), .one_part = record->one_part}, account);
+    return line_is_other_name(buf_str(&record->name), account);
+}
+
+static bool is_part_of_name(struct str part, struct str name) {
+    for (size_t at = 0; at < name.len; at++)
+        if (name.ptr[at] == ' ' &&
+            (same_name(part, (struct str){name.ptr, at}) || same_name(part, str_skip(name, at + 1))))
+            return true;
+    return false;
 }
 
 static bool has_left(const struct line_account *account) {
@@ -151,6 +158,8 @@ static struct line_plan complete(const struct list_record *record, const struct 
     plan.enables = sets_status && account->disabled;
     plan.joins = account->lacks_group && !plan.kept_name;
     plan.changes_address = sets_address && has_other_address(record, account);
+    plan.other_part = plan.renames && plan.sets & CHANGE_SETS_ATTRIBUTES && !(plan.sets & CHANGE_SETS_NAME) &&
+                      !is_part_of_name(buf_str(&record->name), account->name);
     plan.unverified =
         sets_address ? !plan.verifies && !plan.stays_verified : has_address && !account->verified;
     plan.stays_expired =
@@ -262,7 +271,7 @@ struct line_plan line_plan(const struct list_record *record, const struct line_a
     plan = line_gate(&plan, &user, account, options);
     if (account == NULL || !options->update) return plan;
     if ((plan.refusal == LINE_UNCLEAR_OWNER || plan.action == LINE_SKIP) && disables(record) &&
-        may_change(account, options))
+        !has_other_uuid(record, account) && may_change(account, options))
         plan = plan_only_disabling(record, account);
     else if (options->reassign && line_enables(&plan, &user, account))
         plan = plan_successor(record, account, address_taken, options);

@@ -75,7 +75,7 @@ struct line_plan {
     bool frees_address;  // The account gives up a verified address, or an address that its successor needs.
     bool enables, joins; // The existing account is enabled; it gets a new group.
     bool promotes;       // It becomes an admin, which only a site file can cause.
-    bool renames, changes_address; // Its full name or its address changes by more than the spelling.
+    bool renames, changes_address; // The line's name, or its new address, differs by more than the spelling.
 
     // The admin may not expect these results, so the caller reports them.
     bool unverified;      // The account has the line's address afterwards, but unverified.
@@ -86,6 +86,7 @@ struct line_plan {
     bool awaits_expiry;   // `stays_expired` is set, but the server has not disabled the account yet.
     bool disabled_admin;  // Like `stays_disabled`, but no option enables an admin.
     bool kept_name;       // The line disables the account, but could be about another person.
+    bool other_part;      // The account gets a first or last name that its full name lacks.
     bool kept_expiry;     // The line has another expiry date, and `update` is not set.
     bool extends;         // The account expires later than before, or never.
     bool kept_attributes; // See LIST_ATTRIBUTES_KEPT.
@@ -102,9 +103,12 @@ bool line_plan_uses_address(const struct line_plan *plan);
 // Explains a status that the admin may not expect after an accepted line, or returns NULL. The text follows the login.
 const char *line_plan_remark(const struct line_plan *plan, const struct list_record *record);
 #define LINE_PASSWORD_KEPT "the full name changes; the password is kept"
+#define LINE_PART_CHANGES  "the first or last name changes; the password is kept"
 
 // A leaver must not stay enabled because of a mistake elsewhere on the line. These two functions decide a line that
 // was refused for any reason, or skipped as deleted. The first returns true if the caller must look up its account.
+// After LIST_WRONG or LIST_DELETED, the caller first checks that no LIST_RECORD of the whole file has the login, because
+// that record may be the successor's.
 bool line_has_leaver(const struct list_record *record, const struct line_options *options);
 enum line_leaver {
     LINE_LEAVER_IGNORED, // The account is disabled already, or is another user's.
@@ -113,7 +117,8 @@ enum line_leaver {
 };
 enum line_leaver line_plan_leaver(const struct list_record *record, const struct line_account *account,
                                   const struct line_options *options);
-#define LINE_DISABLED_ANYWAY "is disabled, although the rest of the line is refused"
+#define LINE_DISABLED_ANYWAY   "is disabled, although the rest of the line is refused"
+#define LINE_UNLESS_LAST_ADMIN "unless it is the last admin" // A dry run does not predict that refusal.
 #define LINE_STAYS_ENABLED                                                                                   \
     "has left according to the file, but the account stays enabled; use herald user disable LOGIN"
 

@@ -5,6 +5,9 @@
 #include "lists/line_gate.h"
 
 #define SAME_PERSON "\nfor the same person, run the command below and try again"
+#define FULL_NAME   "\nfor the same person, give the full name in the file, or both the first and the last name"
+#define OTHER_PERSON                                                                                         \
+    "the change could mean another person\nfor another person, use another login\n" LINE_FREE_LOGIN
 
 static const char *finish(struct buf *out, int status) {
     return status || buf_append(out, "", 1) ? "out of memory" : out->data;
@@ -29,8 +32,7 @@ static const char *advice_on_owner(const struct line_user *user) {
     if (user->exported)
         return "the change could mean another person, and the export may be out of date\n"
                "export the users again, unless you have edited the line" SAME_PERSON;
-    return "the change could mean another person\nfor another person, use another login\n" LINE_FREE_LOGIN
-        SAME_PERSON;
+    return OTHER_PERSON SAME_PERSON;
 }
 
 static int add_option(struct buf *options, const char *name, struct str value) {
@@ -41,24 +43,26 @@ static int add_name_options(struct buf *options, const struct line_user *user) {
     struct str first = user_list_get(user->name_parts, USER_first_name),
                last = user_list_get(user->name_parts, USER_last_name);
     if (user->name_parts.len == 0) return add_option(options, "name", user->name);
-    if (user->one_part) return add_option(options, first.len > 0 ? "first-name" : "last-name", user->name);
     return add_option(options, "first-name", first.len > 0 ? first : STR("")) ||
            add_option(options, "last-name", last.len > 0 ? last : STR(""));
+}
+
+static int add_difference(struct buf *out, struct str from, struct str to, const struct line_plan *plan) {
+    return buf_printf(out, ", \"%.*s\" to \"%.*s\" %s", (int)from.len, from.len > 0 ? from.ptr : "",
+                      (int)to.len, to.len > 0 ? to.ptr : "", plan->why);
 }
 
 // The command makes the change by hand that the list may not make. The gate then sees no difference.
 static int add_same_person(struct buf *out, const struct line_plan *plan, const struct line_user *user,
                            const struct line_account *account) {
-    bool sets_name = user->one_part ? line_has_other_name(user, account)
-                                    : user->name.len > 0 && !str_equal(user->name, account->name);
-    bool sets_address = (!sets_name || user->one_part || account->bot) && user->email.len > 0 &&
-                        !str_equal(user->email, account->email);
+    bool sets_name = !user->one_part && user->name.len > 0 && !str_equal(user->name, account->name);
+    bool sets_address =
+        (!sets_name || account->bot) && user->email.len > 0 && !str_equal(user->email, account->email);
     struct str from = sets_name ? account->name : account->email, to = sets_name ? user->name : user->email;
     struct buf options = {0};
     int status = (sets_name && add_name_options(&options, user)) ||
                  (sets_address && add_option(&options, "email", user->email)) ||
-                 buf_printf(out, ", \"%.*s\" to \"%.*s\" %s", (int)from.len, from.len > 0 ? from.ptr : "",
-                            (int)to.len, to.len > 0 ? to.ptr : "", plan->why) ||
+                 add_difference(out, from, to, plan) ||
                  add_command(out, "user modify", user->login, buf_str(&options));
     buf_free(&options);
     return status;
@@ -68,6 +72,10 @@ const char *line_remedy(const struct line_plan *plan, const struct line_user *us
                         const struct line_account *account, struct buf *out) {
     if (plan->refusal == LINE_OLD_EXPORT) return finish(out, begin(out, plan->why, user->login));
     if (plan->refusal != LINE_UNCLEAR_OWNER) return NULL;
+    // No command helps, because one part differs from every full name.
+    if (user->one_part && line_is_other_name(user->name, account))
+        return finish(out, begin(out, OTHER_PERSON FULL_NAME, user->login) ||
+                               add_difference(out, account->name, user->name, plan));
     return finish(out, begin(out, advice_on_owner(user), user->login) ||
                            add_same_person(out, plan, user, account));
 }

@@ -16,7 +16,8 @@
 // The recipe for another person. It works for every kind of list, and also for a namesake.
 #define LINE_FREE_LOGIN                                                                                      \
     "if the account's owner has left, free the login with herald user modify LOGIN --login LOGIN.former1 "   \
-    "--disabled yes --email '' and then herald app release LOGIN"
+    "--disabled yes --email '' and then herald app release LOGIN; if LOGIN.former1 exists, use the next "    \
+    "free number"
 
 // For a plan that line_plan or line_gate has refused. It returns NULL unless the refusal is LINE_UNCLEAR_OWNER or
 // LINE_OLD_EXPORT.

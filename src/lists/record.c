@@ -519,8 +519,7 @@ static enum list_result skip(const struct list *reader, const struct texts *text
                              enum list_result result, struct err *err) {
     struct str login = record_trim(texts->of[COLUMN_LOGIN]), uuid = record_trim(texts->of[COLUMN_UUID]);
     enum list_leaver leaver = find_leaver(reader, texts);
-    if (leaver == LEAVER_NONE || login_parse(login, &(struct login){0}, NULL) != 0 || list_has(reader, login))
-        return result;
+    if (leaver == LEAVER_NONE || login_parse(login, &(struct login){0}, NULL) != 0) return result;
     record->leaver = leaver;
     return buf_append_str(&record->login, login) || add_member(&record->body, "login", login) ||
                    (uuid_parse(uuid, &(struct uuid){0}) && add_member(&record->body, "uuid", uuid)) ||

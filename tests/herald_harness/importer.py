@@ -27,7 +27,7 @@ def manual_recipe(login: str) -> list[list[str]]:
 
 def recipe_in(message: str, login: str) -> list[list[str]]:
     """Like manual_recipe, for the commands in a refusal or a warning."""
-    found = re.search("free the login with herald (.*) and then herald (.*)", message)
+    found = re.search("free the login with herald (.*) and then herald (.*?);", message)
     assert found, message
     return [shlex.split(command.replace("LOGIN", login)) for command in found.groups()]
 

@@ -3,6 +3,7 @@
 #include "cli/import/work.h"
 
 #include "base/expiry_date.h"
+#include "cli/output.h"
 #include "lists/line_remedy.h"
 #include "wire/change.h"
 
@@ -167,6 +168,10 @@ static void would_create(struct import *import, struct slot *slot) {
     if (slot->record.expires_ms != 0)
         (void)buf_printf(&attributes, "%sexpires %s", attributes.len > 0 ? ", " : "",
                          expiry_format(slot->record.expires_ms, date));
+    if (import->rules.update && moves_add_new(&import->moves, buf_str(&slot->record.groups)) != 0) {
+        (void)output_out_of_memory();
+        import->incomplete = true;
+    }
     work_tell(import, slot, "create  ", buf_str(&attributes));
     buf_free(&attributes);
     work_finish(import, slot, CREATED);

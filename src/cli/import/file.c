@@ -1,4 +1,5 @@
 // An import from its beginning to its end: the file is opened, and found again where an earlier import of it ended.
+#include "cli/import/leaver.h"
 #include "cli/import/work.h"
 
 #include "base/clock.h"
@@ -59,6 +60,7 @@ bool work_resume(struct import *import, struct err *err) {
         result = list_next(&import->reader, &record, err);
         import->unread += result == LIST_WRONG || (result == LIST_RECORD && update_note(import, &record));
         import->unread += result == LIST_RECORD && record.of_group && groups_defer(import, &record);
+        import->unread += (result == LIST_WRONG || result == LIST_DELETED) && leaver_defer(import, &record);
     }
     list_record_fini(&record);
     if (import->reader.offset == mark.offset &&
@@ -74,6 +76,7 @@ bool work_resume(struct import *import, struct err *err) {
     list_close(&import->reader);
     update_forget(import);
     buf_truncate(&import->deferred, 0);
+    buf_truncate(&import->skipped_leavers, 0);
     import->unread = 0;
     return work_open(import, err) == 0;
 }
@@ -130,7 +133,7 @@ static enum exits import_file(struct import *import) {
     if (settings > outcome) outcome = settings;
     enum exits groups = update_groups(import),
                missing = args->disable_missing ? missing_disable(import) : EXIT_DONE;
-    work_say_moves(import);
+    import->incomplete |= !work_say_moves(import);
     if (outcome == EXIT_DONE && import->incomplete) outcome = EXIT_REFUSED;
     return outcome != EXIT_DONE ? outcome : groups != EXIT_DONE ? groups : missing;
 }
@@ -177,6 +180,7 @@ enum exits import_run(struct args *args) {
         buf_free(&import->groups);
         buf_free(&import->words);
         buf_free(&import->deferred);
+        buf_free(&import->skipped_leavers);
         buf_free(&import->refused_logins);
         buf_free(&import->unmatched.names);
         line_forecast_fini(&import->forecast);

@@ -1,4 +1,5 @@
 // Finishes a record of an import file, and adapts the number of concurrent records to the server's speed.
+#include "cli/import/leaver.h"
 #include "cli/import/work.h"
 
 #include "base/clock.h"

@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/uuid.h"
+#include "cli/import/leaver.h"
 #include "cli/import/work.h"
 #include "cli/output.h"
 #include "cli/signals.h"
@@ -55,6 +56,35 @@ static void say_words(struct import *import) {
     buf_truncate(words, 0);
 }
 
+static void occupy(struct import *import, struct slot *slot, uint64_t line, const struct import_mark *mark) {
+    import->next++;
+    work_moved(import, clock_monotonic_ms());
+    *slot = (struct slot){.ask = slot->ask,
+                          .record = slot->record,
+                          .identity = slot->identity,
+                          .change = slot->change,
+                          .told = slot->told,
+                          .line = line};
+    slot->mark = (struct import_mark){.offset = mark->offset, .lines = mark->lines, .chain = mark->chain};
+    slot->busy = true;
+    slot->begun_ms = clock_monotonic_ms();
+    import->busy++;
+}
+
+// The line has been counted already, and the checkpoint stays at the last record.
+static void read_leaver(struct import *import) {
+    struct slot *slot = work_slot(import, import->next);
+    uint64_t line;
+    int found = leaver_next(import, &slot->record, &line);
+    if (found < 0) work_stop(import, output_out_of_memory());
+    import->at_end = found <= 0;
+    if (import->at_end) return;
+    occupy(import, slot, line,
+           import->first < import->next ? &work_slot(import, import->next - 1)->mark : &import->mark);
+    slot->end = DEFERRED;
+    work_send(import, slot, STEP_FIND_LEAVER, 0);
+}
+
 static void read_one(struct import *import) {
     struct slot *slot = work_slot(import, import->next);
     struct err err = {0};
@@ -63,32 +93,25 @@ static void read_one(struct import *import) {
     import->skipping = result == LIST_SKIPPED;
     if (import->skipping) return;
     if (result == LIST_END || result == LIST_FAILED) {
-        import->at_end = true; // what was read before is brought to its end
+        import->has_read_all = true; // what was read before is brought to its end
         if (result == LIST_END) return;
         import->faulty = true;
         progress_hide(&import->progress);
         say("%s: %s", import->api.args->words[0], err.text);
         return;
     }
-    import->next++;
-    work_moved(import, clock_monotonic_ms());
-    *slot = (struct slot){.ask = slot->ask,
-                          .record = slot->record,
-                          .identity = slot->identity,
-                          .change = slot->change,
-                          .told = slot->told,
-                          .line = import->reader.line};
-    slot->mark = (struct import_mark){
-        .offset = import->reader.offset, .lines = import->reader.lines, .chain = import->reader.chain};
-    slot->busy = true;
-    slot->begun_ms = clock_monotonic_ms();
-    import->busy++;
+    occupy(import, slot, import->reader.line,
+           &(struct import_mark){.offset = import->reader.offset,
+                                 .lines = import->reader.lines,
+                                 .chain = import->reader.chain});
     import->unread += result == LIST_WRONG;
     if (result != LIST_RECORD) {
         slot->end = result == LIST_AGAIN ? PRESENT : result == LIST_DELETED ? LEFT_OUT : REFUSED;
         if (result != LIST_DELETED) work_say_lines(import, slot->line, import->reader.lines, err.text);
-        slot->done = !leaver_begin(import, slot);
-        if (slot->done) work_rest(import, slot);
+        if (result != LIST_AGAIN && leaver_defer(import, &slot->record) != 0)
+            work_stop(import, output_out_of_memory());
+        slot->done = true;
+        work_rest(import, slot);
         return;
     }
     if (slot->record.of_group) {
@@ -186,7 +209,10 @@ void work_run(struct import *import) {
     work_moved(import, clock_monotonic_ms());
     while (!import->stopped) {
         while (may_read(import)) {
-            read_one(import);
+            if (import->has_read_all)
+                read_leaver(import);
+            else
+                read_one(import);
             advance(import);
             if (import->skipping) break;
         }

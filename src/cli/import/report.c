@@ -12,6 +12,9 @@
 
 #define NAMED_MOST 10u // maximum number of accounts named in one warning
 #define SAID_MOST  20u // maximum number of refused lines that are reported
+// This many moves between groups fit on one screen.
+#define FREQUENT_MOST 24u
+#define RARE_MOST     10u
 
 // A record with an unclosed quote spans several lines.
 void work_say_lines(struct import *import, uint64_t from, uint64_t to, const char *why) {
@@ -154,6 +157,7 @@ void work_note(struct import *import, const struct slot *slot) {
     struct login folded;
     if (plan->action == LINE_UPDATE && plan->sets & CHANGE_SETS_NAME)
         work_say_rename(import, slot, LINE_PASSWORD_KEPT, "");
+    if (plan->other_part) work_say_rename(import, slot, LINE_PART_CHANGES, "");
     if (plan->action == LINE_UPDATE && plan->sets & CHANGE_SETS_DISABLED && !plan->enables)
         work_add_leaver(import, login);
     if (record->disabled && !record->guest && !record->expired && !plan->stays_enabled)
@@ -217,22 +221,56 @@ static int write_move(struct buf *out, const struct move *users) {
     return status;
 }
 
-void work_say_moves(struct import *import) {
+static int say_frequent_moves(const struct move *list, size_t count) {
     struct buf text = {0};
-    const struct move *list;
-    size_t count = 0, at = 0;
-    int status = import->omits_moves ? 0 : moves_list(&import->moves, &list, &count);
-    for (; !status && at < count && !list[at].rare; at += list[at].users)
-        status = buf_append_text(&text, at > 0 ? "; " : "") || write_move(&text, &list[at]);
-    if (!status && at > 0) say("frequent moves between groups: %.*s", (int)text.len, text.data);
-    if (!status && at < count) say("rare moves; check that each account belongs to the person in the file:");
-    for (; !status && at < count; at += list[at].users) {
+    size_t moves = 0;
+    int status = 0;
+    for (size_t at = 0; !status && at < count; at += list[at].users)
+        if (moves++ < FREQUENT_MOST)
+            status = buf_append_text(&text, at > 0 ? "; " : "") || write_move(&text, &list[at]);
+    if (!status && moves > FREQUENT_MOST) status = buf_printf(&text, "; and %zu more", moves - FREQUENT_MOST);
+    if (!status && moves > 0) say("frequent moves between groups: %.*s", (int)text.len, text.data);
+    buf_free(&text);
+    return status;
+}
+
+// Says at most `most` moves, and counts all in *moves.
+static int say_rare_moves(const struct move *list, size_t count, size_t most, size_t *moves) {
+    struct buf text = {0};
+    int status = 0;
+    say("rare moves; check that each account belongs to the person in the file:");
+    for (size_t at = 0; !status && at < count; at += list[at].users) {
+        if (++*moves > most) continue;
         buf_truncate(&text, 0);
         status = write_move(&text, &list[at]);
         if (!status) say("- %.*s", (int)text.len, text.data);
     }
-    if (status) (void)output_out_of_memory();
     buf_free(&text);
+    return status;
+}
+
+static bool print_rare_move(const struct move *users) {
+    struct buf text = {0}, line = {0};
+    int status =
+        write_move(&text, users) || buf_append_text(&line, "rare    ") || plain_append(&line, buf_str(&text));
+    buf_free(&text);
+    return output_line(&line, status) == EXIT_DONE;
+}
+
+bool work_say_moves(struct import *import) {
+    const struct move *list;
+    size_t count = 0, at = 0, rare = 0, most = import->api.args->json ? SIZE_MAX : RARE_MOST;
+    int status = moves_list(&import->moves, &list, &count);
+    while (at < count && !list[at].rare) at += list[at].users;
+    if (status || say_frequent_moves(list, at) ||
+        (at < count && say_rare_moves(list + at, count - at, most, &rare))) {
+        (void)output_out_of_memory();
+        return false;
+    }
+    if (rare <= most) return true;
+    say("- and %zu more; standard output ends with all rare moves", rare - most);
+    while (at < count && print_rare_move(&list[at])) at += list[at].users;
+    return at == count;
 }
 
 static void say_doubt(const struct list_doubt *doubt, const char *what) {

@@ -1,5 +1,6 @@
 // Handles the server's response for one record of an import file: finishes the record, retries the request,
 // or sends the record's next request.
+#include "cli/import/leaver.h"
 #include "cli/import/work.h"
 
 #include "base/clock.h"

@@ -245,7 +245,6 @@ enum exits update_groups(struct import *import) {
             "those lines and import again");
         buf_truncate(&found.leaving, 0);
         import->incomplete = true;
-        import->omits_moves = true;
     }
     if (outcome == EXIT_DONE && !args->dry_run) outcome = leave_all(&found);
     if (outcome == EXIT_DONE && args->dry_run && !args->json) outcome = tell_memberships(&found);

@@ -62,6 +62,8 @@ struct import {
     // Lines of the file that hold group settings, which are applied after the accounts. Each entry is a line
     // number and the NUL-terminated line.
     struct buf deferred;
+    struct buf skipped_leavers;                         // See leaver_defer.
+    size_t skipped_at;                                  // the position of its next entry
     struct line_forecast forecast;                      // empty without --dry-run
     struct noted joined, still_disabled, still_enabled; // existing accounts to report
     struct noted unverified, shared, new_username;      // See struct line_plan and line_changes_username.
@@ -74,7 +76,6 @@ struct import {
     struct noted unmatched;              // --disable-missing: refused lines that have no account
     struct buf leavers;                  // the logins that this run has disabled, as shell words
     bool incomplete;                     // a group could not be changed as the file asks
-    bool omits_moves;                    // The run would not make the moves in `moves`.
     bool refused_earlier;                // lines were rejected before the import resumed
     struct advice *advice;               // the refusals that the report prints under their advice
     struct buf words;                    // buffer for the reason why a line was rejected
@@ -82,6 +83,7 @@ struct import {
     const char *note;
     char pause[80]; // buffer for a progress note
     bool at_end, stopped, limited;
+    bool has_read_all;  // Only `skipped_leavers` is left.
     bool skipping;      // the last line that was read is a part of a bulk export, but not a user
     bool no_attributes; // the server, or a node of its cluster, is too old to store user attributes
     enum { DATES_UNKNOWN, DATES_ASKING, DATES_SUPPORTED, DATES_UNSUPPORTED } expiry_dates; // on the server
@@ -128,10 +130,6 @@ void reassign_begin(struct import *import, struct slot *slot);
 bool reassign_release(struct import *import, struct slot *slot);
 void reassign_take(struct import *import, struct slot *slot); // handles the response to one of its steps
 
-// leaver.c: for a record that is refused or skipped. Both functions return true if they sent a request.
-bool leaver_begin(struct import *import, struct slot *slot);
-bool leaver_take(struct import *import, struct slot *slot);
-
 // apply_plan.c
 void apply_plan_begin(struct import *import, struct slot *slot); // sends the record's first request
 // Decides the record for the account in slot->identity, and sends the next request or finishes the record. `previewed`
@@ -175,7 +173,8 @@ void work_tell(struct import *import, struct slot *slot, const char *what, struc
 void work_note(struct import *import,
                const struct slot *slot);       // collects the warnings about an accepted user
 enum exits work_report(struct import *import); // prints the summary, and saves the checkpoint for resuming
-void work_say_moves(struct import *import);    // It comes last, so that a terminal still shows it.
+// It comes last, so that a terminal still shows it. Returns false if the output fails.
+bool work_say_moves(struct import *import);
 void work_add_leaver(struct import *import, struct str login);
 void work_say_leavers(struct import *import);                             // also frees the list
 void noted_add(struct noted *noted, struct str login, struct str detail); // `detail` may be empty

@@ -299,9 +299,9 @@ const struct cli_row apply_command = {
         "The keys are the options of user modify, group options, app add, webhook add and admin token add. "
         "With absent: yes, an entry deletes a setting, application, webhook or token.",
     .manual = "`docs/admin/site-file.md` describes the file. The exit status is 2 for a mistake in its keys "
-              "or secret files, and 1 "
-              "for an entry that the server refuses. The run then only disables the users with `disabled: "
-              "yes`. With --json, each change has `kind`, `name` and "
+              "or secret files, and the run then changes nothing and disables nobody. It is 1 "
+              "for an entry that the server refuses, and the run then only disables the users with "
+              "`disabled: yes`. With --json, each change has `kind`, `name` and "
               "`action`, and may have `member` "
               "or `was`, which has the former values, or null for a secret. The last line has `changed`.",
 };

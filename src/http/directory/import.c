@@ -195,12 +195,14 @@ static int describe_departures(struct buf *summary, const struct buf *names) {
     return status;
 }
 
+static bool counts_moves(const struct import *import) {
+    return import->preview && import->counts_moves && import->options.rules.update;
+}
+
 static int add_move(struct call *call, const struct account *account, const struct buf *left) {
     struct import *import = call->kept;
     struct buf joined = {0};
-    if (!import->preview || !import->counts_moves || !import->options.rules.update ||
-        import->reader.scan.incomplete)
-        return 0;
+    if (!counts_moves(import)) return 0;
     int status = (import->plan.joins && import_groups_to_join(worker_store(call->worker),
                                                               &import->record.groups, account, &joined)) ||
                  moves_add(&import->moves, buf_str(&import->record.login), import->reader.line, buf_str(left),
@@ -216,11 +218,15 @@ static void plan_departures(struct call *call, const struct account *account) {
     if (import_groups_to_leave(worker_store(call->worker), &import->options, &import->reader.scan,
                                &import->record, account, &import->leaving, &names, &import->trouble) != 0) {
         buf_truncate(&import->leaving, 0);
-    } else if (names.len > 0 && import->reader.scan.incomplete) {
-        buf_truncate(&import->leaving, 0);
-        import_note(import, "stays in its old groups, because an unreadable line could be about this user");
-    } else if (describe_departures(&import->summary, &names) || add_move(call, account, &names)) {
-        err_set(&import->trouble, ERR_MEMORY, "out of memory");
+    } else {
+        bool stays = names.len > 0 && import->reader.scan.incomplete;
+        if (stays) {
+            buf_truncate(&import->leaving, 0);
+            import_note(import,
+                        "stays in its old groups, because an unreadable line could be about this user");
+        }
+        if (add_move(call, account, &names) || (!stays && describe_departures(&import->summary, &names)))
+            err_set(&import->trouble, ERR_MEMORY, "out of memory");
     }
     buf_free(&names);
 }
@@ -252,6 +258,8 @@ static void count_new(struct import *import) {
                     "passes to a new owner with a new account; the old account is disabled and renamed");
         return;
     }
+    if (counts_moves(import) && moves_add_new(&import->moves, buf_str(&import->record.groups)) != 0)
+        err_set(&import->trouble, ERR_MEMORY, "out of memory");
     import->made++;
     import->no_password += !import->record.has_password;
     import->disabled += import->record.disabled;
@@ -459,6 +467,10 @@ static bool take_leaver(struct call *call) {
     const struct line_account facts = import_account(store, &(struct buf){0}, &account);
     enum line_leaver plan = line_plan_leaver(&import->record, &facts, &import->options.rules);
     if (plan == LINE_LEAVER_IGNORED) return false;
+    if (plan == LINE_LEAVER_DISABLE && import->preview && account.admin) {
+        import_note_with_code(import, STR(LINE_DISABLED_ANYWAY ", " LINE_UNLESS_LAST_ADMIN), "disabled");
+        return false;
+    }
     struct change *change =
         plan == LINE_LEAVER_DISABLE && !import->preview ? try(call, make_modification) : NULL;
     if (change == NULL) {
@@ -527,6 +539,8 @@ bool import_next(struct call *call) {
             (!import->preview && has_lost_client(call)))
             break;
         if (!read_one(call, &result, &err)) return false;
+        if (result != LIST_RECORD && import_scan_has(&import->reader.scan, &import->record))
+            import->record.leaver = LEAVER_NONE;
         if (result == LIST_WRONG) import_refuse(import, str_of(err.text));
         import->present += result == LIST_AGAIN;
         import->checks_leaver |= result == LIST_DELETED;

@@ -44,6 +44,7 @@ int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struc
         {record->locked && !plan->stays_enabled, LIST_LOCKED},
         {remark != NULL, remark, "status"},
         {plan->shares_address, shares},
+        {plan->other_part, LINE_PART_CHANGES},
         {plan->kept_attributes, LIST_ATTRIBUTES_KEPT},
         {plan->kept_expiry, "has another expiry date in the file; only an update sets it"},
         {plan->other_uuid,

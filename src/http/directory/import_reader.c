@@ -89,6 +89,8 @@ static void read_batch(struct job *job) {
     } while (!ended && reader->count < IMPORT_BATCH_RECORDS && bytes < BATCH_BYTES &&
              clock_monotonic_ms() < until_ms);
     if (!ended || !reader->scanning) return;
+    reader->scan.logins = reader->list.seen;
+    reader->list.seen = (struct seen){0};
     list_close(&reader->list); // The next batch starts again at the top of the file.
     reader->scanning = reader->opened = false;
 }

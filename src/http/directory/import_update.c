@@ -56,8 +56,15 @@ void import_scan_add(struct import_scan *scan, enum list_result result, const st
         scan->incomplete = true;
 }
 
+bool import_scan_has(const struct import_scan *scan, const struct list_record *record) {
+    struct login login;
+    return login_parse(buf_str(&record->login), &login, NULL) == 0 &&
+           seen_has(&scan->logins, str_of(login.fold));
+}
+
 void import_scan_fini(struct import_scan *scan) {
     seen_fini(&scan->groups);
+    seen_fini(&scan->logins);
 }
 
 static bool is_member(struct store *store, const char *group_name, const struct account *account) {

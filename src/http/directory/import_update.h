@@ -24,14 +24,17 @@ bool import_stores_expiry(const struct call *call);
 // Describes an uploaded file. `file` and `encoding` may be empty, and must outlive the result.
 struct list_source import_source(const char *file, const char *encoding, struct str text);
 
-// Facts about the whole file, which must be known before the first user leaves a group. Zero it first.
+// Facts about the whole file, which must be known before the first line takes effect. Zero it first.
 struct import_scan {
     struct seen groups; // the case-folded names of all groups in the file
+    struct seen logins; // the case-folded logins of its valid records
     bool incomplete;    // A line is unreadable. It could be about any user, so nobody leaves a group.
 };
 
 // Adds the result of one list_next call to the scan.
 void import_scan_add(struct import_scan *scan, enum list_result result, const struct list_record *record);
+// Returns true if a valid record of the file has the login of `record`.
+bool import_scan_has(const struct import_scan *scan, const struct list_record *record);
 void import_scan_fini(struct import_scan *scan);
 
 // Describes the account for line_plan and line_gate. `groups` are those of the line. The result points into `account`.

@@ -71,7 +71,7 @@ static void compare(const struct site_entry *entry, const struct account *before
                                    .enables = before->disabled && !after->disabled,
                                    .promotes = after->admin && !before->admin,
                                    .extends = site_extends(before, after),
-                                   .renames = line_has_other_name(&out->user, &out->account),
+                                   .renames = line_is_other_name(out->user.name, &out->account),
                                    .changes_address = line_is_other_address(out->user.email, &out->account)};
 }
 
@@ -97,10 +97,10 @@ static bool refuse_address(struct site_entry *entry, const struct comparison *se
 static bool warn_of_name(struct site_entry *entry, const struct comparison *seen) {
     const struct str from = seen->account.name, to = seen->user.name;
     return buf_printf(&entry->warnings,
-                      "\"%.*s\" to \"%.*s\": " LINE_PASSWORD_KEPT
-                      "; for another person, keep or restore the old name, "
+                      "\"%.*s\" to \"%.*s\": %s; for another person, keep or restore the old name, "
                       "and use another login; " LINE_FREE_LOGIN "\n",
-                      (int)from.len, from.ptr, (int)to.len, to.ptr) == 0 ||
+                      (int)from.len, from.ptr, (int)to.len, to.ptr,
+                      seen->user.name_parts.len > 0 ? LINE_PART_CHANGES : LINE_PASSWORD_KEPT) == 0 ||
            site_refuse_memory(entry);
 }
 

@@ -1,13 +1,14 @@
 """A list keeps each account with its owner. All names are invented."""
 
 import json
+import random
 import re
 import textwrap
 import uuid
 
 import pytest
-from herald_harness import control, new_name
-from herald_harness.command import DONE
+from herald_harness import Http, control, new_name
+from herald_harness.command import DONE, herald_run
 from herald_harness.importer import Importer
 from herald_harness.list_story import as_csv, exported
 from herald_harness.server import ROOT
@@ -70,20 +71,33 @@ def test_a_plain_import_adds_no_group_that_an_update_would_refuse(site):
     ("last name", "Lang", "last_name"), ("first name,last name", "Lang,", "first_name"), ("Name,Vorname", "Lang,", "last_name")])
 def test_one_part_of_a_name_never_replaces_a_full_name(site, heading, cells, field):
     named, nameless, group = site.add(name="Tom Kurz"), site.add(), new_name()
-    option = "--" + field.replace("_", "-")
-    assert f"{named} {option} Lang\n" in refusal(site, named, f"login,groups,{heading}\n{named},{group},{cells}\n", "update")
-    site.report(f"login,{heading}\n{named},{cells}\n{nameless},{cells}\n", "update")
+    text = f"login,{heading}\n{named},{cells}\n{nameless},{cells}\n"
+    for options, notices in (["preview"], 1), ([], 1), ([], 0):
+        report = site.report(text, "update", *options)
+        assert len(re.findall(f"{named}.* the first or last name changes; the password is kept", report)) == notices
+        assert "could mean another person" in refusal(site, named, f"login,groups,{heading}\n{named},{group},{cells}\n", "update")
     assert [(user["name"], user[field]) for user in map(site.user, [named, nameless])] == [("Tom Kurz", "Lang"), ("Lang", "Lang")]
     site.report(f"login,name,groups\n{named},Tom Kurz,{group}\n", "update")
     assert site.user(named)["groups"] == [group]
 
 
-def test_a_matching_last_name_is_no_other_name_and_does_not_identify_a_user(site):
-    login, group, other = site.add(name="Nora van der Veen", email=address()), new_name(), address()
-    text = f"login,groups,last name,email\n{login},{group},van der Veen,"
-    assert f"herald user modify {login} --email {other}\n" in refusal(site, login, text + other, "update")
-    site.report(text, "update")
-    assert (site.user(login)["name"], site.user(login)["groups"]) == ("Nora van der Veen", [group])
+@pytest.mark.parametrize("disabled, heading, cell, option", [
+    (False, "email", "markus@example.org", "verified"), (False, "groups", "staff", "update"),
+    (True, "first name", "", "enable_listed")])
+def test_a_matching_last_name_does_not_give_a_sibling_the_account(site, disabled, heading, cell, option):
+    login = site.add(name="Mia Weber", email=address(), disabled=disabled)
+    cells, before = f"{cell and new_name()}{cell}", site.user(login)
+    report = refusal(site, login, f"login,last name,{heading}\n{login},Weber,{cells}\n", "update", option)
+    assert "for the same person, give the full name in the file" in report and f"herald user modify {login}" not in report
+    text = f"login,full name,last name,{heading}\n{login},Mia Weber,Weber,{cells}\n"
+    assert "refused" not in site.report(text, "update", option)
+    assert site.user(login)["uuid"] == before["uuid"] and site.user(login)["last_name"] == "Weber"
+
+
+def test_a_part_of_the_full_name_is_stored_without_a_notice(site):
+    login = site.add(name="Nora van der Veen")
+    assert "password is kept" not in site.report(f"login,last name\n{login},van der Veen\n", "update")
+    assert (site.user(login)["name"], site.user(login)["last_name"]) == ("Nora van der Veen", "van der Veen")
 
 
 @pytest.mark.parametrize("status", ["status,inactive", "account_expires_at,2020-07-31"])
@@ -135,6 +149,51 @@ def test_a_refused_line_disables_no_other_user(site):
     assert not any(site.user(login).get("disabled") for login in (successor, repeated, admin))
 
 
+@pytest.mark.parametrize("option", ["update", "reassign"])
+@pytest.mark.parametrize("leaver", ["inactive,31/31/20", "deleted,"])
+def test_the_skipped_line_of_a_leaver_leaves_the_successor_on_a_later_line_alone(site, leaver, option):
+    login = site.add(name="Jade Lin")
+    others = "".join(f"{new_name()},Tim Aas,active,\n" for _ in range(30))
+    text = f"login,name,status,account_expires_at\n{login},Jana Meier,{leaver}\n{others}{login},Jade Lin,active,\n"
+    before = site.user(login)
+    for options in ["preview"], [], []:
+        assert not re.search(f"{login}.* (disabled|enabled|new owner)", site.report(text, option, *options))
+        assert site.user(login) == before
+
+
+def test_a_resumed_import_disables_the_leavers_of_its_first_part(shared, home, tmp_path):
+    site, file = Importer("command", shared, home, tmp_path), tmp_path / "next.csv"
+    login = site.add()
+    text = f"login,status,account_expires_at\n{login},inactive,31/31/20\n{new_name()},active,\n"
+    file.write_text(text + "x" * 20000)
+    assert "stopped after line 3" in site.command(file, "--update").stderr and site.user(login)["disabled"]
+    site.modify(login, disabled=False)
+    file.write_text(text)
+    assert "resuming after line 3" in site.command(file, "--update").stderr and site.user(login)["disabled"]
+
+
+def test_a_doubtful_line_with_another_uuid_disables_nobody(site):
+    login = site.add(name="Jade Lin")
+    line = json.dumps({"login": login, "name": "Jana Meier", "uuid": str(uuid.uuid4()), "disabled": True})
+    assert "could mean another person" in site.report(line, "update", name="a.jsonl", columns="uuid=uuid")
+    assert not site.user(login).get("disabled")
+
+
+def test_a_dry_run_does_not_promise_to_disable_the_last_admin(start, home, tmp_path):
+    site, file = Importer("command", start(), home, tmp_path), tmp_path / "next.csv"
+    login = site.add(name="Ida Roth", password=PASSWORD)
+    assert control(site.server, command="admin_add", login=login)["ok"]
+    file.write_text(f"login,account_expires_at\n{login},2020-01-01\n")
+    dry, real = (herald_run(home, "user", "import", file, "--update", "--data", site.server.directory, *options)
+                 for options in (["--dry-run"], []))
+    assert f"disable {login}  Ida Roth  (unless it is the last admin)\n" in dry.stdout
+    assert "unless it is the last admin" in dry.stderr
+    assert "stays enabled" in real.stderr and not site.user(login).get("disabled")
+    with Http(site.server) as http:
+        preview = http.request("POST", "/v1/import?preview=true&update=true", file.read_bytes(), user=(login, PASSWORD))
+    assert "unless it is the last admin" in preview.json["notes"][0]["why"]
+
+
 def test_an_update_names_a_deleted_user_whose_account_stays_enabled(site):
     enabled, disabled = site.add(), site.add(disabled=True)
     report = refusal(site, enabled, f"login,status\n{enabled},deleted\n{disabled},deleted\n{new_name()},deleted\n", "update")
@@ -184,3 +243,49 @@ def test_the_dry_run_of_a_yearly_list_shows_its_rare_moves_on_one_screen(start, 
     for moves, expected in ("true", rare), ("", []):
         (preview,) = site.pieces(file.read_bytes(), preview="true", replace_groups="true", codes="true", moves=moves)
         assert [f"{note['login']} {note['why']}" for note in preview["notes"] if note.get("code") == "rare_move"] == expected
+
+
+def dry_run_of_moves(site, before, after, more=""):
+    """Returns the command's dry run, and the rare moves of the route's preview."""
+    def text(groups):
+        return as_csv([{"login": login, "groups": names} for login, names in groups.items()])
+    file = site.folder / "next.csv"
+    site.pieces(text(before).encode())
+    file.write_text(text(after) + more)
+    (preview,) = site.pieces(file.read_bytes(), preview="true", replace_groups="true", codes="true", moves="true")
+    rare = {note["login"]: note["why"] for note in preview["notes"] if note.get("code") == "rare_move"}
+    return site.command(file, "--replace-groups", "--dry-run"), rare
+
+
+@pytest.fixture
+def school(start, home, tmp_path):
+    return Importer("command", start(), home, tmp_path)
+
+
+def test_an_unreadable_line_hides_no_move(school):
+    dry, rare = dry_run_of_moves(school, {"ls": "12c"}, {"ls": "5b"}, "Aas, Tim,5b\n")
+    assert "no user was removed" in dry.stderr and "- 12c to 5b: ls\n" in dry.stderr and rare == {"ls": "12c to 5b"}
+
+
+def test_a_move_is_rare_if_far_more_users_enter_its_group_in_another_way(school):
+    namesakes = [f"p{number}" for number in range(4)]
+    dry, rare = dry_run_of_moves(school, dict.fromkeys(namesakes, "year12"),
+                                 dict.fromkeys(namesakes + [f"new{number}" for number in range(25)], "year5"))
+    assert "- year12 to year5: p0, p1, p2, p3\n" in dry.stderr and sorted(rare) == namesakes
+
+
+def test_reshuffled_classes_are_no_rare_moves(school):
+    choose = random.Random(1).randrange
+    before = {f"p{number}": "10" + "abcd"[number % 4] for number in range(110)}
+    dry, rare = dry_run_of_moves(school, before | {"ls": "13c", "tk": "10a"},
+                                 {login: f"11t{choose(8)}" for login in before} | {"ls": "11t1", "tk": "5b"})
+    assert rare == {"tk": "10a to 5b", "ls": "13c to 11t1"}
+    assert dry.stderr.endswith("- 10a to 5b: tk\nherald: - 13c to 11t1: ls\n")
+    assert sum(len(textwrap.wrap(line, 80)) for line in dry.stderr.splitlines()) <= 12, dry.stderr
+
+
+def test_rare_moves_that_exceed_the_screen_go_to_standard_output(school):
+    dry, rare = dry_run_of_moves(school, *({f"p{number}": f"{word}{number}" for number in range(30)} for word in ("old", "new")))
+    assert dry.stderr.count("herald: - old") == 10 and "- and 20 more; standard output ends with all" in dry.stderr
+    assert dry.stdout.splitlines()[-30:] == [f"rare    old{number} to new{number}: p{number}" for number in range(30)]
+    assert len(rare) == 30

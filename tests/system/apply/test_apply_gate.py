@@ -70,12 +70,14 @@ def test_a_corrected_spelling_and_a_name_alone_need_no_command(site):
     assert len(site.converge({"users": {"mweber": {"first-name": "Mia"}}, "groups": {"office": {"members": "mweber"}}})) == 2
 
 
-@pytest.mark.parametrize("keys", [{"name": "Markus Weber"}, {"first-name": "Markus"}])
-def test_a_new_name_gets_the_warning_that_the_password_is_kept(site, keys):
+@pytest.mark.parametrize("keys, what, name", [
+    ({"name": "Markus Weber"}, "full name", "Markus Weber"), ({"first-name": "Markus"}, "first or last name", "Mia Weber")])
+def test_a_new_name_gets_the_warning_that_the_password_is_kept(site, keys, what, name):
     assert warnings(site, {"users": {"mweber": {"name": "Mía Weber"}}}) == ""
     site.by_hand("user", "modify", "mweber", "--name", "Mia Weber")
     warning = warnings(site, {"users": {"mweber": keys}})
-    assert 'user mweber: "Mia Weber" to "Markus Weber": the full name changes; the password is kept' in warning
+    assert f'user mweber: "Mia Weber" to "Markus Weber": the {what} changes; the password is kept' in warning
+    assert site.user("mweber")["name"] == name and "if LOGIN.former1 exists, use the next free number" in warning
     assert recipe_in(warning, "mweber") == manual_recipe("mweber") and warnings(site, {"users": {"mweber": keys}}) == ""
 
 
