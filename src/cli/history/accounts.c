@@ -132,7 +132,8 @@ static int refuse_shared_account(struct history_job *job) {
     int rc = 0;
     if (buf_append_str(&sorted, buf_str(&job->catalog.authors)) != 0)
         return err_set(&job->err, ERR_MEMORY, "out of memory");
-    struct author **authors = (void *)sorted.data;
+    void *items = sorted.data;
+    struct author **authors = (struct author **)items;
     size_t count = sorted.len / sizeof(struct author *);
     if (count > 1) qsort((void *)authors, count, sizeof(struct author *), compare_accounts);
     for (size_t i = 1; i < count && rc == 0; i++) {

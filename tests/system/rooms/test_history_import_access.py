@@ -104,7 +104,8 @@ def resolve_collisions(move, owners):
     refused = herald_run(move.home, *move.stop().words())
     logins = re.findall(r"^herald: line \d+: (\w+),", refused.stderr, re.M)
     assert refused.returncode == (REFUSED if logins else DONE), refused
-    advice = re.search(r"belongs to another person.*LOGIN is that account's login.*: herald (.*) and then herald (.*)", refused.stderr)
+    advice = re.search(r"belongs to another person.*LOGIN is that account's login.*: herald (.*) and then herald (.*)",
+                       refused.stderr)
     move.serve()
     for login in logins:
         for command in advice.groups():
