@@ -139,7 +139,7 @@ class Chat:
 
     def enter(self, room):
         self.click(f".sidebar a[href$='{self.team.key(room)}']")
-        self.wait("document.querySelector('.sidebar [aria-current]').href.endsWith(a[0])", self.team.key(room))
+        self.wait("document.querySelector('.sidebar [aria-current]').href.includes(a[0])", self.team.key(room))
         self.ready()
 
     def write(self, text):

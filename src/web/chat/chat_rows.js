@@ -171,11 +171,14 @@ export class Rows {
   // Returns what the button below a root shows.
   /** @param {number} id @param {number} count @param {boolean} hasDraft */
   #describeReplies(id, count, hasDraft) {
-    const { replies, people, threads } = this.#context.state;
+    const { state, room } = this.#context,
+      { replies, people, threads, mentions } = state,
+      unread = threads.find(id)?.unread ?? 0;
     return {
       count,
       hasDraft,
-      unread: threads.find(id)?.unread ?? 0,
+      unread,
+      hasMention: unread > 0 && mentions.inReplies(room).some(({ thread }) => thread === id),
       users: count
         ? replies
             .authors(id)

@@ -8,6 +8,7 @@ import { NO_ROOM, PUBLIC, THREADS_HREF, UNREAD_MAX } from "./chat_room.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
 import { arrange } from "./chat_rows.js";
 import { Suggestions, userChoice } from "./chat_suggestions.js";
+import { mentionMark } from "./chat_threads.js";
 import { box, closer, fill, icon, inRow, make, name } from "../dom.js";
 import { locale, t, tn } from "../language.js";
 
@@ -46,9 +47,6 @@ export const roomName = (title, info) =>
 
 /** @param {{archived?: boolean} | null} room */
 export const statusSymbol = (room) => (room?.archived ? labelledIcon("archive", t("Archived")) : null);
-
-export const mentionMark = () =>
-  make("span", "badge urgent", make("span", { "aria-hidden": "true" }, "@"), make("span", "unseen", t("mentions you")));
 
 /** @param {HTMLElement} badge @param {number} count */
 function drawBadge(badge, count) {
@@ -274,7 +272,7 @@ export class Sidebar {
     const { title, level } = room,
       { unread, mentions, hasActivity, href: threadHref } = this.#news(room),
       // A room that the user has left shows no messages, so nothing else leads to the draft of a thread.
-      href = (!current && threadHref) || room.address(room.info ? 0 : (draftsIn(this.#state, room)[0] ?? 0), 0),
+      href = threadHref ?? room.address(room.info ? 0 : (draftsIn(this.#state, room)[0] ?? 0), 0),
       look = JSON.stringify([
         href,
         title,

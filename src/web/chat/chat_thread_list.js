@@ -7,8 +7,7 @@ import { shortTime } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
 import { THREADS_HREF, threadKey } from "./chat_room.js";
 import { arrange } from "./chat_rows.js";
-import { mentionMark } from "./chat_sidebar.js";
-import { newReplies, repliesLabel } from "./chat_threads.js";
+import { mentionMark, newReplies, repliesLabel } from "./chat_threads.js";
 import { fill, icon, loadFailure, make, name } from "../dom.js";
 import { t, withNodes } from "../language.js";
 

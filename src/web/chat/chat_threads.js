@@ -12,6 +12,9 @@ import { t, tn, withNodes } from "../language.js";
 /** @param {ChatState} state @param {Room} room */
 export const hasThreads = ({ herald }, { isPublic, info }) => !isPublic && info?.history !== false && herald.hasThreads;
 
+export const mentionMark = () =>
+  make("span", "badge urgent", make("span", { "aria-hidden": "true" }, "@"), make("span", "unseen", t("mentions you")));
+
 /** @param {number} count */
 export const newReplies = (count) =>
   make("span", "new-replies", tn("{count} new", "{count} new", count, { count: count >= REPLIES_MAX ? "99+" : count }));
@@ -29,15 +32,17 @@ export const summary = (message, people) =>
 
 /**
  * Returns the button below a root.
- * @param {ChatMessage} root @param {{count: number, unread: number, users: ChatUser[], latest: string, hasDraft: boolean}} replies
+ * @param {ChatMessage} root
+ * @param {{count: number, unread: number, hasMention: boolean, users: ChatUser[], latest: string, hasDraft: boolean}} replies
  * @param {MessageContext} context
  */
-export const repliesButton = ({ id }, { count, unread, users, latest, hasDraft }, { actions }) =>
+export const repliesButton = ({ id }, { count, unread, hasMention, users, latest, hasDraft }, { actions }) =>
   make(
     "button",
     { className: count ? "replies" : "thread-draft", "data-count": count, onclick: () => actions.openThread(id) },
     users.length > 0 ? make("span", "reply-authors", ...users.map(avatarOf)) : icon("stream"),
     make("b", {}, [count && repliesLabel(count), hasDraft && t("Draft")].filter(Boolean).join(" · ")),
+    hasMention && mentionMark(),
     unread > 0 && newReplies(unread),
     latest && make("span", "wide cut-short", latest),
   );

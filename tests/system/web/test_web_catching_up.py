@@ -163,6 +163,47 @@ def test_after_a_day_off_a_mention_and_a_direct_reply_are_one_click_away(team, c
     mention_count_is(chat, 0)
 
 
+@pytest.mark.parametrize("room, level, width", [
+    ("7b", "mentions", 1440),
+    *(pytest.param(*case, marks=pytest.mark.long) for case in [("7b", "none", 360), ("bob", "all", 1440), ("bob", "none", 360)])])
+def test_the_badge_of_the_open_room_leads_to_each_thread_that_causes_it(team, chat, room, level, width):
+    is_direct = room == "bob"  # Its badge counts every reply, and starts with the latest.
+    roots = [team.post("ann", room, f"Task {number}")["id"] for number in range(2)]
+    team.request("ann", "PUT", f"/v1/notify?{team.query(room)}", {"notify": level})
+    for root in roots:
+        team.post("bob", "ann" if is_direct else room, f"please sign {root}" + " @ann" * (not is_direct), thread=root)
+    chat.look(width)
+    chat.visit("ann", room)
+    for root in roots[::-1] if is_direct else roots:
+        entry = f".sidebar [aria-current][href$='thread={root}']"
+        chat.wait("document.querySelector(a[0])", f"{entry} .badge")
+        if width == 360:
+            chat.click(".chat-menu")
+        chat.click(entry)
+        chat.wait("document.querySelector('.thread-panel')?.innerText.includes(a[0])", f"please sign {root}")
+        chat.wait("!document.querySelector(a[0])", entry)
+        chat.click(".thread-close")
+        chat.wait("!document.querySelector('.thread-panel')")
+    entry_has(chat, room)
+
+
+@pytest.mark.long
+def test_a_root_shows_that_an_unread_reply_mentions_the_user(team, chat):
+    def marked(*roots):
+        chat.wait("""Array.from(document.querySelectorAll('.message:has(.replies .badge)'), (one) => one.dataset.key)
+            .join() === a[0]""", ",".join(f"log.rooms/{root}" for root in roots))
+    named, plain = (team.post("ann", "7b", text)["id"] for text in ("Summer party", "Lunch?"))
+    team.post("bob", "7b", "They sent a new version", "@ann we need your signature", thread=named)
+    soup = team.post("bob", "7b", "Soup", thread=plain)["id"]
+    chat.visit("ann", "7b")
+    marked(named)
+    chat.check_screen("root-with-mention")
+    team.request("bob", "PUT", f"/v1/activities/log.rooms/{soup}", {"type": "Note", "content": "Soup, @ann?"})
+    marked(named, plain)
+    chat.click(".replies")
+    marked(plain)
+
+
 @pytest.mark.long
 def test_a_mention_in_a_thread_follows_edits_deletions_and_other_devices(team, chat):
     root = team.post("bob", "7b", "Lunch?")["id"]

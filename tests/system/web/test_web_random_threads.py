@@ -71,7 +71,7 @@ def shows_thread(chat, story, root):
 
 def show(chat, query):
     chat.run("location.hash = arguments[0]", f"stream?{query}")
-    chat.wait("document.querySelector('.sidebar [aria-current]').hash.endsWith(a[0])", query)
+    chat.wait("document.querySelector('.sidebar [aria-current]').hash.includes(a[0])", query)
 
 
 def read_everything(chat, story):
