@@ -235,6 +235,29 @@ def test_copy_yields_the_original_text_also_without_https(team, chat):
     eventually(lambda: chat.draft() == r"**run** a\*b, @ann", "the pasted text")
 
 
+@pytest.mark.long
+def test_a_copied_selection_has_only_the_authors_and_the_texts(team, chat):
+    team.post("mara", "7b", "Shall we cancel?")
+    root = team.post("bob", "7b", "It costs 900 EUR")["id"]
+    team.post("bob", "7b", "Ask @mara", "Please decide")
+    team.post("mara", "7b", "Too much", thread=root)
+    team.request("mara", "PUT", f"/v1/activities/log.rooms/{root}/reactions/%F0%9F%8E%89")
+    chat.visit("ann", "7b").receives("Ask @Mara Keller")
+    chat.wait("document.querySelector('.reactions button') && document.querySelector('.replies .shield')")
+    # A message shows its actions and its time while it has the focus.
+    time = chat.run("""const rows = document.querySelectorAll('.message'), texts = document.querySelectorAll('.message-text p');
+        rows[2].focus();
+        getSelection().setBaseAndExtent(texts[0], 0, texts[3], 1);
+        addEventListener('paste', ({ clipboardData }) => (window.pasted = clipboardData.getData('text/html')));
+        return rows[1].querySelector('time').textContent""")
+    chat.keys("Control+c")
+    chat.click(FIELD)
+    chat.keys("Control+v")
+    expected = f"Shall we cancel? Bob Stone {time} It costs 900 EUR Bob Stone Ask @Mara Keller Bob Stone Please decide"
+    assert eventually(chat.draft, "the pasted text").split() == expected.split()
+    assert not re.search("👍|🎉|>BS<|1 reply", chat.run("return pasted"))
+
+
 # A query, and the spelling that it must find and mark.
 SPELLINGS = {"don't": "don’t", "it’s": "it's", "مرحبا": "مَرْحَبًا", "علي": "على", "שלום": "שָׁלוֹם",
              "lodz": "Łódź", "strasse": "Straße", "οδοσ": "ΟΔΌΣ", "ガイド": "ｶﾞｲﾄﾞ", "ﾊﾟﾝ": "パン",
