@@ -66,12 +66,29 @@ export const LOGIN_END = new RegExp(
   "gu",
 );
 
-// Removes the punctuation of the surrounding sentence from the end of a link.
+// Returns the link that starts a word. It ends at Markdown's "](", at a bracket that it has not opened, and before final punctuation.
 /** @param {string} word */
-function withoutPunctuation(word) {
-  let end = word.length;
-  while (end > 0 && ".,;:!?'’)]".includes(word[end - 1])) end--;
-  return word.slice(0, word[end] === ")" && word.includes("(") ? end + 1 : end);
+function leadingLink(word) {
+  let end = 0;
+  for (let at = 0, open = 0; at < word.length && !word.startsWith("](", at); at++) {
+    if ("([".includes(word[at])) open++;
+    if (")]".includes(word[at]) && --open < 0) break;
+    if (!".,;:!?'’".includes(word[at])) end = at + 1;
+  }
+  return word.slice(0, end);
+}
+
+// Only another link can follow a link within a word, because the server finds no mentions or marks there.
+/** @param {string} word */
+function linksIn(word) {
+  const nodes = new DocumentFragment();
+  while (word) {
+    const text = leadingLink(word),
+      [after] = word.slice(text.length).split(/(?<=[([])(?=https?:\/\/|www\.)/, 1);
+    nodes.append(/^(www\.|https?:\/\/)./i.test(text) ? linkNode(text) : text, after);
+    word = word.slice(text.length + after.length);
+  }
+  return nodes;
 }
 
 // A link to a room or a message of this chat opens in place, and closes the dialog that shows it. Other links open a new tab.
@@ -139,10 +156,7 @@ function inlineNode(groups, at, paragraph) {
   if (escaped) return [paragraph.escapes.has(at) ? escaped : `\\${escaped}`, ""];
   if (code) return [make("code", {}, code), ""];
   if (word) return mentionNode(word, paragraph.mention);
-  if (link) {
-    const text = withoutPunctuation(link);
-    return [/^(www\.|https?:\/\/)./i.test(text) ? linkNode(text) : null, link.slice(text.length)];
-  }
+  if (link) return [linksIn(link), ""];
   const content = inline(strong || strike || emphasis || "", at + markLength(groups), paragraph);
   return [make(strong ? "strong" : strike ? "s" : "em", {}, ...content), ""];
 }

@@ -122,6 +122,15 @@ FORMATTED = {
         "「<a>www.example.org</a>」 <a>https://example.org/a</a>، <a>https://example.org/b</a>।",
     "https://example.org/wiki/中文 https://example.org/Bose–Einstein_(x)":
         "<a>https://example.org/wiki/中文</a> <a>https://example.org/Bose–Einstein_(x)</a>",
+    "[https://example.org/a](https://example.org/a) [www.example.org](www.example.org).":
+        "[<a>https://example.org/a</a>](<a>https://example.org/a</a>) [<a>www.example.org</a>](<a>www.example.org</a>).",
+    "[a](https://example.org/?y=(1)b),[c](https://example.org/d_(e))'s":
+        "[a](<a>https://example.org/?y=(1)b</a>),[c](<a>https://example.org/d_(e)</a>)'s",
+    "(see https://example.org/a_(1)?b=2) (https://example.org/a.)b https://example.org/a_((1)).":
+        "(see <a>https://example.org/a_(1)?b=2</a>) (<a>https://example.org/a</a>.)b <a>https://example.org/a_((1))</a>.",
+    "[https://example.org/?a[]][1] https://[::1] [https://example.org/(a](www.example.org)":
+        "[<a>https://example.org/?a[]</a>][1] <a>https://[::1]</a> [<a>https://example.org/(a</a>](<a>www.example.org</a>)",
+    "(https://example.org/a)@bob (www.)(https://)": "(<a>https://example.org/a</a>)@bob (www.)(https://)",
     r"\*a\* \_b\_ \~~c~~ \`d\` \@bob *e\* f*": "*a* _b_ ~~c~~ `d` @bob <em>e* f</em>",
     r"\*\*a\*\* **b \_c\_ d\_e**": r"**a** <strong>b _c_ d\_e</strong>",
     r"\> no quote": "&gt; no quote",
