@@ -73,6 +73,7 @@ export class Finder {
   hides({ uuid }) {
     const conversation = this.#state.rooms.get(`with=${uuid}`);
     if (!this.#canStart) return !conversation?.info;
+    if (this.#selected && uuid === this.#state.herald.me?.uuid) return true;
     // The sidebar omits old conversations, so "Go to" remains the way to the history with a disabled user.
     const hasHistory = !this.#view.usersOnly && conversation?.last;
     return this.#selected?.has(uuid) || (this.#unavailable.has(uuid) && !hasHistory);

@@ -179,6 +179,10 @@ export class Room {
     return this.isDirect || Boolean(this.info?.participants);
   }
 
+  get isWithSelf() {
+    return this.isDirect && this.uuid === this.#me?.uuid;
+  }
+
   // Whether the room is a conversation of several users, or could become one when its members change.
   get hasSuggestedName() {
     return Boolean(this.info?.private && /-\d{6}$/.test(this.info.name));

@@ -352,11 +352,12 @@ export function findConversation(state, usersOnly) {
         choose: go(room.href),
         followsUsers: room.hasSuggestedName,
       }));
+    // Enter should lead to a namesake rather than to the user's own notes.
+    /** @param {ChatUser} user */
+    const isMe = (user) => Number(user.uuid === herald.me?.uuid);
     const users = people.all
-      .filter(
-        (user) => state.direct !== "off" && user.uuid !== herald.me?.uuid && matchesUser(user, text) && !finder?.hides(user),
-      )
-      .sort((a, b) => byName(a.name || a.login, b.name || b.login))
+      .filter((user) => state.direct !== "off" && matchesUser(user, text) && !finder?.hides(user))
+      .sort((a, b) => isMe(a) - isMe(b) || byName(a.name || a.login, b.name || b.login))
       .map((user) => ({
         exact: user === people.named(text),
         content: userChoice(user),

@@ -550,8 +550,9 @@ export class Timeline {
 
 // Returns the text at the start of a room, which says who can read it.
 /** @param {Room} room */
-function introduction({ isPublic, isDirect, isGeneral, info }) {
+function introduction({ isPublic, isDirect, isWithSelf, isGeneral, info }) {
   if (isPublic) return t("The public stream shows only recent messages. It is not private.");
+  if (isWithSelf) return t("Only you take part in this conversation, so you can keep notes here. Admins can export it.");
   if (isDirect) return t("Only the two of you take part in this conversation. Admins can export it.");
   if (!info?.history) return t("This room keeps no history. Members see only the messages that arrive while they are connected.");
   if (isGeneral) return t("Every user can see this room.");

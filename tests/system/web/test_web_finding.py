@@ -40,6 +40,27 @@ def test_go_to_finds_an_open_room_which_opens_at_its_end(team, chat):
     chat.wait("!document.querySelector('.sidebar :is(.badge, .activity-dot)')")
 
 
+def test_go_to_finds_the_conversation_with_oneself(team, chat):
+    chat.visit("ann", "7b").keys("Control+k", "ann")
+    chat.wait(f"{OFFERED} === 'Ann Lee'")
+    chat.keys("Enter")
+    chat.reads("Only you take part in this conversation, so you can keep notes here. Admins can export it.")
+    chat.send("Call the venue")
+    chat.shows("Call the venue")
+    assert team.history("ann", "ann") == [("ann", "Call the venue")]
+    chat.offers({"Pinned messages"}, {"Block user…"})
+    chat.check_screen("own-conversation")
+
+
+def test_the_user_follows_namesakes_and_is_not_offered_among_several_users(team, chat):
+    team.change("bob", name="Ann Stone")
+    chat.visit("ann", "7b").click("[title='New direct message']")
+    chat.type(".finder input", "an")
+    chat.wait(f"{OFFERED} === 'Ann Stone,Ann Lee'")
+    chat.press("Select several users")
+    chat.wait(f"{OFFERED} === 'Ann Stone'")
+
+
 def test_an_added_user_notices_the_room_and_posting_at_the_end_marks_a_room_as_read(team, chat):
     team.post("bob", "7b", *(f"unread {number}" for number in range(80)))
     team.create("bob", "lunch")
