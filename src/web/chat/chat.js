@@ -463,7 +463,7 @@ class ChatView {
       return;
     // The browser inserts the character into the field that has the focus after this event.
     if (isStrayTyping(event)) return this.#active?.field?.focus();
-    if (shortcutLetter(event) === "k" && this.#state.herald.me) findConversation(this.#state, false);
+    if (shortcutLetter(event) === "k" && this.#state.herald.me) findConversation(this.#state, this.#sidebar);
     else if (step && altKey) this.#step(step, shiftKey);
     else if (key !== "Escape") return;
     else if (this.#root.classList.contains("drawer-open")) this.#showDrawer(false);

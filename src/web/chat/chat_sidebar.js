@@ -76,6 +76,22 @@ function levelMark({ level, defaultLevel, isPersonal }) {
   return make("span", { title }, icon(level === "none" ? "silent" : "bell"), make("span", "unseen", title));
 }
 
+/** @typedef {{unread: number, mentions: number, hasActivity: boolean, href?: string}} News */
+
+/** @param {Room} room @param {News} news */
+const badges = ({ isPersonal, level }, { unread, mentions, hasActivity }) => [
+  mentions > 0 && mentionMark(),
+  unread > 0 && make("span", isPersonal && level === "all" ? "badge count urgent" : "badge count", ...unreadCount(unread)),
+  !unread && hasActivity && make("span", "activity-dot", make("span", "unseen", t("new activity"))),
+];
+
+/** @param {Room} room */
+const roomChoice = (room) => [
+  roomSymbol(room),
+  make("b", "cut-short", ...roomName(room.title, room.info)),
+  statusSymbol(room.info),
+];
+
 export class Sidebar {
   /** @type {Map<Room, {item: HTMLElement, link: HTMLElement, look: string}>} */
   #entries = new Map();
@@ -128,7 +144,7 @@ export class Sidebar {
         "div",
         "sidebar-heading",
         make("h2", {}, t("Direct messages")),
-        iconButton("add", t("New direct message"), () => findConversation(state, true)),
+        iconButton("add", t("New direct message"), () => findConversation(state)),
       ),
       this.#direct,
     );
@@ -138,7 +154,7 @@ export class Sidebar {
       me &&
         make(
           "button",
-          { className: "sidebar-find", "aria-keyshortcuts": "Control+K", onclick: () => findConversation(state, false) },
+          { className: "sidebar-find", "aria-keyshortcuts": "Control+K", onclick: () => findConversation(state, this) },
           icon("search"),
           make("span", "grow", t("Go to…")),
           make("kbd", { "aria-hidden": "true" }, t("Ctrl K")),
@@ -241,8 +257,15 @@ export class Sidebar {
     this.order = [...groups, ...quiet, ...direct, ...stream];
   }
 
+  // Returns the listed rooms with their news. Mentions and direct messages come first, and then the other unread rooms.
+  byUrgency() {
+    /** @param {{room: Room, news: News}} entry */
+    const urgency = ({ room, news }) => (news.mentions || (news.unread && room.isPersonal) ? 2 : news.unread ? 1 : 0);
+    return this.order.map((room) => ({ room, news: this.#news(room) })).sort((a, b) => urgency(b) - urgency(a));
+  }
+
   // Returns what a room's entry shows as new. If only a thread has caused that, `href` leads to the thread.
-  /** @param {Room} room @returns {{unread: number, mentions: number, hasActivity: boolean, href?: string}} */
+  /** @param {Room} room @returns {News} */
   #news(room) {
     if (room.isQuiet || !room.info) return { unread: 0, mentions: 0, hasActivity: !room.isQuiet && room.hasActivity };
     const state = this.#state,
@@ -270,9 +293,10 @@ export class Sidebar {
       this.#entries.set(room, (entry = { link, item: make("li", {}, link), look: "" }));
     }
     const { title, level } = room,
-      { unread, mentions, hasActivity, href: threadHref } = this.#news(room),
+      news = this.#news(room),
+      { unread, mentions, hasActivity } = news,
       // A room that the user has left shows no messages, so nothing else leads to the draft of a thread.
-      href = threadHref ?? room.address(room.info ? 0 : (draftsIn(this.#state, room)[0] ?? 0), 0),
+      href = news.href ?? room.address(room.info ? 0 : (draftsIn(this.#state, room)[0] ?? 0), 0),
       look = JSON.stringify([
         href,
         title,
@@ -301,10 +325,7 @@ export class Sidebar {
       statusSymbol(room.info),
       unsent && make("span", { title: t("Draft") }, icon("edit"), make("span", "unseen", t("draft"))),
       levelMark(room),
-      mentions > 0 && mentionMark(),
-      unread > 0 &&
-        make("span", room.isPersonal && level === "all" ? "badge count urgent" : "badge count", ...unreadCount(unread)),
-      !unread && hasActivity && make("span", "activity-dot", make("span", "unseen", t("new activity"))),
+      ...badges(room, news),
     );
     return entry.item;
   }
@@ -312,9 +333,10 @@ export class Sidebar {
 
 // Opens the dialog that goes to a room or starts a direct conversation. It offers what the page knows at once, and
 // chat_finder.js adds whatever needs the server.
-/** @param {ChatState} state @param {boolean} usersOnly */
-export function findConversation(state, usersOnly) {
+/** @param {ChatState} state @param {Sidebar} [sidebar] Without it, the dialog offers only users. */
+export function findConversation(state, sidebar) {
   const { herald, people } = state,
+    usersOnly = !sidebar,
     label = usersOnly ? t("Find a user") : t("Find a room or a user");
   const field = make("input", {
     role: "combobox",
@@ -333,8 +355,16 @@ export function findConversation(state, usersOnly) {
     dialog.close();
     location.hash = href;
   };
-  const draw = () => {
-    const text = field.value.trim().replace(/^[@#]/, "");
+  /** @param {{room: Room, news: News}} entry */
+  const listedChoice = ({ room, news }) => {
+    const peer = room.isDirect && people.known(room.uuid);
+    return {
+      content: [...(peer ? userChoice(peer) : roomChoice(room)), ...badges(room, news)],
+      choose: go(news.href ?? room.href),
+    };
+  };
+  /** @param {string} text */
+  const search = (text) => {
     // General is also found by its address, @general, in every language.
     /** @param {Room} room */
     const titleOf = (room) => (room.isGeneral && "general".startsWith(fold(text)) ? "general" : fold(room.title));
@@ -348,7 +378,7 @@ export function findConversation(state, usersOnly) {
       .map((room) => ({
         // A group precedes a user room with the same name.
         exact: !room.isPersonal && [`#${fold(text)}`, fold(text)].indexOf(titleOf(room)) + 1,
-        content: [roomSymbol(room), make("b", "cut-short", ...roomName(room.title, room.info)), statusSymbol(room.info)],
+        content: roomChoice(room),
         choose: go(room.href),
         followsUsers: room.hasSuggestedName,
       }));
@@ -364,19 +394,24 @@ export function findConversation(state, usersOnly) {
         choose: finder?.selector(user) ?? go(`#stream?with=${user.uuid}`),
       }));
     // A name and Enter must lead to that user, and not to a conversation that others read too.
-    const choices = [
+    return [
       ...rooms.filter((room) => !room.followsUsers),
       ...users,
       ...rooms.filter((room) => room.followsUsers),
       ...(finder?.openRooms(go) ?? []),
-      ...(!usersOnly && herald.hasThreads && text && fold(t("Threads")).startsWith(fold(text))
+      ...(!usersOnly && herald.hasThreads && fold(t("Threads")).startsWith(fold(text))
         ? [{ exact: false, content: [icon("stream"), make("b", {}, t("Threads"))], choose: go(THREADS_HREF) }]
         : []),
     ].sort((a, b) => Number(b.exact) - Number(a.exact));
+  };
+  const draw = () => {
+    const text = field.value.trim().replace(/^[@#]/, ""),
+      listed = !text && sidebar?.byUrgency(),
+      choices = listed ? listed.map(listedChoice) : search(text);
     suggestions.show(choices.slice(0, CHOICES_MAX));
     field.ariaExpanded = `${choices.length > 0}`;
     status.textContent =
-      choices.length > CHOICES_MAX || finder?.hasMore
+      listed || choices.length > CHOICES_MAX || finder?.hasMore
         ? t("Type to find more.")
         : choices[0]
           ? ""

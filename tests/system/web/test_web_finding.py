@@ -61,6 +61,29 @@ def test_the_user_follows_namesakes_and_is_not_offered_among_several_users(team,
     chat.wait(f"{OFFERED} === 'Ann Stone'")
 
 
+def test_an_empty_go_to_lists_the_sidebar_with_the_unread_conversations_first(team, chat):
+    team.set("herald.private", "on")
+    team.create("ann", "sensors", "bob")
+    team.request("ann", "PUT", f"/v1/notify?{team.query('sensors')}", {"default": "none"})
+    team.create("ann", "lunch", "bob")
+    team.post("bob", "sensors", "21 degrees")
+    team.post("bob", "10a", "One", "Two")
+    team.post("mara", "ann", "Do you have a minute?")
+    root = team.post("ann", "lunch", "Pizza?")["id"]
+    team.post("bob", "lunch", "@ann which one?", thread=root)
+    chat.visit("ann", "7b").find(".sidebar-mentions .badge")
+    chat.keys("Control+k")
+    chat.wait(f"{OFFERED} === '#lunch,Mara Keller,10a,General,7b'")
+    chat.reads("Type to find more.")
+    assert chat.run("return Array.from(document.querySelectorAll('.finder .badge'), (one) => one.textContent)") == [
+        "@mentions you", "1 unread", "2 unread"]
+    check_dialog(chat, "go-to-unread")
+    chat.keys("Enter")
+    chat.wait("document.querySelector('.thread-panel')?.innerText.includes('which one?')")
+    chat.keys("Control+k", "sens")
+    chat.wait(f"{OFFERED} === '#sensors'")
+
+
 def test_an_added_user_notices_the_room_and_posting_at_the_end_marks_a_room_as_read(team, chat):
     team.post("bob", "7b", *(f"unread {number}" for number in range(80)))
     team.create("bob", "lunch")
@@ -86,12 +109,14 @@ def test_a_disabled_user_is_neither_offered_nor_counted(team, chat):
     for uuid in late, team["bob"].uuid, team["mara"].uuid:
         team.ask("PATCH", f"/v1/identities/{uuid}", {"disabled": True})
     chat.reads("27 members")
-    chat.keys("Control+k")
-    chat.wait(f"{OFFERED}.includes('Public stream') && /Mara/.test({OFFERED}) && !/abe|Bob/.test({OFFERED})")
+    chat.keys("Control+k", "mara")
+    chat.wait(f"{OFFERED} === 'Mara Keller'")
+    chat.keys("Control+a", "user")
     chat.reads("Type to find more.")
     check_dialog(chat, "go-to")
-    chat.keys("bob")
-    chat.reads("Nothing matches this name.")
+    for login in "abe", "bob":
+        chat.keys("Control+a", login)
+        chat.reads("Nothing matches this name.")
     chat.keys("Escape")
     chat.click("[title='New direct message']")
     chat.wait(f"{OFFERED}.startsWith('Rita Root')")

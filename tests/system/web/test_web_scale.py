@@ -284,7 +284,8 @@ def test_with_a_private_directory_a_phone_names_classmates_but_offers_only_conta
     chat.visit("ann", "7b").wait("streamed > 0")
     chat.team.post("bob", "7b", "Hello")
     chat.wait(r"/Bob Stone\s+@bob/.test(document.querySelector('.message-heading').innerText)")
-    chat.keys("Control+k")
+    chat.click(".chat-menu")
+    chat.click("[title='New direct message']")
     chat.wait("Array.from(document.querySelectorAll('.finder li .soft'), (one) => one.textContent).join() === '@root'")
 
 
