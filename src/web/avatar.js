@@ -28,7 +28,7 @@ export function shield(login, fullName) {
   const guest = login === "anonymous";
   return draw(
     "svg",
-    { class: guest ? "shield nobody" : `shield c${hash(login) % 6}`, viewBox: "0 0 20 20", "aria-hidden": "true" },
+    { class: guest ? "shield nobody" : `shield c${hash(login) % 12}`, viewBox: "0 0 20 20", "aria-hidden": "true" },
     draw("text", { x: "10", y: "13" }, guest ? "?" : initials(fullName || login)),
   );
 }

@@ -105,6 +105,31 @@ def test_a_photo_is_turned_upright_cropped_previewed_and_saved_as_the_avatar(tea
     chat.wait(LOADED, ".message-avatar")
 
 
+def contrast(*colours):
+    """Returns the ratio of two CSS colours, as WCAG defines it."""
+    def luminance(colour):
+        parts = [int(part) / 255 for part in re.findall(r"\d+", colour)]
+        linear = [part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4 for part in parts]
+        return sum(weight * part for weight, part in zip((0.2126, 0.7152, 0.0722), linear, strict=True))
+    darker, lighter = sorted(map(luminance, colours))
+    return (lighter + 0.05) / (darker + 0.05)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("dark", [False, True])
+def test_initials_are_legible_on_twelve_colours(team, chat, dark):
+    chat.look(1440, dark=dark)
+    chat.visit("ann", "7b")
+    colours = dict(chat.run("""return import("/web/avatar.js").then(({ shield }) => Array.from({ length: 100 }, (_, number) => {
+        const avatar = document.body.appendChild(shield(`user${number}`));
+        return [getComputedStyle(avatar).backgroundColor, getComputedStyle(avatar.firstChild).fill];
+    }))"""))
+    pages = chat.run("return ['.chat', '.sidebar'].map((one) => getComputedStyle(document.querySelector(one)).backgroundColor)")
+    assert len(colours) == 12
+    for colour, initials in colours.items():
+        assert contrast(colour, initials) >= 4.5 and all(contrast(colour, page) >= 3 for page in pages), colour
+
+
 @pytest.mark.long
 def test_the_account_menu_stays_open_when_the_name_arrives(team, chat):
     chat.visit("ann", "7b")
