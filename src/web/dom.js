@@ -281,6 +281,15 @@ export function box(title, ...content) {
   return dialog;
 }
 
+// Closes a dialog when the address changes. `popstate` precedes `hashchange`, so the next view can take the focus.
+/** @param {HTMLDialogElement} dialog */
+export function closeOnNavigation(dialog) {
+  const { hash } = location,
+    close = () => location.hash === hash || dialog.close();
+  addEventListener("popstate", close);
+  dialog.addEventListener("close", () => removeEventListener("popstate", close));
+}
+
 // Keeps Escape from closing a dialog.
 /** @param {HTMLDialogElement} dialog */
 export function preventEscape(dialog) {

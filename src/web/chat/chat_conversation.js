@@ -184,8 +184,9 @@ export class Conversation {
 
   /** @param {ChatUser} user @param {MouseEvent} click */
   showProfile(user, click) {
-    // The user may click again, or change the room, while the dialog loads.
-    const isWanted = () => !this.#closed.signal.aborted && !document.querySelector("dialog[open]");
+    const { hash } = location;
+    // The user may click again, or go elsewhere, while the dialog loads.
+    const isWanted = () => !this.#closed.signal.aborted && location.hash === hash && !document.querySelector("dialog[open]");
     import("./chat_profile.js").catch(explainImport).then(
       ({ showProfile }) => showProfile(this.#state, this.room, this.members, user, click, isWanted),
       (why) => toast(why.message),

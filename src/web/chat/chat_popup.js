@@ -1,5 +1,5 @@
 // A small dialog beside the element that opened it. It is modal, so that the focus stays inside, but it does not dim the page.
-import { box, loadStyles } from "../dom.js";
+import { box, closeOnNavigation, loadStyles } from "../dom.js";
 
 await loadStyles("./chat_popup.css");
 
@@ -45,6 +45,7 @@ export function popup(click, className, title, ...content) {
     update = () => place(dialog, measure(), view),
     observer = new ResizeObserver(update);
   dialog.classList.add("popup", className);
+  closeOnNavigation(dialog);
   update();
   observer.observe(dialog);
   view.addEventListener("resize", update);

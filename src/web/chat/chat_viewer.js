@@ -4,7 +4,7 @@ import { byteSize } from "../byte_size.js";
 import { downloadLink, fileLabel, visibleName } from "./chat_download.js";
 import { loadImage } from "./chat_files.js";
 import { iconButton } from "./chat_message.js";
-import { fill, icon, make } from "../dom.js";
+import { closeOnNavigation, fill, icon, make } from "../dom.js";
 import { t } from "../language.js";
 
 // Returns the button of an image in the timeline, or null if the image is no longer there.
@@ -40,10 +40,12 @@ export class Viewer {
     this.#herald = herald;
     this.#images = images;
     this.#image = first;
-    const key = tileOf(first)?.closest("[data-key]")?.getAttribute("data-key") ?? "";
+    const key = tileOf(first)?.closest("[data-key]")?.getAttribute("data-key") ?? "",
+      { hash } = location;
     this.#dialog.onkeydown = (event) => this.#pressed(event);
     this.#dialog.onclose = () => {
       this.#dialog.remove();
+      if (location.hash !== hash) return;
       // The row may have been drawn again or deleted since the dialog opened.
       const fallback = document.querySelector(`.timeline [data-key="${key}"]`) ?? document.querySelector(".timeline-scroller");
       /** @type {HTMLElement | null} */ (tileOf(first) ?? fallback)?.focus({ preventScroll: true });
@@ -55,6 +57,7 @@ export class Viewer {
     this.#show(first);
     document.body.append(this.#dialog);
     this.#dialog.showModal();
+    closeOnNavigation(this.#dialog);
   }
 
   // Drops the images that have been deleted.

@@ -182,6 +182,16 @@ def test_the_keyboard_reaches_the_files_and_the_viewer_keeps_and_returns_the_foc
 
 
 @pytest.mark.long
+def test_the_viewer_closes_when_the_address_changes(team, chat):
+    file = team.files("ann").upload(png(40, 40), "a.png")
+    team.share("ann", "", file, hints=[image_hint(file)])
+    chat.visit("bob", "7b").click(".file-tile > button")
+    chat.wait(VIEWED)
+    chat.run("location.hash = arguments[0]", f"stream?{team.key('10a')}")
+    chat.find("body:not(:has(dialog)) .composer textarea:focus")
+
+
+@pytest.mark.long
 def test_a_deleted_file_disappears_from_the_timeline_and_the_viewer(team, chat):
     ann = team.files("ann")
     chat.visit("bob", "7b")

@@ -1,5 +1,6 @@
 """Reactions, pins and typing notices in the chat, in Chromium."""
 
+import threading
 import urllib.parse
 from contextlib import closing
 
@@ -8,6 +9,7 @@ from herald_harness import eventually
 from herald_harness.admin_page import look
 from herald_harness.browser import Driver
 from herald_harness.chat_page import FIELD, HOLD_HISTORY, HOLD_TIMERS, ROW, Chat, Team
+from herald_harness.clock import patience
 from herald_harness.rooms import School
 from herald_harness.unreliable_proxy import UnreliableProxy
 
@@ -500,6 +502,36 @@ def test_the_picker_and_profiles_open_beside_their_button_and_return_the_focus(t
                 for event in "mousePressed", "mouseReleased":
                     chat.tell("Input.dispatchMouseEvent", type=event, x=600, y=200, button="left", clickCount=1)
             chat.find(f"body:not(:has(dialog)) {'.message' if 'reaction' in opener else opener}:focus")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("opener", [".message-author", "[title='Add reaction']"])
+def test_the_picker_and_profiles_close_when_the_address_changes(team, chat, opener):
+    team.post("bob", "7b", "Hello")
+    team.post("bob", "10a", "Agenda")
+    visit(chat).receives("Hello")
+    for navigation, text in (f"location.hash = 'stream?{team.key('10a')}'", "Agenda"), ("history.back()", "Hello"):
+        chat.run("document.querySelector('.message').focus()")
+        chat.click(opener)
+        chat.find("dialog[open]")
+        chat.run(navigation)
+        chat.shows(text)
+        chat.find(f"body:not(:has(dialog)) {FIELD}:focus")
+
+
+@pytest.mark.long
+def test_a_profile_that_loads_slowly_does_not_open_above_another_page(team, chat):
+    def lookups():
+        return sum(f"users={team['bob'].uuid}" in request for request, _ in team.proxy.log)
+    gate = threading.Event()
+    team.proxy.rule = lambda request: "pass" if "chat_profile" not in request or gate.wait(patience()) else "502"
+    visit(chat).click("[data-control='user bob']")
+    chat.run("location.hash = 'account'")
+    chat.wait("document.querySelector('.chat').hidden")
+    earlier = lookups()
+    gate.set()
+    eventually(lambda: lookups() > earlier, "the profile looks the user up")
+    assert not chat.run("return document.querySelector('dialog')")
 
 
 def tap(chat, selector):
