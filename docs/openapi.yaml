@@ -3957,6 +3957,10 @@ paths:
           in: query
           schema: {type: boolean, default: true}
           description: "With `false`, the request covers only the timeline, which omits the replies without `in_room`. It needs the feature `following`."
+        - name: files
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Return only messages that have a file. A node before version 0.7.0 refuses this parameter."
         - name: Herald-Clock
           in: header
           schema: {type: string}

@@ -537,6 +537,7 @@ export type Query = Room & ThreadQuery & {
     by?: string;
     pinned?: true;
     mentions?: true;
+    files?: true;
 };
 export type Author = {
     login: string;

@@ -56,7 +56,7 @@
  */
 /**
  * @typedef {Room & ThreadQuery &
- *   {before?: number, after?: number, limit?: number, q?: string, by?: string, pinned?: true, mentions?: true}} Query
+ *   {before?: number, after?: number, limit?: number, q?: string, by?: string, pinned?: true, mentions?: true, files?: true}} Query
  */
 /** @typedef {{login: string, name: string, bot?: true}} Author */
 /** @typedef {{messages: StoredMessage[], authors: Record<string, Author>, next: number | null}} Page */

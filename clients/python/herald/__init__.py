@@ -920,7 +920,7 @@ class _Requests(_Client):
 
     def history(self, /, to: str | None = None, **query: Any) -> _Steps[Page]:
         """Returns one page of stored messages: newest first, or oldest first with `after`. The other parameters are `with_`,
-        `before`, `limit`, `q`, `by`, `mentions` and `pinned`. Without a room, the page covers all of the user's rooms.
+        `before`, `limit`, `q`, `by`, `mentions`, `files` and `pinned`. Without a room, the page covers all of the user's rooms.
 
         `thread` selects one thread, and `fold` omits replies up to an ID. A reply has its root's ID in "thread", and a root has
         "replies", with "count" and "last". `replies=False` leaves out the replies that were not also sent to the room. A deleted

@@ -107,12 +107,15 @@ static enum step_result step_page_request(struct call *call) {
         !history_read_id(call, "after", &request->forward, &request->after) ||
         !call_limit(call, &request->limit) || !call_switch(call, "pinned", &request->pinned) ||
         !call_switch(call, "mentions", &request->mentions) || !read_query(call, request) ||
-        !read_reply_filter(call, request) || !read_target(call, "by", &request->has_author, &request->author))
+        !read_reply_filter(call, request) ||
+        !read_target(call, "by", &request->has_author, &request->author) ||
+        !call_switch(call, "files", &request->files))
         return STEP_OVER;
     (void)str_copy(str_of(call->account.login), request->login, sizeof request->login);
     request->job.query = history_page_query;
-    request->job.lane =
-        request->searches || request->mentions || request->has_author ? HISTORY_SEARCHES : HISTORY_PAGES;
+    request->job.lane = request->searches || request->mentions || request->has_author || request->files
+                            ? HISTORY_SEARCHES
+                            : HISTORY_PAGES;
     request->job.direct = request->name.direct;
     return STEP_DONE;
 }
@@ -145,7 +148,8 @@ static bool prepare_deletion(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/messages", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = page_steps, .limited = true,
-     .room = ROOM_IN_QUERY, .query = "to with before after limit q pinned by mentions thread fold replies",
+     .room = ROOM_IN_QUERY,
+     .query = "to with before after limit q pinned by mentions thread fold replies files",
      .operation = "listMessages", .tag = "activities", .summary = "Read or search message history",
      .about = "Returns a page of the stored messages of one room, or of all the user's rooms. The newest "
               "message comes "
@@ -178,6 +182,8 @@ static const struct openapi_parameter parameters[] = {
      "Return only pinned messages. It needs the feature `rooms` in `GET /v1/features`."},
     {"mentions", "query", "{type: boolean, default: false}",
      "Return only mentions of the user in a text or a `tag`, and `@all`, but not those by blocked users."},
+    {"files", "query", "{type: boolean, default: false}",
+     "Return only messages that have a file. A node before version 0.7.0 refuses this parameter."},
     {"thread", "query", "{type: integer, format: int64, minimum: 1}",
      "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."},
     {"replies", "query", "{type: boolean, default: true}",

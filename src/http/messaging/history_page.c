@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "http/messaging/mention_filter.h"
 #include "http/messaging/page_authors.h"
+#include "store/files/files.h"
 #include "store/messages/message_json.h"
 #include "store/messages/threads.h"
 
@@ -116,6 +117,12 @@ static bool write_message(struct page *page, const struct stored_message *messag
     return true;
 }
 
+static bool stop_at_first(const struct stored_file *file, void *context) {
+    (void)file;
+    (void)context;
+    return false;
+}
+
 static bool take_message(const struct stored_message *message, void *context) {
     struct page *page = context;
     const struct page_request *request = page->request;
@@ -126,6 +133,8 @@ static bool take_message(const struct stored_message *message, void *context) {
     int matches = request->searches ? message_search_matches(&page->search, message->body) : 1;
     if (matches < 0) return out_of_memory(page);
     if (matches == 1 && request->mentions) matches = mention_filter_matches(&page->mentions, message);
+    if (matches == 1 && request->files)
+        matches = store_message_files(page->store, message->id, stop_at_first, NULL, &page->request->job.err);
     if (message->kind == MESSAGE_TOMBSTONE) matches = count_replies(page, message);
     if (matches < 0) return fail(page);
     size_t size = request->job.body.len + MESSAGE_FIELDS + message->body.len;
@@ -156,6 +165,7 @@ static int write_messages(struct page *page, uint64_t *next) {
                                   .kinds = MESSAGES_HISTORY,
                                   .scan_max = SCAN_ROWS,
                                   .probe = page->probe,
+                                  .seeks_files = request->files,
                                   .author = request->has_author ? &request->author.uuid : NULL};
     if (query.thread != 0 &&
         store_thread_root(page->store, &page->view, query.thread, &query.thread, err) < 0)
@@ -192,8 +202,8 @@ static int write_page(struct page *page) {
         return -1;
     if (page->mentions.probes[0].count > 0) page->probe = page->mentions.probes;
     if (page->search.probe.count > 0) page->probe = &page->search.probe;
-    page->deadline_ms =
-        clock_monotonic_ms() + (page->probe || request->has_author ? INDEX_TIME_MS : PAGE_TIME_MS);
+    page->deadline_ms = clock_monotonic_ms() +
+                        (page->probe || request->has_author || request->files ? INDEX_TIME_MS : PAGE_TIME_MS);
     page->json = json_begin(&request->job.body);
     if (write_messages(page, &next) != 0 ||
         page_authors_write(&page->authors, &page->json, &request->job.err) != 0)

@@ -35,6 +35,15 @@
     "SELECT id FROM messages INDEXED BY messages_room WHERE room = ?1 AND id > ?2 AND id < ?3 "              \
     "AND author IN (SELECT author FROM usage WHERE uuid = ?4) "
 
+// The index of files has no room, so these statements jump to the next message with a file in any room, and return
+// the nearest row of the room ?1 from there. Each takes two lookups, and never returns an ID of another room.
+#define FILE_INDEX       "FROM files INDEXED BY files_message "
+#define NEAR_FILE_SELECT "SELECT id FROM messages INDEXED BY messages_room WHERE room = ?1 "
+#define NEAR_FILE_AFTER_SELECT                                                                               \
+    NEAR_FILE_SELECT "AND id >= (SELECT min(message) " FILE_INDEX "WHERE message > ?2) AND id < ?3 "
+#define NEAR_FILE_BEFORE_SELECT                                                                              \
+    NEAR_FILE_SELECT "AND id <= (SELECT max(message) " FILE_INDEX "WHERE message < ?3) AND id > ?2 "
+
 // Unread counts use these columns, of which the last says whether the row is a readable message (markers.c).
 #define UNREAD_SELECT "SELECT id, author, kind = 1 AND clock >= ?3 AND NOT " MESSAGE_IS_PURGED " "
 
@@ -131,6 +140,8 @@
       "SELECT id FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 ORDER BY id DESC LIMIT 1")            \
     X(AUTHORED_AFTER, true, AUTHORED_SELECT "ORDER BY id LIMIT 1")                                           \
     X(AUTHORED_BEFORE, true, AUTHORED_SELECT "ORDER BY id DESC LIMIT 1")                                     \
+    X(NEAR_FILE_AFTER, true, NEAR_FILE_AFTER_SELECT "ORDER BY id LIMIT 1")                                   \
+    X(NEAR_FILE_BEFORE, true, NEAR_FILE_BEFORE_SELECT "ORDER BY id DESC LIMIT 1")                            \
     X(MESSAGE_NEXT_AGE, false, "SELECT elapsed_ms, id FROM messages WHERE id > ?1 ORDER BY id LIMIT 1")      \
     X(MESSAGE_AFTER_EXPIRED, false,                                                                          \
       "SELECT id FROM messages WHERE id >= (SELECT min(next_removal) FROM rooms "                            \

@@ -256,7 +256,14 @@ int store_messages_all(struct store *store, struct message_query *query, message
 // Each room has a cursor on the index of its rows, and the query takes the nearest of them in turn. In the range of
 // IDs that the search index covers, a cursor stops only at candidates. Update notices need a second cursor.
 
-enum cursor_source { SOURCE_ROWS, SOURCE_AUTHOR, SOURCE_PINS, SOURCE_UPDATE_NOTICES, SOURCE_THREAD };
+enum cursor_source {
+    SOURCE_ROWS,
+    SOURCE_AUTHOR,
+    SOURCE_PINS,
+    SOURCE_UPDATE_NOTICES,
+    SOURCE_THREAD,
+    SOURCE_FILES
+};
 
 struct room_cursor {
     enum cursor_source source;
@@ -279,6 +286,7 @@ static int find_row(struct store *store, struct room_cursor *cursor, struct inde
                     struct err *err) {
     static const enum statement statements[][2] = {
         [SOURCE_ROWS] = {STATEMENT_MESSAGE_AFTER, STATEMENT_MESSAGE_BEFORE},
+        [SOURCE_FILES] = {STATEMENT_NEAR_FILE_AFTER, STATEMENT_NEAR_FILE_BEFORE},
         [SOURCE_AUTHOR] = {STATEMENT_AUTHORED_AFTER, STATEMENT_AUTHORED_BEFORE},
         [SOURCE_PINS] = {STATEMENT_PIN_AFTER, STATEMENT_PIN_BEFORE},
         [SOURCE_UPDATE_NOTICES] = {STATEMENT_UPDATE_NOTICE_AFTER}};
@@ -392,6 +400,7 @@ static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t 
 static enum cursor_source source_for(const struct message_query *query) {
     if (query->pinned) return SOURCE_PINS;
     if (query->thread != 0) return SOURCE_THREAD;
+    if (query->seeks_files && !uses_index(query)) return SOURCE_FILES;
     return query->author && !uses_index(query) ? SOURCE_AUTHOR : SOURCE_ROWS;
 }
 

@@ -135,6 +135,7 @@ struct message_query {
     const struct probe *probe;
     const struct uuid *author;      // The query returns only the rows of this author.
     bool (*is_late)(void *context); // It is called after each step, and ends the query by returning true.
+    bool seeks_files; // The query may skip rows without files. The caller must check the others.
     // Only store_messages_in with a single view accepts one of these three fields.
     uint64_t thread; // The query returns only this root and its replies.
     uint64_t fold;   // The query skips the replies up to this ID whose root the view allows.

@@ -79,6 +79,15 @@ def test_python_uploads_attaches_downloads_lists_and_deletes(setup, connect, tmp
     assert ([file["id"] for file in ann.files()["files"]], ann.files()["used"]) == ([second["id"]], 4)
 
 
+def test_both_clients_list_the_messages_with_files(setup):
+    posted = own(setup).attach("to=7b", own(setup).upload(b"text"))
+    setup.post("bob", "no file")
+    with Herald(address=setup.address, token=setup.access_token("bob")) as bob:
+        assert [one["id"] for one in bob.messages("7b", files=True)] == [posted]
+    setup.node(f"""const {{ messages }} = await (await signedIn("bob")).history({{ to: "7b", files: true }});
+        assert.deepEqual(messages.map((one) => one.id), [{posted}]);""")
+
+
 @pytest.mark.long
 def test_python_replies_with_a_file_and_lists_all_pages(setup, connect):
     ann = connect("ann")
