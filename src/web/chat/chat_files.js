@@ -26,7 +26,7 @@ const clamp = (value, min, max) => Math.round(Math.min(max, Math.max(min, value)
  * Returns the files to show. Each file of the message is either among them or the `preview` of exactly one of them.
  * @param {ChatMessage} message @param {StoredFile[]} files @returns {ShownFile[]}
  */
-function shownFiles({ activity }, files) {
+export function shownFiles({ activity }, files) {
   /** @param {any} hint */
   const fileOf = (hint) => files.find(({ id }) => hint?.url === `/v1/files/${id}`);
   const hints = new Map([activity.object?.attachment].flat().map((hint) => [fileOf(hint), hint]));

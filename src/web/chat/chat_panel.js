@@ -35,6 +35,9 @@ export class SidePanel {
   search;
   /** @type {import("./chat_conversation.js").Conversation | undefined} */
   #open;
+  /** @type {import("./chat_search_hints.js").SearchHints | undefined} The first use of the search field loads them. */
+  #hints;
+  #wantsHints = false;
   #yields = false;
   #toolsLook = "";
   #state;
@@ -46,6 +49,7 @@ export class SidePanel {
     "aria-label": t("Search messages"),
     maxLength: 120,
     enterKeyHint: "search",
+    autocomplete: "off",
   });
   #searchForm = make("form", { className: "search", role: "search" }, icon("search"), this.#searchField);
   #pause = make("button", {
@@ -69,12 +73,33 @@ export class SidePanel {
   constructor(state, host) {
     this.#state = state;
     this.#host = host;
-    this.#searchField.oninput = () => this.#open?.room.isPublic && this.#open.timeline.filter(this.#searchField.value);
+    this.#searchField.oninput = (event) => {
+      if (this.#open?.room.isPublic) this.#open.timeline.filter(this.#searchField.value);
+      // The event has no type of input if Esc has emptied the field.
+      else this.#showHints("inputType" in event);
+    };
+    // The page also focuses the field when it closes the results, and hints would then cover the messages.
+    this.#searchField.onclick = () => this.#showHints(true);
+    this.#searchField.onkeyup = ({ key, altKey }) =>
+      (key === "Tab" || (key === "ArrowDown" && !altKey && !this.#hints?.isShown)) && this.#showHints(true);
     this.#searchForm.onsubmit = (event) => {
       event.preventDefault();
+      this.#showHints(false);
       const text = this.#searchField.value.trim();
       if (text && !this.#open?.room.isPublic) this.startSearch(text);
     };
+  }
+
+  // The search works without the hints, so a failure to load them is not reported.
+  /** @param {boolean} isWanted */
+  async #showHints(isWanted) {
+    this.#wantsHints = isWanted && !this.#open?.room.isPublic;
+    if (this.#wantsHints && !this.#hints) {
+      const module = await import("./chat_search_hints.js").catch(() => undefined);
+      this.#hints ??= module && new module.SearchHints(this.#state, this.#searchField);
+    }
+    if (this.#wantsHints && this.#searchField === document.activeElement) this.#hints?.show();
+    else this.#hints?.hide();
   }
 
   // Whether the panel lists links to messages.
@@ -90,6 +115,7 @@ export class SidePanel {
   accompany(open) {
     if (this.#open?.room.isPublic || open?.room.isPublic) this.#searchField.value = "";
     this.#open = open;
+    this.#showHints(false);
     this.members = open && new MemberList(this.#state, open.room, open.members, open);
     if (this.kind !== "search" || !open || open.room.isPublic) this.reset();
   }

@@ -1,8 +1,11 @@
 // Searches the stored history, and lists the results as links to the messages in context. A search without a text lists
 // the user's mentions.
+import { fileIcon, visibleName } from "./chat_download.js";
+import { shownFiles } from "./chat_files.js";
 import { dayLabel } from "./chat_message.js";
 import { displayName, fold } from "./chat_people.js";
 import { isEveryone, mentionedLogins, messageExcerpt } from "./chat_format.js";
+import { splitFilters } from "./chat_search_filters.js";
 import { searchesByName, splitAuthor } from "./chat_search_names.js";
 import { fill, hour, make, name } from "../dom.js";
 import { t, tn, withNodes } from "../language.js";
@@ -19,6 +22,8 @@ const NO_RESULTS = t(
 const NO_MENTIONS = t("Messages that mention or quote you appear here.");
 const NO_AUTHOR = t("No user has the name after “from:”. Check its spelling.");
 const SEVERAL_AUTHORS = t("Several users have this name. Choose one, or type more of the name.");
+const SEVERAL_ROOMS = t("Several conversations have this name. Choose one, or type more of the name.");
+const NO_FILE_FILTER = t("“has:file” works once every server of this site has been upgraded.");
 
 // Returns the folded words and quoted phrases of a query.
 /** @param {string} query */
@@ -65,10 +70,12 @@ export class Search {
   #run = 0;
   /** @type {HTMLElement | null} The link of the result that the user opened last. */
   #opened = null;
-  /** @type {Map<string, {room: Room, message: ChatMessage, item: HTMLElement, badge: HTMLElement}>} The results by message key. */
+  /** @type {Map<string, {room: Room, message: ChatMessage, item: HTMLElement, badge: HTMLElement, fileCount: number}>} By message key. */
   #listed = new Map();
   /** @type {string[]} The terms that the results highlight. */
   #terms = [];
+  /** @type {Pick<import("./chat_search_filters.js").Filters, "since" | "unknown">} */
+  #filters = { since: 0, unknown: [] };
   // Whether the list starts with the newest result, so that a new mention belongs at its top.
   #isNewest = false;
   // The version of the users' names that the results show.
@@ -104,7 +111,6 @@ export class Search {
         ...withNodes(room?.isDirect ? t("Only with {name}") : t("Only in {name}"), { name: name(room?.title ?? "") }),
       ),
     );
-    this.#scope.hidden = !room?.info || this.showsMentions;
     this.#restart();
   }
 
@@ -176,13 +182,14 @@ export class Search {
     else if (listed) this.#redraw(Object.assign(listed, { message }));
   }
 
-  // Updates a result's author and text. Its link stays, because it may have the focus.
+  // Updates a result's author, text and files. Its link stays, because it may have the focus.
   /** @param {{message: ChatMessage, item: HTMLElement}} result */
   #redraw({ message, item }) {
     /** @param {Node | null | undefined} shown @param {Node} current */
     const update = (shown, current) => shown?.isEqualNode(current) || shown?.parentNode?.replaceChild(current, shown);
     update(item.querySelector("b")?.firstChild, name(displayName(this.#state.people.authorOf(message))));
     update(item.querySelector(".search-text"), this.#excerpt(message));
+    update(item.querySelector(".search-files"), this.#fileNames(message));
   }
 
   // Lists a new message if it is a mention.
@@ -205,7 +212,8 @@ export class Search {
       const { room, message } = result,
         isUnread = this.#state.inTimeline(message) ? room.isMentionUnread(message.id) : this.#state.threads.isUnread(message);
       result.badge.hidden = !this.showsMentions || !isUnread;
-      if (version !== this.#namesVersion) this.#redraw(result);
+      const fileCount = this.#state.marks.files(message.id).length;
+      if (version !== this.#namesVersion || fileCount !== result.fileCount) this.#redraw(Object.assign(result, { fileCount }));
     }
     this.#namesVersion = version;
   }
@@ -214,24 +222,41 @@ export class Search {
     this.stop();
     this.#isNewest = true;
     this.#terms = [];
+    this.#filters = { since: 0, unknown: [] };
+    this.#scope.hidden = !this.#room?.info || this.showsMentions;
     if (this.showsMentions) return this.#load("mentions=true", null);
     const run = this.#run;
     fill(this.#status, t("Searching…"));
-    const split = await splitAuthor(this.#state, this.#text).catch((why) => this.#showFailure(why.message));
-    if (run !== this.#run || !split) return;
-    const { words, by, choices } = split;
+    await this.#search(run).catch((why) => run === this.#run && this.#showFailure(why.message));
+  }
+
+  /** @param {number} run */
+  async #search(run) {
+    const filters = (this.#filters = splitFilters(this.#state, this.#text));
+    if (filters.room || filters.choices) this.#scope.hidden = true;
+    if (filters.choices) {
+      this.#offer(filters.choices);
+      return fill(this.#status, SEVERAL_ROOMS);
+    }
+    const { words, by, choices } = await splitAuthor(this.#state, filters.rest);
+    // The other searches come first, so that they do not push the results away from under the pointer.
+    const others = choices ?? (by ? [] : await searchesByName(this.#state, words));
+    if (run !== this.#run) return;
     this.#terms = termsOf(words);
     const parameters = [
       words && `q=${encodeURIComponent(words)}`,
       by && `by=${encodeURIComponent(by)}`,
-      this.#only.checked && this.#room?.info && this.#room.query,
+      filters.room?.query ?? (this.#only.checked && this.#room?.info && this.#room.query),
+      filters.files && "files=true",
     ];
-    // The other searches come first, so that they do not push the results away from under the pointer.
-    const others = choices ?? (by ? [] : await searchesByName(this.#state, words));
-    if (run !== this.#run) return;
-    fill(this.#others, ...others.map(({ label, text }) => make("button", { onclick: () => this.#switchTo(text) }, label)));
+    this.#offer(others.map(({ label, text }) => ({ label, text: text + filters.text })));
     if (choices) fill(this.#status, SEVERAL_AUTHORS);
-    else this.#load(parameters.filter(Boolean).join("&"), null);
+    else this.#load(parameters.filter(Boolean).join("&"), filters.before);
+  }
+
+  /** @param {import("./chat_search_names.js").OtherSearch[]} others */
+  #offer(others) {
+    fill(this.#others, ...others.map(({ label, text }) => make("button", { onclick: () => this.#switchTo(text) }, label)));
   }
 
   /** @param {string} text */
@@ -251,9 +276,11 @@ export class Search {
   }
 
   // The server searches for a limited time per request, so the requests continue until a page is full or the history ends.
+  // The parameter `after` would put the oldest result first, so this function applies `after:` itself.
   /** @param {string} query @param {number | null} before */
   async #load(query, before) {
     const run = this.#run,
+      { since, unknown } = this.#filters,
       list = this.#list,
       shown = list.children.length,
       hadFocus = this.#status.contains(document.activeElement);
@@ -261,14 +288,15 @@ export class Search {
     try {
       do {
         const limit = Math.max(1, Math.min(PAGE, RESULTS_MAX - list.children.length));
-        const { messages, next } = await this.#state.pages.request(`${query}&limit=${limit}${before ? `&before=${before}` : ""}`);
+        const parameters = [query, `limit=${limit}`, before && `before=${before}`],
+          { messages, next } = await this.#state.pages.request(parameters.filter(Boolean).join("&"));
         if (run !== this.#run) return;
         for (const { room, message } of messages) {
           const onlyTags = this.showsMentions && message.thread && !this.#state.mentionsMe(message);
-          if (!onlyTags && !this.#listed.has(message.key)) list.append(this.#result(room, message));
+          if (!onlyTags && message.id >= since && !this.#listed.has(message.key)) list.append(this.#result(room, message));
         }
         this.render();
-        before = next;
+        before = next && next > since ? next : null;
       } while (before && list.children.length < Math.min(RESULTS_MAX, shown + PAGE));
       const count = list.children.length,
         full = count >= RESULTS_MAX;
@@ -276,12 +304,15 @@ export class Search {
       if (before) fill(this.#status, make("button", { onclick: more }, full ? t("Show older results") : t("Show more results")));
       else if (this.showsMentions) fill(this.#status, count === 0 && NO_MENTIONS);
       else fill(this.#status, count ? tn("{count} result", "{count} results", count) : NO_RESULTS);
+      for (const filter of new Set(unknown))
+        this.#status.append(make("p", {}, t("“{filter}” is not a filter, so it was searched as text.", { filter })));
       if (hadFocus) list.children[shown]?.querySelector("a")?.focus();
     } catch (why) {
       if (run !== this.#run) return;
-      const { code, message } = /** @type {Refused} */ (why);
+      const { code, field, message } = /** @type {Refused} */ (why);
       if (code === "identity_absent") this.#showFailure(NO_AUTHOR);
-      else this.#showFailure(message, () => this.#load(query, before));
+      // A node of an earlier release refuses the parameter. The next request may reach another node.
+      else this.#showFailure(field === "files" ? NO_FILE_FILTER : message, () => this.#load(query, before));
     }
   }
 
@@ -295,6 +326,17 @@ export class Search {
     const names = terms.flatMap((term) => (term[0] === "@" && people.named(term.slice(1))) || []);
     const marked = [...terms, ...names.map((user) => `@${displayName(user)}`)].map(fold);
     return make("span", { className: "search-text", dir: "auto" }, ...snippet(messageExcerpt(message, people, 5000), marked));
+  }
+
+  // The excerpt of a message without words may already name its files.
+  /** @param {ChatMessage} message */
+  #fileNames(message) {
+    const files = shownFiles(message, this.#state.marks.files(message.id)),
+      isNamed = !message.caption && files.length === 1 && message.text.includes(files[0].name);
+    const names = (isNamed ? [] : files).map((file) =>
+      make("span", {}, fileIcon(), make("bdi", { translate: false }, ...snippet(visibleName(file.name), this.#terms))),
+    );
+    return make("span", "search-files soft small", ...names);
   }
 
   /** @param {Room} room @param {ChatMessage} message */
@@ -318,9 +360,10 @@ export class Search {
         ),
         make("b", {}, name(displayName(this.#state.people.authorOf(message))), badge),
         this.#excerpt(message),
+        this.#fileNames(message),
       ),
     );
-    this.#listed.set(message.key, { room, message, item, badge });
+    this.#listed.set(message.key, { room, message, item, badge, fileCount: this.#state.marks.files(message.id).length });
     return item;
   }
 }

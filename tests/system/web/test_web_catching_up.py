@@ -1,25 +1,12 @@
 """The list of mentions, and searches that name a user, in Chromium."""
 
 import pytest
+from herald_harness.search_page import TEXTS, lists, search
 from herald_harness.user_room_page import chat, driver, team
 
 __all__ = ["chat", "driver", "team"]
 
-TEXTS = "[...document.querySelectorAll('.search-text')].map((one) => one.textContent)"
 UNREAD = "document.querySelectorAll('.search-results .badge:not([hidden])').length"
-
-
-def lists(chat, *texts):
-    chat.wait(f"JSON.stringify({TEXTS}) === JSON.stringify(a[0])", texts)
-
-
-def search(chat, text):
-    """Returns the results, or else the explanation that the panel shows."""
-    chat.run("document.querySelector('.search-status')?.replaceChildren(); document.querySelector('.search input').focus()")
-    chat.run("document.activeElement.value = arguments[0]", text)
-    chat.keys("Enter")
-    status = chat.wait("document.querySelector('.search-status')?.textContent.replace('Searching…', '')")
-    return chat.run(f"return {TEXTS}") or status
 
 
 def test_mentions_and_replies_from_all_rooms_are_listed_and_stay_current(team, chat):

@@ -238,6 +238,9 @@ def test_messages_reactions_and_search(page, chat):
     page.press("Room menu", "Pinned messages")
     page.check("pins", selector=".search-results li")
     page.press("Close pinned messages")
+    chat.click(".chat-header [type=search]")
+    page.data = [*page.data, "from:", "in:", "has:file", "before:", "after:"]  # Filters are the same in every language.
+    page.check("search-hints", "With a file")
     chat.type(".chat-header [type=search]", "Pizza\n")
     page.check("search", "{count} result")
 
