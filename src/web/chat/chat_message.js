@@ -5,6 +5,7 @@ import { Menu } from "./chat_menu.js";
 import { displayName } from "./chat_people.js";
 import { mayReact, openPicker, QUICK_EMOJI, setPinned, toggleReaction } from "./chat_reactions.js";
 import { storedId } from "./chat_room.js";
+import { linkRooms, namedRooms } from "./chat_room_links.js";
 import { hasThreads, summary } from "./chat_threads.js";
 import { day, explainImport, fill, hour, icon, make, name, toast } from "../dom.js";
 import { locale, t, tn, withNodes } from "../language.js";
@@ -124,6 +125,8 @@ function body(message, { state, room, actions, expanded }) {
       blocks = json
         ? [make("pre", { dir: "ltr" }, make("code", { translate: false }, collapsed || !isLong ? text : json.format(message)))]
         : format(text, mention, length);
+    const rooms = namedRooms(text, state);
+    for (const block of blocks) linkRooms(block, rooms);
     const label = kind && !room.showsJson && make("span", "message-kind", name(kind));
     if (label && blocks[0]?.localName === "p") blocks[0].prepend(label);
     fill(content, label && !label.parentNode && label, ...blocks);

@@ -5,6 +5,7 @@ import { Originals } from "./chat_originals.js";
 import { fold } from "./chat_people.js";
 import { drawReactions, mayReact } from "./chat_reactions.js";
 import { threadKey, threadOf } from "./chat_room.js";
+import { namedRooms } from "./chat_room_links.js";
 import { draftLine, hasThreads, repliesButton, repliesLabel, threadLink } from "./chat_threads.js";
 import { make } from "../dom.js";
 import { t } from "../language.js";
@@ -218,6 +219,9 @@ export class Rows {
       user.avatar,
       room.showsUsernames || people.hasNamesake(user),
       original || root || /[@＠]/.test(message.text) ? people.version : 0,
+      namedRooms(message.caption, state)
+        .map(({ key, title }) => key + title)
+        .join(),
       room.info?.can_post,
       room.info?.moderator,
       mayReact(state, room, message),

@@ -1,0 +1,50 @@
+"""`#name` in a message as a link to a user room, in Chromium."""
+
+import pytest
+from herald_harness.user_room_page import chat, driver, team
+
+__all__ = ["chat", "driver", "team"]
+
+LINKS = "[...document.querySelectorAll('.message-text a[href^=\"#\"]')].map((one) => one.textContent).join()"
+
+
+def test_only_the_readers_own_user_rooms_become_links_and_none_is_looked_up(team, chat):
+    team.create("bob", "lunch", "ann")
+    team.create("bob", "secret", private=True)
+    team.create("bob", "open")
+    requests = []
+    team.proxy.rule = lambda request: requests.append(request) or "pass"
+    text = "See #lunch, #secret, #open, #10a and #nothing."
+    team.post("bob", "7b", text)
+    chat.visit("ann", "7b").shows(text)
+    chat.wait(f"{LINKS} === '#lunch'")
+    chat.click(".message-text a")
+    chat.is_in("#lunch")
+    assert not [request for request in requests if any(part in request for part in ("/v1/rooms?", "secret", "open", "nothing"))]
+
+
+@pytest.mark.long
+def test_a_link_covers_the_longest_whole_name_outside_of_code_and_addresses(team, chat):
+    for name in "lunch", "lunch club", "<b>", "Café":
+        team.create("bob", name, "ann")
+    team.post("bob", "7b", "#lunch club, (#LUNCH) **#lunch** #lunch clubs #<b> #café.\n- #lunch",
+              "#lunches #lunch-2 a#lunch ##lunch `#lunch` https://example.org/#lunch docs/#lunch\n```\n#lunch\n```")
+    chat.visit("ann", "7b").wait(f"{LINKS} === '#lunch club,#LUNCH,#lunch,#lunch,#<b>,#café,#lunch'")
+    chat.check_screen("room-links")
+    chat.run("document.querySelector('.message').focus()")
+    chat.reach(".message-text a")
+    chat.keys("Enter")
+    chat.is_in("#lunch club")
+
+
+@pytest.mark.long
+def test_links_follow_the_list_of_rooms(team, chat):
+    team.create("bob", "lunch", private=True)
+    team.post("bob", "7b", "#lunch or #dinner")
+    chat.visit("ann", "7b").shows("#lunch or #dinner")
+    team.request("bob", "PUT", team.member_path("lunch", "ann"))
+    chat.wait(f"{LINKS} === '#lunch'")
+    team.request("bob", "PATCH", team.path("lunch"), {"name": "dinner"})
+    chat.wait(f"{LINKS} === '#dinner'")
+    team.request("bob", "DELETE", team.member_path("lunch", "ann"))
+    chat.wait(f"{LINKS} === ''")
