@@ -4,7 +4,8 @@ import { draftOf } from "./chat_drafts.js";
 import { messageExcerpt } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
 import { displayName } from "./chat_people.js";
-import { fill, icon, isComposing, make, name, shortcutLetter, toast } from "../dom.js";
+import { withPicker } from "./chat_reactions.js";
+import { explainImport, fill, icon, isComposing, make, name, shortcutLetter, toast } from "../dom.js";
 import { note } from "../herald.js";
 import { t, withNodes } from "../language.js";
 
@@ -71,6 +72,17 @@ export class Composer {
   #submit = make("button", "main");
   #picker = make("input", { type: "file", multiple: true, hidden: true });
   #attach = iconButton("clip", t("Attach files"), () => this.#picker.click());
+  #emoji = iconButton("smile", t("Insert emoji"), (click) => this.#pickEmoji(click));
+  // Safari does not focus a button, so without preventDefault the field would lose the focus, which hides this button.
+  #help = make(
+    "button",
+    {
+      className: "composer-help link soft",
+      onmousedown: (/** @type {Event} */ event) => event.preventDefault(),
+      onclick: (/** @type {MouseEvent} */ click) => this.#showHelp(click),
+    },
+    t("Formatting"),
+  );
   #tray = make("div");
   #inRoom = make("input", { type: "checkbox" });
   #inRoomLabel = make("label", "tick in-room small soft", this.#inRoom);
@@ -79,7 +91,7 @@ export class Composer {
     {},
     this.#banner,
     this.#tray,
-    make("div", "composer-field", this.#field, this.#picker, this.#attach, this.#submit),
+    make("div", "composer-field", this.#field, this.#picker, this.#emoji, this.#attach, this.#submit),
   );
   element = make(
     "div",
@@ -89,6 +101,7 @@ export class Composer {
     this.#problem,
     this.#form,
     make("p", "composer-hint", t("**bold**  _italic_  `code`  ```code block```  @mention  :emoji:  ·  Shift+Enter adds a line")),
+    this.#help,
   );
 
   /** @param {ChatState} state @param {Room} room @param {ComposerHost} host */
@@ -172,6 +185,7 @@ export class Composer {
     if (this.#isThread) this.#inRoom.checked = this.#draft.inRoom ?? this.#host.suggestsInRoom();
     else this.#typists.textContent = this.#state.typing.describe(this.#room);
     this.#attach.hidden = !(allowed && info?.history && this.#state.features.has("files")) || this.#editing !== null;
+    this.#emoji.hidden = this.#help.hidden = !allowed;
     this.#tray.hidden = this.#inRoomLabel.hidden = this.#editing !== null;
     this.#state.attachments?.drawTray(this.#tray, this.#host.key);
     this.#form.hidden = !allowed && !this.#field.value && !this.#tray.firstChild;
@@ -325,6 +339,26 @@ export class Composer {
     const block = this.#cells?.cellsAsCode(text, html);
     if (block && this.#field.value === pasted && this.#field.matches(":focus"))
       this.#replace(start, selectionEnd, /.$/.test(before) ? `\n${block}` : block);
+  }
+
+  /** @param {MouseEvent} click */
+  #pickEmoji(click) {
+    /** @param {string} emoji */
+    const choose = (emoji) => {
+      this.focus();
+      this.#replace(this.#field.selectionStart, this.#field.selectionEnd, emoji);
+    };
+    withPicker(
+      ({ pickEmoji }, emoji) => this.element.isConnected && pickEmoji(click, emoji, { title: t("Insert emoji"), choose }),
+    );
+  }
+
+  /** @param {MouseEvent} click */
+  #showHelp(click) {
+    import("./chat_format_help.js").catch(explainImport).then(
+      ({ showFormatHelp }) => showFormatHelp(click, () => this.focus()),
+      (why) => toast(why.message),
+    );
   }
 
   /** @param {string} mark */

@@ -1,5 +1,5 @@
-// The dialog that adds a reaction. It also lists who has reacted, because a touch screen shows no tooltips.
-// Moderators remove reactions in that list.
+// The dialog that picks an emoji for a message field or a reaction. For a reaction it also lists who has reacted, because a touch
+// screen shows no tooltips. Moderators remove reactions in that list.
 import { hasTouchKeyboard } from "./chat_composer.js";
 import { popup } from "./chat_popup.js";
 import { toggleReaction, whoReacted } from "./chat_reactions.js";
@@ -48,13 +48,12 @@ function listOfReactions(state, reactions, remove) {
 }
 
 /**
- * @param {ChatState} state @param {Room} room @param {ChatMessage} message @param {MouseEvent} click
- * @param {typeof import("./chat_emoji.js")} emoji
+ * @param {MouseEvent} click @param {typeof import("./chat_emoji.js")} emoji
+ * @param {{title: string, choose: (emoji: string) => void, isPressed?: (emoji: string) => boolean, footer?: Content[0]}} use
  */
-export function pickReaction(state, room, message, click, { findEmoji }) {
+export function pickEmoji(click, { findEmoji }, { title, choose, isPressed, footer }) {
   // The user may have clicked again while this module was loading.
   if (document.querySelector("dialog[open]")) return;
-  const reactions = state.marks.reactions(message.id);
   const field = make("input", {
     "aria-label": t("Search emoji"),
     placeholder: t("Search emoji"),
@@ -68,14 +67,19 @@ export function pickReaction(state, room, message, click, { findEmoji }) {
   let found = findEmoji("");
   /** @param {import("./chat_emoji.js").Emoji} entry */
   const choice = ({ text: emoji, name: title }) => {
-    const isOwn = reactions.some((one) => one.emoji === emoji && one.me);
     const onclick = () => {
       dialog.close();
-      toggleReaction(state, message, emoji);
+      choose(emoji);
     };
     return make(
       "button",
-      { title, ariaLabel: title, ariaPressed: `${isOwn}`, tabIndex: emoji === found[0].text ? 0 : -1, onclick },
+      {
+        title,
+        ariaLabel: title,
+        ariaPressed: isPressed?.(emoji).toString(),
+        tabIndex: emoji === found[0].text ? 0 : -1,
+        onclick,
+      },
       emoji,
     );
   };
@@ -98,20 +102,28 @@ export function pickReaction(state, room, message, click, { findEmoji }) {
   };
   grid.onkeydown = (event) => moveInGrid(event, grid, field);
   draw();
-  /** @param {string} emoji */
-  const remove = async (emoji) => {
-    dialog.close();
-    await state.herald.attempt("DELETE", `/v1/activities/${message.key}/reactions/${encodeURIComponent(emoji)}?all=true`);
-  };
-  const dialog = popup(
-    click,
-    "emoji-picker",
-    t("Add reaction"),
-    field,
-    scroller,
-    reactions.length > 0 && listOfReactions(state, reactions, room.isModerator && state.features.has("moderation") && remove),
-    closer(t("Cancel")),
-  );
+  const dialog = popup(click, "emoji-picker", title, field, scroller, footer, closer(t("Cancel")));
   // The keyboard of a phone would cover the emoji.
   if (hasTouchKeyboard()) grid.querySelector("button")?.focus();
+  return dialog;
+}
+
+/**
+ * @param {ChatState} state @param {Room} room @param {ChatMessage} message @param {MouseEvent} click
+ * @param {typeof import("./chat_emoji.js")} emojiModule
+ */
+export function pickReaction(state, room, message, click, emojiModule) {
+  const reactions = state.marks.reactions(message.id);
+  /** @param {string} emoji */
+  const remove = async (emoji) => {
+    dialog?.close();
+    await state.herald.attempt("DELETE", `/v1/activities/${message.key}/reactions/${encodeURIComponent(emoji)}?all=true`);
+  };
+  const dialog = pickEmoji(click, emojiModule, {
+    title: t("Add reaction"),
+    choose: (emoji) => toggleReaction(state, message, emoji),
+    isPressed: (emoji) => reactions.some((one) => one.emoji === emoji && one.me),
+    footer:
+      reactions.length > 0 && listOfReactions(state, reactions, room.isModerator && state.features.has("moderation") && remove),
+  });
 }

@@ -39,14 +39,19 @@ export function toggleReaction(state, message, emoji) {
   setMark(state, message, emoji, !me, count + (me ? -1 : 1));
 }
 
-/** @param {ChatState} state @param {Room} room @param {ChatMessage} message @param {MouseEvent} click */
-export const openPicker = (state, room, message, click) =>
+// Loads the picker and its emoji, or explains why it cannot.
+/** @param {(picker: typeof import("./chat_picker.js"), emoji: typeof import("./chat_emoji.js")) => unknown} use */
+export const withPicker = (use) =>
   Promise.all([import("./chat_picker.js"), importEmoji()])
     .catch(explainImport)
     .then(
-      ([{ pickReaction }, emoji]) => pickReaction(state, room, message, click, emoji),
+      (modules) => use(...modules),
       (why) => toast(why.message),
     );
+
+/** @param {ChatState} state @param {Room} room @param {ChatMessage} message @param {MouseEvent} click */
+export const openPicker = (state, room, message, click) =>
+  withPicker(({ pickReaction }, emoji) => pickReaction(state, room, message, click, emoji));
 
 // Returns a list such as "You, Bob Stone and 3 others". With `lookUp`, it requests the names that the page lacks.
 /** @param {ChatState} state @param {Reaction} reaction */
