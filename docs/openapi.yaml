@@ -1477,7 +1477,7 @@ paths:
         - name: events
           in: query
           schema: {type: string}
-          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`. `threads` needs the feature `following`."
+          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`. `threads` needs the feature `following`, and `habits` the feature `habits`."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -1649,7 +1649,7 @@ paths:
         - name: events
           in: query
           schema: {type: string}
-          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`. `threads` needs the feature `following`."
+          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`. `threads` needs the feature `following`, and `habits` the feature `habits`."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -3961,6 +3961,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Return only messages that have a file. A node before version 0.7.0 refuses this parameter."
+        - name: saved
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Return only the messages that the user has saved. It needs the feature `habits`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4722,9 +4726,9 @@ paths:
     put:
       operationId: markRead
       tags: [activities]
-      summary: Mark a room as read
+      summary: Mark a room as read or unread
       description: >-
-        Advances the user's read marker in a room. A lower ID changes nothing. The server stores markers once a second, so the response can take that long.
+        Advances the user's read marker in a room. A lower ID changes nothing. The server stores markers once a second, so the response can take that long. `unread` sets or clears a mark instead, and needs the feature `habits`.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: to
@@ -4839,9 +4843,9 @@ paths:
     put:
       operationId: updateThread
       tags: [activities]
-      summary: Follow a thread or mark it as read
+      summary: Follow a thread or mark it as read or unread
       description: >-
-        Needs a room, `thread` and the feature `following`. A marker can take a second, never moves back, and is ignored unless the user follows the thread.
+        Needs a room, `thread` and the feature `following`. A marker can take a second, never moves back, and is ignored unless the user follows the thread. `unread` needs the feature `habits`, and follows the thread.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: to
@@ -5199,7 +5203,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `push` is listed while the server has Web Push turned on. `webhooks` stands for incoming and outgoing webhooks. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `own_avatar` is listed while users may change their avatar, even if the server is private. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `threads` stands for the parameters `thread` and `fold`. `merged_sign_outs` stands for ended sessions and grants that stay ended when a split cluster merges. `complete_logouts` stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing second factor. `following` stands for followed threads, their event, and the parameters `replies` and `in_room`. `program_rooms` stands for the `rooms` of applications, the default level `none`, and temporary rooms.
+        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `push` is listed while the server has Web Push turned on. `webhooks` stands for incoming and outgoing webhooks. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `own_avatar` is listed while users may change their avatar, even if the server is private. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `threads` stands for the parameters `thread` and `fold`. `merged_sign_outs` stands for ended sessions and grants that stay ended when a split cluster merges. `complete_logouts` stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing second factor. `following` stands for followed threads, their event, and the parameters `replies` and `in_room`. `program_rooms` stands for the `rooms` of applications, the default level `none`, and temporary rooms. `habits` stands for unread marks, saved messages, statuses and their event.
       security: []
       responses:
         "200":
@@ -5387,6 +5391,111 @@ paths:
       summary: Unpin a message
       description: >-
         Removes a message's pin. The user needs the right to post in the room. A moderator's message needs a moderator or the user who pinned it, and an admin's pin needs an admin.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: origin
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The first part of the message ID (`name`), which identifies the server."
+        - name: number
+          in: path
+          required: true
+          schema: {type: integer, format: int64, minimum: 1}
+          description: "The second part of the message ID (`name`), a sequence number."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+  /v1/activities/{origin}/{number}/saved:
+    put:
+      operationId: saveMessage
+      tags: [activities]
+      summary: Save a message
+      description: >-
+        Adds a stored room message to the user's private list of at most 1,000. It needs the feature `habits`. Repeating the request changes nothing.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: origin
+          in: path
+          required: true
+          schema: {type: string}
+          description: "The first part of the message ID (`name`), which identifies the server."
+        - name: number
+          in: path
+          required: true
+          schema: {type: integer, format: int64, minimum: 1}
+          description: "The second part of the message ID (`name`), a sequence number."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: unsaveMessage
+      tags: [activities]
+      summary: Remove a saved message
+      description: >-
+        Removes a message from the user's list, if it is there.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: origin
@@ -7785,6 +7894,151 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/identities/{uuid}/status:
+    get:
+      operationId: getUserStatus
+      tags: [activities]
+      summary: Get a user's status
+      description: >-
+        Needs a user who can look the account up, or who has a direct conversation with it. Parts that have ended are omitted, and a user whom the owner has blocked gets an empty object.
+      security: [{account: []}, {session: []}, {accessToken: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/UserStatus'}
+              example: {text: Away until Monday, paused_until: '2027-01-11T08:00:00Z'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    put:
+      operationId: setUserStatus
+      tags: [activities]
+      summary: Set a status or pause notifications
+      description: >-
+        Replaces the user's own status. It needs the feature `habits`.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/UserStatus'}
+            example: {text: Away until Monday, paused_until: '2027-01-11T08:00:00Z'}
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
+    delete:
+      operationId: deleteUserStatus
+      tags: [activities]
+      summary: Delete a status
+      description: >-
+        Removes the text and ends the pause. It needs the user or an admin.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: uuid
+          in: path
+          required: true
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "The UUID of the user or group."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+        - name: Herald-Write-Concern
+          in: header
+          schema: {type: string, default: majority}
+          description: "How many nodes must have the write on disk before the response: `majority`, `all` (every online node) or a number."
+      responses:
+        "204":
+          description: No Content.
+          headers:
+            Idempotency-Replayed: {$ref: '#/components/headers/Replayed'}
+            Herald-Copies: {$ref: '#/components/headers/Copies'}
+            Herald-Away: {$ref: '#/components/headers/Away'}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -8117,6 +8371,7 @@ components:
               name: {type: string}
               avatar: {$ref: '#/components/schemas/ImageVersion'}
               online: {type: boolean}
+              status: {$ref: '#/components/schemas/UserStatus'}
               position: {type: integer, format: int64, description: Sorts by the time of joining.}
               muted: {const: true}
               moderator: {const: true}
@@ -8272,6 +8527,7 @@ components:
         updated: {$ref: '#/components/schemas/UpdatedEvent'}
         typing: {$ref: '#/components/schemas/TypingEvent'}
         thread: {$ref: '#/components/schemas/ThreadEvent'}
+        habit: {$ref: '#/components/schemas/HabitEvent'}
         heartbeat: {const: true, description: Sent only with the parameter `heartbeat`.}
     PublicMessage:
       description: A message of the public stream. Its event has no `event` line.
@@ -8743,6 +8999,7 @@ components:
         pinned: {type: boolean}
         thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}
         in_room: {const: true, description: The reply is also in the timeline.}
+        saved: {const: true, description: The user has saved the message. Nobody else sees the field.}
         deleted:
           const: true
           description: A deleted root under `replies=false`, with a nil author and an empty activity.
@@ -8851,8 +9108,14 @@ components:
     ReadMarker:
       type: object
       additionalProperties: false
-      required: [id]
+      minProperties: 1
+      maxProperties: 1
       properties:
+        unread:
+          type: [integer, 'null']
+          format: int64
+          minimum: 1
+          description: Marks the conversation as unread from this message on. Only null clears the mark.
         id: {type: integer, format: int64, minimum: 0, description: "The ID of the last message that was read."}
     Conversation:
       type: object
@@ -8867,6 +9130,7 @@ components:
         read: {type: integer, format: int64, description: "The user's read marker, or 0."}
         last: {type: integer, format: int64, description: "The ID of the newest message, or 0."}
         unread: {type: integer, maximum: 100, description: "Others' messages after the marker."}
+        marked: {$ref: '#/components/schemas/Mark'}
         members: {type: integer, format: int32, description: "For General, it depends on the option `directory`."}
         can_post: {type: boolean}
         muted: {type: boolean}
@@ -8911,6 +9175,11 @@ components:
       properties:
         read: {type: integer, format: int64, minimum: 0, description: The last reply that was read.}
         following: {type: boolean}
+        unread:
+          type: [integer, 'null']
+          format: int64
+          minimum: 1
+          description: Marks the conversation as unread from this message on. Only null clears the mark.
     ThreadEvent:
       description: The user's new state in a thread. It is sent only with `events=threads`.
       type: object
@@ -8936,6 +9205,7 @@ components:
         following: {type: boolean}
         read: {type: integer, format: int64, description: The replies up to this ID are read.}
         unread: {type: integer, maximum: 100, description: It is 0 unless the user follows.}
+        marked: {$ref: '#/components/schemas/Mark'}
         replies: {$ref: '#/components/schemas/Replies'}
         root:
           description: It is null if the root is gone or the user cannot read it.
@@ -8991,7 +9261,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts, following, program_rooms]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts, following, program_rooms, habits]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -9623,6 +9893,36 @@ components:
       required: [enabled]
       properties:
         enabled: {type: boolean}
+    UserStatus:
+      type: object
+      additionalProperties: false
+      properties:
+        text: {type: [string, 'null'], maxLength: 100, description: One line of plain text.}
+        text_until: {type: [string, 'null'], format: date-time, description: The text ends at this time.}
+        paused_until:
+          type: [string, 'null']
+          format: date-time
+          description: Until this time, the user gets no push and no e-mail about missed messages.
+    Mark:
+      type: object
+      description: The user has marked a message as unread. An entry without a mark lacks the field.
+      required: [id, count]
+      properties:
+        id: {type: integer, format: int64, description: The ID of the marked message.}
+        count: {type: integer, minimum: 1, maximum: 100, description: The unread messages from there on.}
+    HabitEvent:
+      description: The user's mark, saved message or status has changed. Sent only with `events=habits`.
+      type: object
+      properties:
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        thread: {type: integer, format: int64, description: The root of the marked thread.}
+        marked: {oneOf: [{$ref: '#/components/schemas/Mark'}, {type: 'null'}]}
+        id: {type: integer, format: int64, description: The message to which `saved` refers.}
+        saved: {type: boolean}
+        status: {$ref: '#/components/schemas/UserStatus'}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

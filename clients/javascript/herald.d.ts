@@ -241,6 +241,27 @@ export class Herald {
      */
     markThreadRead(room: Room | string, thread: number, id: number): Promise<any>;
     /**
+     * Marks a room, or one of its threads, as unread from a message on. Only the ID null clears the mark.
+     * @param {Room | string} room @param {number | null} id @param {{thread?: number}} [options]
+     */
+    markUnread(room: Room | string, id: number | null, options?: {
+        thread?: number | undefined;
+    } | undefined): Promise<any>;
+    /**
+     * Saves a stored message in the user's private list. The query `saved: true` returns that list.
+     * @param {MessageRef} message
+     */
+    save(message: MessageRef): Promise<any>;
+    /** @param {MessageRef} message */
+    unsave(message: MessageRef): Promise<any>;
+    /** @param {string} user The user's UUID. @returns {Promise<UserStatus>} */
+    getStatus(user: string): Promise<UserStatus>;
+    /**
+     * Replaces the status of the signed-in user. An empty object removes the text and ends the pause.
+     * @param {string} user The user's own UUID. @param {UserStatus} status
+     */
+    setStatus(user: string, status: UserStatus): Promise<any>;
+    /**
      * Uploads a file, which publish() can then attach to one message. The upload resumes by itself after network failures and
      * restarts. If it is cancelled or refused, it deletes its file. Only a refused upload with `id` keeps the file.
      * @param {Bytes} bytes @param {TransferOptions & UploadOptions} [options] @returns {Promise<StoredFile>}
@@ -483,6 +504,7 @@ export type StoredMessage = RoomMessage & {
     author: string;
     reactions?: Reaction[];
     pinned?: boolean;
+    saved?: true;
     replies?: Replies;
     deleted?: true;
 };
@@ -538,6 +560,32 @@ export type Query = Room & ThreadQuery & {
     pinned?: true;
     mentions?: true;
     files?: true;
+    saved?: true;
+};
+/**
+ * A conversation is unread from the message `id` on.
+ */
+export type Mark = {
+    id: number;
+    count: number;
+};
+/**
+ * The times are in the format of RFC 3339.
+ */
+export type UserStatus = {
+    text?: string;
+    text_until?: string;
+    paused_until?: string;
+};
+/**
+ * It has one of `marked`, `saved` and `status`.
+ */
+export type HabitEvent = Partial<RoomOfEvent> & {
+    marked?: Mark | null;
+    thread?: number;
+    id?: number;
+    saved?: boolean;
+    status?: UserStatus;
 };
 export type Author = {
     login: string;
@@ -733,6 +781,10 @@ export type Listener = {
      * unfollowed a thread.
      */
     thread?: ((state: ThreadState) => void) | undefined;
+    /**
+     * The user has changed an unread mark, a saved message or the status.
+     */
+    habit?: ((event: HabitEvent) => void) | undefined;
     /**
      * The user's rooms or permissions have changed.
      */

@@ -40,8 +40,8 @@
 /** @typedef {{threads: Thread[], authors: Record<string, Author>, next: number | null}} ThreadPage */
 /** @typedef {{emoji: string, count: number, users: string[], me?: boolean}} Reaction `users` has up to 20 UUIDs. */
 /**
- * @typedef {RoomMessage & {id: number, author: string, reactions?: Reaction[], pinned?: boolean, replies?: Replies, deleted?: true}}
- *   StoredMessage Only the query `replies: false` returns `deleted` roots, which have an empty `activity`.
+ * @typedef {RoomMessage & {id: number, author: string, reactions?: Reaction[], pinned?: boolean, saved?: true, replies?: Replies,
+ *   deleted?: true}} StoredMessage Only the query `replies: false` returns `deleted` roots, which have an empty `activity`.
  */
 /** @typedef {RoomMessage | Receipt | Receipt["id" | "name"]} MessageRef A message, its receipt, its `id` or its `name`. */
 /** @typedef {Blob | ArrayBuffer | ArrayBufferView} Bytes It includes a File, a Uint8Array and Node's Buffer. */
@@ -56,7 +56,14 @@
  */
 /**
  * @typedef {Room & ThreadQuery &
- *   {before?: number, after?: number, limit?: number, q?: string, by?: string, pinned?: true, mentions?: true, files?: true}} Query
+ *   {before?: number, after?: number, limit?: number, q?: string, by?: string, pinned?: true, mentions?: true, files?: true,
+ *   saved?: true}} Query
+ */
+/** @typedef {{id: number, count: number}} Mark A conversation is unread from the message `id` on. */
+/** @typedef {{text?: string, text_until?: string, paused_until?: string}} UserStatus The times are in the format of RFC 3339. */
+/**
+ * @typedef {Partial<RoomOfEvent> & {marked?: Mark | null, thread?: number, id?: number, saved?: boolean, status?: UserStatus}}
+ *   HabitEvent It has one of `marked`, `saved` and `status`.
  */
 /** @typedef {{login: string, name: string, bot?: true}} Author */
 /** @typedef {{messages: StoredMessage[], authors: Record<string, Author>, next: number | null}} Page */
@@ -119,6 +126,7 @@
  * @property {(marker: RoomOfEvent & {read: number}) => void} [read] A read marker has moved.
  * @property {(state: ThreadState) => void} [thread] A followed thread has a new reply, or the user has read, followed or
  *   unfollowed a thread.
+ * @property {(event: HabitEvent) => void} [habit] The user has changed an unread mark, a saved message or the status.
  * @property {() => void} [changed] The user's rooms or permissions have changed.
  * @property {(event: RoomOfEvent & {user: string, online: boolean}) => void} [presence] A member has come online or gone offline.
  * @property {(event: RoomOfEvent & {user: string, joined: boolean}) => void} [members] A user has joined or left a room.
@@ -171,8 +179,9 @@ const OPTIONAL_EVENTS = {
   typing: "rooms",
   details: "details",
   thread: "following",
+  habit: "habits",
 };
-const FEATURE_NAMES = { threads: "threads", following: "followed threads" };
+const FEATURE_NAMES = { threads: "threads", following: "followed threads", habits: "marks, saved messages and statuses" };
 
 // --- Errors ---
 
@@ -438,14 +447,15 @@ async function requireFeature(herald, feature, signal) {
 }
 
 /**
- * Sends a request that needs followed threads. An older server refuses it, so only a refusal costs a look at the features.
+ * Sends a request that needs a feature. An older server refuses it, so only a refusal costs a look at the features.
  * @param {Herald} herald @param {string} method @param {string} path @param {unknown} [body]
+ * @param {"following" | "habits"} [feature]
  */
-async function requestFollowing(herald, method, path, body) {
+async function requestFeature(herald, method, path, body, feature = "following") {
   try {
     return await herald.request(method, path, body);
   } catch (why) {
-    if (why instanceof Refused && why.code && why.status !== 401) await requireFeature(herald, "following");
+    if (why instanceof Refused && why.code && why.status !== 401) await requireFeature(herald, feature);
     throw why;
   }
 }
@@ -1198,7 +1208,7 @@ class Stream {
     this.#features = lacks || this.#on.websocket ? undefined : features; // A refused WebSocket has no status.
     const requested = usable.filter((name) => !usable.includes("details") || !["presence", "members"].includes(name));
     return {
-      events: requested.map((name) => (name === "thread" ? "threads" : name)).join() || undefined,
+      events: requested.map((name) => (name === "thread" || name === "habit" ? `${name}s` : name)).join() || undefined,
       warnings: lacks ? [`Upgrade every node of the server. It sends no ${lacks}.`] : [],
     };
   }
@@ -1260,6 +1270,7 @@ class Stream {
       case "typing":
       case "details":
       case "thread":
+      case "habit":
         return this.#call(on[event], data);
     }
   }
@@ -2277,7 +2288,8 @@ export class Herald {
   async history(query = {}) {
     query = asQuery(query);
     if ((query.thread ?? query.fold) !== undefined) await requireFeature(this, "threads");
-    if (query.replies === false) return requestFollowing(this, "GET", `/v1/messages?${queryOf(query)}`);
+    if (query.saved) await requireFeature(this, "habits");
+    if (query.replies === false) return requestFeature(this, "GET", `/v1/messages?${queryOf(query)}`);
     return this.request("GET", `/v1/messages?${queryOf({ ...query, replies: undefined })}`);
   }
 
@@ -2349,7 +2361,7 @@ export class Herald {
    * @param {TimelineOptions} [options] @returns {Promise<(Room & {read: number, unread: number} & Record<string, any>)[]>}
    */
   async rooms(options) {
-    if (options?.replies === false) return (await requestFollowing(this, "GET", "/v1/read?replies=false")).rooms;
+    if (options?.replies === false) return (await requestFeature(this, "GET", "/v1/read?replies=false")).rooms;
     return (await this.request("GET", "/v1/read")).rooms;
   }
 
@@ -2358,7 +2370,7 @@ export class Herald {
    * @param {Room} room @param {number} id @param {TimelineOptions} [options]
    */
   markRead(room, id, options) {
-    if (options?.replies === false) return requestFollowing(this, "PUT", `/v1/read?${roomQuery(room)}&replies=false`, { id });
+    if (options?.replies === false) return requestFeature(this, "PUT", `/v1/read?${roomQuery(room)}&replies=false`, { id });
     return this.request("PUT", `/v1/read?${roomQuery(room)}`, { id });
   }
 
@@ -2421,22 +2433,22 @@ export class Herald {
    */
   threads(query = {}) {
     const { before } = query;
-    return requestFollowing(this, "GET", before === undefined ? "/v1/threads" : `/v1/threads?${queryOf({ before })}`);
+    return requestFeature(this, "GET", before === undefined ? "/v1/threads" : `/v1/threads?${queryOf({ before })}`);
   }
 
   /** @param {Room | string} room @param {number} thread @returns {Promise<Thread & Pick<Page, "authors">>} */
   getThread(room, thread) {
-    return requestFollowing(this, "GET", threadPath(room, thread));
+    return requestFeature(this, "GET", threadPath(room, thread));
   }
 
   /** @param {Room | string} room @param {number} thread */
   followThread(room, thread) {
-    return requestFollowing(this, "PUT", threadPath(room, thread), { following: true });
+    return requestFeature(this, "PUT", threadPath(room, thread), { following: true });
   }
 
   /** @param {Room | string} room @param {number} thread */
   unfollowThread(room, thread) {
-    return requestFollowing(this, "PUT", threadPath(room, thread), { following: false });
+    return requestFeature(this, "PUT", threadPath(room, thread), { following: false });
   }
 
   /**
@@ -2444,7 +2456,44 @@ export class Herald {
    * @param {Room | string} room @param {number} thread @param {number} id
    */
   markThreadRead(room, thread, id) {
-    return requestFollowing(this, "PUT", threadPath(room, thread), { read: id });
+    return requestFeature(this, "PUT", threadPath(room, thread), { read: id });
+  }
+
+  // --- Unread marks, saved messages and statuses ---
+
+  /**
+   * Marks a room, or one of its threads, as unread from a message on. Only the ID null clears the mark.
+   * @param {Room | string} room @param {number | null} id @param {{thread?: number}} [options]
+   */
+  markUnread(room, id, options = {}) {
+    const path = options.thread ? threadPath(room, options.thread) : `/v1/read?${roomQuery(asQuery(room))}`;
+    return requestFeature(this, "PUT", path, { unread: id }, "habits");
+  }
+
+  /**
+   * Saves a stored message in the user's private list. The query `saved: true` returns that list.
+   * @param {MessageRef} message
+   */
+  async save(message) {
+    return requestFeature(this, "PUT", `${pathOf(message)}/saved`, undefined, "habits");
+  }
+
+  /** @param {MessageRef} message */
+  async unsave(message) {
+    return requestFeature(this, "DELETE", `${pathOf(message)}/saved`, undefined, "habits");
+  }
+
+  /** @param {string} user The user's UUID. @returns {Promise<UserStatus>} */
+  getStatus(user) {
+    return requestFeature(this, "GET", `/v1/identities/${encodeURIComponent(user)}/status`, undefined, "habits");
+  }
+
+  /**
+   * Replaces the status of the signed-in user. An empty object removes the text and ends the pause.
+   * @param {string} user The user's own UUID. @param {UserStatus} status
+   */
+  setStatus(user, status) {
+    return requestFeature(this, "PUT", `/v1/identities/${encodeURIComponent(user)}/status`, status, "habits");
   }
 
   // --- Files and avatars ---

@@ -304,6 +304,14 @@ static void audit_message(enum audit_event event, const struct change *change, c
     audit(event, &what);
 }
 
+// Only an admin's deletion of another user's status is audited.
+static void audit_status(const struct change *change, const struct answer *answer, struct audit what) {
+    if (change->credential != 0) return;
+    what.login = str_of(answer->account.login);
+    what.uuid = &change->uuid;
+    audit(AUDIT_status_deleted, &what);
+}
+
 static void audit_bulk_deletion(const struct message_change *erase, struct audit what) {
     char group[UUID_TEXT_SIZE];
     if (erase->scope != ERASE_ROOM) what.uuid = &erase->author;
@@ -385,6 +393,7 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_PIN: audit_message(AUDIT_message_pinned, change, answer, what); break;
     case CHANGE_UNPIN: audit_message(AUDIT_message_unpinned, change, answer, what); break;
     case CHANGE_EMOJI_CLEAR: audit_message(AUDIT_reactions_removed, change, answer, what); break;
+    case CHANGE_STATUS_PUT: audit_status(change, answer, what); break;
     case CHANGE_SESSION_ADD: audit_link(change, what); break;
     case CHANGE_SESSION_EXTEND: audit_extension(change, answer, what); break;
     // The code that proposes these kinds audits them, because the change does not say why it was made.
@@ -397,6 +406,9 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_READ:
     case CHANGE_FOLLOW:
     case CHANGE_UNFOLLOW:
+    case CHANGE_MARK:
+    case CHANGE_SAVE:
+    case CHANGE_UNSAVE:
     case CHANGE_REACT:
     case CHANGE_UNREACT:
     case CHANGE_FILE_ADD:

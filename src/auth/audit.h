@@ -72,6 +72,7 @@
     X(message_pinned, "message pinned")                                                                      \
     X(message_unpinned, "message unpinned")                                                                  \
     X(reactions_removed, "reactions removed")                                                                \
+    X(status_deleted, "status of a user deleted by an admin")                                                \
     X(files_deleted, "files of a user deleted by an admin")                                                  \
     X(message_on_behalf, "message published on behalf of a user")                                            \
     X(app_made, "application created")                                                                       \

@@ -202,7 +202,7 @@
     X(after, "--after", NULL, "ID", ONE, CLI_IN(history),                                                    \
       "read forwards from this message; 0 is the beginning")                                                 \
     X(limit, "--limit", NULL, "N", ONE, CLI_IN(history), "print at most N messages")                         \
-    X(unread, "--unread", NULL, NULL, NONE, CLI_IN(history), "read forwards from your read marker")          \
+    X(unread, "--unread", NULL, NULL, NONE, CLI_IN(history), "read forwards from the first unread message")  \
     X(mark_read, "--mark-read", NULL, NULL, NONE, CLI_IN(history),                                           \
       "move your read marker to the last printed message")                                                   \
     X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message) | CLI_IN(history), "the author's login or UUID")       \

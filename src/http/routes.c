@@ -20,6 +20,7 @@
 #include "http/messaging/push_routes.h"
 #include "http/messaging/reactions.h"
 #include "http/messaging/user_room_routes.h"
+#include "http/messaging/user_status.h"
 #include "http/oauth/oauth_routes.h"
 #include "http/ops/privacy.h"
 #include "http/ops/status.h"
@@ -298,7 +299,7 @@ static const struct api_section *const sections[] = {
     &typing_api,       &status_api,      &privacy_api,     &forward_api,         &webhooks_api,
     &incoming_api,     &push_api,        &files_api,       &download_api,        &avatars_api,
     &erasure_api,      &signups_api,     &unix_api,        &account_history_api, &leavers_api,
-    &missed_api,
+    &missed_api,       &user_status_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

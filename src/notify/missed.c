@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "notify/missed_select.h"
+#include "store/messages/habits.h"
 #include "store/messages/threads.h"
 
 #include <inttypes.h>
@@ -174,7 +175,8 @@ static bool is_outdated(const struct outgoing_email *email) {
     if (found != 1) return found == 0;
     bool has_visited = user.unanswered == 0;
     return !user.reachable || account_is_blocked(&account) || user.turned_off || has_visited ||
-           strcmp(account.email, email->to) != 0;
+           strcmp(account.email, email->to) != 0 ||
+           store_is_paused(missed->reader, uuid, clock_wall_ms(), NULL) == 1;
 }
 
 static void on_freed(const struct outgoing_email *email) {

@@ -3,6 +3,7 @@
 
 #include "notify/push.h"
 #include "store/directory/last_active.h"
+#include "store/messages/habits.h"
 #include "store/messages/participants.h"
 
 #include <assert.h>
@@ -191,6 +192,14 @@ static int add_candidate(struct missed_selector *selector, struct store *store,
     return err_set(err, ERR_MEMORY, "out of memory");
 }
 
+// Returns 1 if the user has paused notifications, 0 if not, or -1. The next rewind finds the user's messages again.
+static int skips_paused(struct missed_selector *selector, struct store *store, const struct uuid *account,
+                        struct err *err) {
+    int paused = store_is_paused(store, account, selector->started_ms, err);
+    if (paused == 1) plan_rewind(selector, selector->started_ms);
+    return paused;
+}
+
 static int examine_account(struct missed_selector *selector, struct store *store, struct err *err) {
     const struct push_message *messages = messages_of(selector) + selector->room_start;
     size_t count = selector->room_end - selector->room_start,
@@ -204,6 +213,8 @@ static int examine_account(struct missed_selector *selector, struct store *store
     if (entry != NULL && entry->candidate.direct) return 0;
     if (store_missed_user(store, &candidate.account, &user, err) < 0) return -1;
     if (!missed_user_is_subscribed(&user) || messages[count - 1].id <= user.covered) return 0;
+    int paused = skips_paused(selector, store, &candidate.account, err);
+    if (paused != 0) return paused < 0 ? -1 : 0;
     int direct = is_direct_message(store, &candidate.account, messages, err);
     if (direct < 0 || (direct == 0 && entry != NULL)) return direct;
     candidate.direct = direct == 1;
@@ -272,6 +283,8 @@ int missed_selector_confirm(struct missed_selector *selector, struct store *stor
     struct missed_candidate *candidate = &selector->entries->candidate;
     if (store_missed_user(store, &candidate->account, user, err) < 0) return -1;
     if (!missed_user_is_subscribed(user)) return 0;
+    int paused = skips_paused(selector, store, &candidate->account, err);
+    if (paused != 0) return paused < 0 ? -1 : 0;
     int found = push_reader_read(&selector->reader, store, candidate->cause, err);
     if (found == 1) found = find_cause(selector, store, user, &selector->reader.message, 1, candidate, err);
     if (found == 0) plan_rewind(selector, selector->started_ms); // The user may have missed another message.

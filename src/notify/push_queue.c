@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/translatable.h"
 #include "notify/push_health.h"
+#include "store/messages/habits.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -206,6 +207,8 @@ static int write_payload(const struct push_entry *entry, struct store *store,
     struct push_queue *queue = entry->queue;
     const struct push_message *message = &queue->reader.message;
     struct push_recipient recipient;
+    int paused = store_is_paused(store, &subscription->account, clock_wall_ms(), err);
+    if (paused != 0) return paused < 0 ? -1 : 0;
     int wanted = push_reader_read(&queue->reader, store, entry->message, err);
     if (wanted == 1) wanted = push_recipient_find(&recipient, store, &subscription->account, message, err);
     if (wanted == 1) wanted = push_recipient_wants(&recipient, store, message, err);

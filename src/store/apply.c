@@ -10,6 +10,7 @@
 #include "base/expiry_date.h"
 #include "store/directory/last_active.h"
 #include "store/files/files_private.h"
+#include "store/messages/habits_private.h"
 #include "store/messages/missed_mail.h"
 #include "store/messages/webhooks_private.h"
 #include "store/send_cursors.h"
@@ -39,6 +40,10 @@ static apply_function *function_of_silent_kind(enum change_kind kind) {
     case CHANGE_READ: return apply_read;
     case CHANGE_FOLLOW:
     case CHANGE_UNFOLLOW: return apply_follow;
+    case CHANGE_MARK: return apply_mark;
+    case CHANGE_SAVE:
+    case CHANGE_UNSAVE: return apply_save;
+    case CHANGE_STATUS_PUT: return apply_status_put;
     case CHANGE_IMPORT: return apply_import;
     case CHANGE_REACT:
     case CHANGE_UNREACT:

@@ -391,6 +391,8 @@ static const struct {
     {31, DELETED_ACCOUNTS_MIGRATION},
     // The indexes of LDAP searches. search_fill reads today's tables, so it also runs here for versions 5, 17 and 18.
     {32, INDEX_LISTS_MIGRATION, search_fill},
+    // The state behind batch level 29.
+    {33, HABITS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

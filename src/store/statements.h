@@ -15,6 +15,7 @@
 #include "store/journal_sql.h"
 #include "store/messages/annotations_sql.h"
 #include "store/messages/follows_sql.h"
+#include "store/messages/habits_sql.h"
 #include "store/messages/markers_sql.h"
 #include "store/messages/message_statements.h"
 #include "store/messages/missed_mail_sql.h"
@@ -97,6 +98,7 @@ enum {
     INDEX_LIST_STATEMENTS(X)                                                                                 \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
+    HABIT_STATEMENTS(X)                                                                                      \
     FOLLOW_STATEMENTS(X)                                                                                     \
     THREAD_STATEMENTS(X)                                                                                     \
     ANNOTATION_STATEMENTS(X)                                                                                 \

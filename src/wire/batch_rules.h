@@ -37,6 +37,7 @@
 //  26  followed threads, and replies in a room's timeline. Every batch has this level once all nodes support it.
 //  27  applications that are limited to rooms, the default notification level `none`, and temporary rooms
 //  28  the record of deleted accounts, and of former logins while no application exists
+//  29  unread marks, saved messages and statuses
 #define BATCH_STRICT         5
 #define BATCH_MESSAGES       6
 #define BATCH_REVISED        7
@@ -62,6 +63,7 @@
 #define BATCH_FOLLOWING      26
 #define BATCH_PROGRAM_ROOMS  27
 #define BATCH_FORMER_LOGINS  28
+#define BATCH_HABITS         29
 
 uint8_t batch_revised_level(enum change_kind kind); // the level from which this kind can have `revised`
 // Returns the value of moderation.enforced for a change that is proposed while every node has `level`.

@@ -12,6 +12,7 @@
 #include "wire/change_cases.h"
 #include "wire/coder.h"
 #include "wire/file_change.h"
+#include "wire/habit_change.h"
 #include "wire/last_active_change.h"
 #include "wire/logout_change.h"
 #include "wire/missed_change.h"
@@ -369,7 +370,11 @@ static void code_silent_kind(struct coder *coder, struct change *change) {
     case CHANGE_UNREACT:
     case CHANGE_EMOJI_CLEAR:
     case CHANGE_PIN:
-    case CHANGE_UNPIN: annotation_change_code(coder, change); break;
+    case CHANGE_UNPIN:
+    case CHANGE_SAVE:
+    case CHANGE_UNSAVE: annotation_change_code(coder, change); break;
+    case CHANGE_MARK:
+    case CHANGE_STATUS_PUT: habit_change_code(coder, change); break;
     case CHANGE_WEBHOOK_POST: webhook_change_code(coder, change); break;
     case CHANGE_MISSED_MAIL:
     case CHANGE_MISSED_DROP: missed_change_code(coder, change); break;

@@ -189,7 +189,8 @@ void annotation_change_code(struct coder *coder, struct change *change) {
     change->credential = code_natural(coder, change->credential, 8);
     message->restricted = code_flag(coder, message->restricted);
     code_name(coder, message);
-    if (change->kind == CHANGE_PIN || change->kind == CHANGE_UNPIN) return;
+    if (change->kind != CHANGE_REACT && change->kind != CHANGE_UNREACT && change->kind != CHANGE_EMOJI_CLEAR)
+        return;
     code_value(coder, &change->value, EMOJI_MAX);
     if (coder->status != 0) return;
     coder_require(coder, emoji->len > 0 && text_is_utf8(*emoji) && !memchr(emoji->ptr, '\0', emoji->len));

@@ -53,19 +53,21 @@ static void put_message(struct json_line *line, const struct room_event *event, 
 static const char *optional_event_name(const struct room_event *event) {
     static const char *const names[] = {[ROOM_EVENT_PRESENCE] = "presence", [ROOM_EVENT_MEMBERS] = "members",
                                         [ROOM_EVENT_UPDATED] = "updated",   [ROOM_EVENT_TYPING] = "typing",
-                                        [ROOM_EVENT_DETAILS] = "details",   [ROOM_EVENT_THREAD] = "thread"};
+                                        [ROOM_EVENT_DETAILS] = "details",   [ROOM_EVENT_THREAD] = "thread",
+                                        [ROOM_EVENT_HABIT] = "habit"};
     return names[event->kind];
 }
 
 static void put_optional_event(struct json_line *line, const struct room_event *event) {
+    bool has_fields = event->kind == ROOM_EVENT_DETAILS || event->kind == ROOM_EVENT_HABIT;
     json_line_raw(line, "{");
-    if (event->kind == ROOM_EVENT_DETAILS && uuid_is_nil(&event->room)) {
+    if (has_fields && uuid_is_nil(&event->room)) {
         if (line->status == 0) line->status = buf_append_str(line->out, event->annotations);
         json_line_raw(line, "}");
         return;
     }
     put_room(line, event);
-    if (event->kind == ROOM_EVENT_DETAILS) {
+    if (has_fields) {
         put_annotations(line, event);
     } else if (event->kind == ROOM_EVENT_UPDATED) {
         json_line_number(line, "id", event->id);
@@ -114,6 +116,7 @@ int room_write_line(struct buf *out, const struct room_event *event, struct str 
     case ROOM_EVENT_UPDATED:
     case ROOM_EVENT_TYPING:
     case ROOM_EVENT_THREAD:
+    case ROOM_EVENT_HABIT:
     case ROOM_EVENT_DETAILS:
         json_line_name(&line, optional_event_name(event));
         put_optional_event(&line, event);
@@ -154,6 +157,7 @@ int room_format_sse(struct buf *out, const struct room_event *event) {
     case ROOM_EVENT_UPDATED:
     case ROOM_EVENT_TYPING:
     case ROOM_EVENT_THREAD:
+    case ROOM_EVENT_HABIT:
     case ROOM_EVENT_DETAILS:
         json_line_raw(&line, "event: ");
         json_line_raw(&line, optional_event_name(event));

@@ -29,6 +29,7 @@ enum room_event_kind {
     ROOM_EVENT_TYPING,   // The user in `author` is typing in the room.
     ROOM_EVENT_DETAILS,  // Its JSON fields are in `annotations`. A nil room is omitted.
     ROOM_EVENT_THREAD, // The user's state in `thread` changed. `id` is the marker, and `state` means following.
+    ROOM_EVENT_HABIT, // The user's mark, saved message or status changed. It has the form of ROOM_EVENT_DETAILS.
 };
 
 struct room_event {

@@ -61,7 +61,7 @@ GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"  # The UUID of the room "@gener
 Activity = dict[str, Any]  # The content of a message: any JSON object.
 Message = dict[str, Any]  # "activity", "at" and "name". A room message also has its room, "author" and, if it is stored, "id".
 Event = dict[str, Any]  # See Herald.subscribe().
-OptionalEvent = Literal["presence", "members", "updated", "typing", "details", "threads"]
+OptionalEvent = Literal["presence", "members", "updated", "typing", "details", "threads", "habits"]
 Progress = Callable[[int, int], object]  # Gets the bytes that have arrived, and the size of the file.
 MessageRef = Mapping[str, Any] | int | list[Any]  # A message, its event, its receipt, its "id" or its "name".
 # A path, the contents, or a seekable file that is read from its position.
@@ -412,11 +412,12 @@ def _get(path: str) -> _Steps[Any]:
     return (yield "GET", path, None)
 
 
-def _require(client: _Client, feature: Literal["threads", "following"], get: Callable[[str], _Steps[Any]] = _get) -> _Steps[None]:
+def _require(client: _Client, feature: Literal["threads", "following", "habits"],
+             get: Callable[[str], _Steps[Any]] = _get) -> _Steps[None]:
     if feature not in client._known_features:
         client._known_features = yield from _features(get, strict=True)
     if feature not in client._known_features:
-        name = "followed threads" if feature == "following" else feature
+        name = {"following": "followed threads", "habits": "marks, saved messages and statuses"}.get(feature, feature)
         raise _refused(501, f"{feature}_unsupported", f"this server does not support {name}; an admin must upgrade every node")
 
 
@@ -581,7 +582,7 @@ class _Feed:
 
     def path(self, features: Container[str]) -> str:
         """Returns the path of the next connection."""
-        needs = {"updated": "rooms", "typing": "rooms", "details": "details", "threads": "following"}
+        needs = {"updated": "rooms", "typing": "rooms", "details": "details", "threads": "following", "habits": "habits"}
         events = [name for name in self.optional if needs.get(name, "presence") in features]
         is_old = self.needs_features and "presence" not in features
         if (is_old or events != self.optional) and not self.warned:
@@ -920,13 +921,15 @@ class _Requests(_Client):
 
     def history(self, /, to: str | None = None, **query: Any) -> _Steps[Page]:
         """Returns one page of stored messages: newest first, or oldest first with `after`. The other parameters are `with_`,
-        `before`, `limit`, `q`, `by`, `mentions`, `files` and `pinned`. Without a room, the page covers all of the user's rooms.
+        `before`, `limit`, `q`, `by`, `mentions`, `files`, `pinned` and `saved`. Without a room, it covers all the user's rooms.
 
         `thread` selects one thread, and `fold` omits replies up to an ID. A reply has its root's ID in "thread", and a root has
         "replies", with "count" and "last". `replies=False` leaves out the replies that were not also sent to the room. A deleted
         root with replies then has "deleted" and an empty "activity"."""
         if query.get("thread") is not None or query.get("fold") is not None:
             yield from _require(self, "threads")
+        if query.get("saved"):
+            yield from _require(self, "habits")
         query["replies"] = yield from _replies_parameter(self, query.get("replies"))
         page: Page = yield from _get("/v1/messages" + _query(to=to, **query))
         return page
@@ -960,6 +963,32 @@ class _Requests(_Client):
     def mark_thread_read(self, thread: int, reply: int, to: str | None = None, *, with_: str | None = None) -> _Steps[None]:
         """Moves the user's read marker of one thread forwards to the reply with this ID."""
         yield from _threads_request(self, "PUT", {"read": reply}, to=to, with_=with_, thread=thread)
+
+    def mark_unread(self, message: int | None, to: str | None = None, *, with_: str | None = None,
+                    thread: int | None = None) -> _Steps[None]:
+        """Marks a room, or one of its threads, as unread from the message with this ID on. Only None clears the mark."""
+        yield from _require(self, "habits")
+        path = "/v1/read" if thread is None else "/v1/threads"
+        yield "PUT", path + _query(to=to, with_=with_, thread=thread), {"unread": message}
+
+    def save(self, message: MessageRef) -> _Steps[None]:
+        """Saves a stored message in the user's private list. history(saved=True) returns that list."""
+        yield from _require(self, "habits")
+        yield "PUT", f"{_path(message)}/saved", None
+
+    def unsave(self, message: MessageRef) -> _Steps[None]:
+        yield from _require(self, "habits")
+        yield "DELETE", f"{_path(message)}/saved", None
+
+    def get_status(self, user: str) -> _Steps[dict[str, str]]:
+        """Returns "text", "text_until" and "paused_until" of the user with this UUID, as far as they are set."""
+        yield from _require(self, "habits")
+        return dict((yield from _get(f"/v1/identities/{urllib.parse.quote(user, safe='')}/status")))
+
+    def set_status(self, user: str, status: Mapping[str, str]) -> _Steps[None]:
+        """Replaces the user's own status. An empty one removes the text and ends the pause. Times are in RFC 3339."""
+        yield from _require(self, "habits")
+        yield "PUT", f"/v1/identities/{urllib.parse.quote(user, safe='')}/status", dict(status)
 
     def _features(self) -> _Steps[list[str]]:
         return _features(_get)
@@ -1388,6 +1417,7 @@ class Herald(_Client):
             {"typing": {"author", ...}}                          a user is typing (only if in `events`)
             {"thread": {"following", "read", "unread", ...}}     a followed thread changed (only with "threads" in `events`);
                                                                  check for "gone" first, whose "thread" is a number
+            {"habit": {"marked" or "saved" or "status", ...}}    the user's own state changed (only with "habits" in `events`)
         """
         return Subscription(self, _Feed(self, cursor, events, heartbeat, rooms, last=last, to=to, with_=with_))
 
@@ -1451,6 +1481,11 @@ class Herald(_Client):
     follow_thread = _blocking(_Requests.follow_thread)
     unfollow_thread = _blocking(_Requests.unfollow_thread)
     mark_thread_read = _blocking(_Requests.mark_thread_read)
+    mark_unread = _blocking(_Requests.mark_unread)
+    save = _blocking(_Requests.save)
+    unsave = _blocking(_Requests.unsave)
+    get_status = _blocking(_Requests.get_status)
+    set_status = _blocking(_Requests.set_status)
     _features = _blocking(_Requests._features)
     _prepare_reply = _blocking(_Requests._prepare_reply)
     edit = _blocking(_Requests.edit)

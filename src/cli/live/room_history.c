@@ -25,6 +25,7 @@ struct history_reader {
     struct api api;
     struct display *display;
     uint64_t after, before, limit; // NONE if there is no such bound
+    uint64_t mark;                 // the message that the user has marked as unread, or NONE
     uint64_t last;                 // the ID of the last printed message, or 0
     bool has_older, has_newer;     // The limit has cut the output short.
     bool pipe_closed;              // The reader of standard output has exited.
@@ -88,27 +89,39 @@ static enum exits find_latest(struct history_reader *reader) {
     return EXIT_DONE;
 }
 
+// Sets reader->mark. With --unread, the output starts at the mark or after the read marker, whichever comes first.
 static enum exits find_marker(struct history_reader *reader) {
     struct ask ask;
     const struct value *response;
     fill_room(&reader->api, &ask, "GET", "/v1/read");
     enum exits outcome = exchange_send(&reader->api, &ask, &response);
     struct value_walk rooms = value_walk(value_member(response, "rooms"));
-    uint64_t marker = number_of(value_next(&rooms), "read");
-    reader->after = marker != NONE ? marker : 0;
+    const struct value *room = value_next(&rooms);
+    uint64_t marker = number_of(room, "read");
+    reader->mark = number_of(value_member(room, "marked"), "id");
+    if (args_listed(reader->api.args, CLI_OPTION_unread) == NULL) return outcome;
+    reader->after = marker == NONE ? 0 : reader->mark <= marker ? reader->mark - 1 : marker;
     return outcome;
 }
 
-static enum exits move_marker(struct history_reader *reader) {
+static enum exits put_marker(struct api *api, const char *body) {
     struct ask ask;
-    char body[48];
-    (void)snprintf(body, sizeof body, "{\"id\":%" PRIu64 "}", reader->last);
-    fill_room(&reader->api, &ask, "PUT", "/v1/read");
+    fill_room(api, &ask, "PUT", "/v1/read");
     ask.body = str_of(body);
     ask.type = "Content-Type: application/json";
-    enum exits outcome = api_ask(&reader->api, &ask);
+    enum exits outcome = api_ask(api, &ask);
     ask_fini(&ask);
     return outcome;
+}
+
+// A mark after the last printed message stays.
+static enum exits move_marker(struct history_reader *reader) {
+    char body[48];
+    (void)snprintf(body, sizeof body, "{\"id\":%" PRIu64 "}", reader->last);
+    enum exits outcome = put_marker(&reader->api, body);
+    return outcome == EXIT_DONE && reader->mark <= reader->last
+               ? put_marker(&reader->api, "{\"unread\":null}")
+               : outcome;
 }
 
 // Appends " (pinned)" and reactions such as " [EMOJI 2]", where they apply.
@@ -193,10 +206,9 @@ static enum exits print_history(struct history_reader *reader) {
     const struct args *args = reader->api.args;
     enum exits outcome = thread_require(&reader->api);
     if (outcome != EXIT_DONE) return outcome;
-    if (args_listed(args, CLI_OPTION_unread) != NULL)
+    if (args_listed(args, CLI_OPTION_unread) != NULL || args_listed(args, CLI_OPTION_mark_read) != NULL)
         outcome = find_marker(reader);
-    else if (reader->after == NONE && reader->limit != NONE)
-        outcome = find_latest(reader);
+    if (outcome == EXIT_DONE && reader->after == NONE && reader->limit != NONE) outcome = find_latest(reader);
     uint64_t position = reader->after != NONE ? reader->after : 0;
     bool is_from_start = position == 0;
     for (bool done = false; outcome == EXIT_DONE && !done && position < reader->before;) {

@@ -6,6 +6,7 @@
 #include "cli/history/history.h"
 #include "cli/live/locate.h"
 #include "cli/live/note.h"
+#include "cli/live/room.h"
 #include "cli/live/thread.h"
 #include "cli/local/saved.h"
 #include "cli/manage/exchange.h"
@@ -263,7 +264,7 @@ const struct cli_row message_command = {
 // Appends a row such as "to 7b: 3 unread" or "with bob: 0 unread".
 static int add_room(struct buf *out, const struct value *room) {
     const char *field = value_member(room, "with") != NULL ? "with" : "to";
-    struct str unread = value_member_text(room, "unread");
+    struct str unread = room_unread_count(room);
     return buf_printf(out, "%s ", field) || plain_append(out, value_member_text(room, field)) ||
            plain_append_after(out, ": ", unread) ||
            buf_append_text(out, str_equal_text(unread, UNREAD_MAX) ? "+ unread" : " unread");

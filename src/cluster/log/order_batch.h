@@ -17,7 +17,7 @@
 
 #define BATCH_CHANGES 512            // maximum account changes in a batch
 #define BATCH_BYTES   (1280u * 1024) // maximum size; etcd accepts 1.5 MiB
-#define BATCH_LEVEL   28             // highest feature level that this node can apply
+#define BATCH_LEVEL   29             // highest feature level that this node can apply
 #define BATCH_PROCESS 16             // bytes of the process ID, which is random for each start
 
 struct batch {

@@ -17,6 +17,7 @@
 
 #include "http/call_answer.h"
 #include "http/call_read.h"
+#include "http/messaging/room_name.h"
 #include "http/messaging/room_permit.h"
 #include "http/signin/credentials.h"
 #include "stream/publish.h"
@@ -189,7 +190,8 @@ static unsigned event_named(struct str name) {
         unsigned bit;
     } events[] = {{"presence", ROOM_WANTS_PRESENCE}, {"members", ROOM_WANTS_MEMBERS},
                   {"updated", ROOM_WANTS_UPDATED},   {"typing", ROOM_WANTS_TYPING},
-                  {"threads", ROOM_WANTS_THREADS},   {"details", ROOM_WANTS_DETAILS}};
+                  {"threads", ROOM_WANTS_THREADS},   {"details", ROOM_WANTS_DETAILS},
+                  {"habits", ROOM_WANTS_HABITS}};
     for (size_t i = 0; i < sizeof events / sizeof *events; i++)
         if (str_equal_text(name, events[i].name)) return events[i].bit;
     return 0;
@@ -206,10 +208,11 @@ static bool take_events(struct call *call, struct room_selection *selection, boo
         struct str name = {list.ptr + start, end - start};
         unsigned event = event_named(name);
         if (event == 0)
-            return call_refuse(call, PROBLEM_PARAMETER,
-                               "the events are details, presence, members, threads, updated and typing; "
-                               "separate them with commas",
-                               "events");
+            return call_refuse(
+                call, PROBLEM_PARAMETER,
+                "the events are details, habits, presence, members, threads, updated and typing; "
+                "separate them with commas",
+                "events");
         selection->events |= event;
         start = end + 1;
     }
@@ -219,6 +222,8 @@ static bool take_events(struct call *call, struct room_selection *selection, boo
                                "details replaces presence and members; remove those two", "events");
         selection->events |= ROOM_WANTS_MEMBER_EVENTS;
     }
+    if (selection->events & ROOM_WANTS_HABITS && room_name_sees_saved(call))
+        selection->events |= ROOM_WANTS_SAVED;
     selection->admin = call_is_admins(call);
     if (!rooms)
         return call_refuse(call, PROBLEM_PARAMETER, "these events belong to rooms; add rooms=all or to=ROOM",

@@ -52,7 +52,8 @@
     NEXT(following, BATCH_FOLLOWING,                                                                         \
          "stands for followed threads, their event, and the parameters `replies` and `in_room`.")            \
     NEXT(program_rooms, BATCH_PROGRAM_ROOMS,                                                                 \
-         "stands for the `rooms` of applications, the default level `none`, and temporary rooms.")
+         "stands for the `rooms` of applications, the default level `none`, and temporary rooms.")           \
+    NEXT(habits, BATCH_HABITS, "stands for unread marks, saved messages, statuses and their event.")
 
 #define FEATURE_ROW(name, level, about)        {#name, level},
 #define FEATURE_SENTENCE(name, level, about)   " `" #name "` " about
@@ -120,7 +121,7 @@ static const struct openapi_parameter parameters[] = {
      "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the "
      "feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. "
      "`details` needs the feature `details`, and replaces `presence` and `members`. `threads` needs the "
-     "feature `following`."},
+     "feature `following`, and `habits` the feature `habits`."},
     {0},
 };
 

@@ -107,6 +107,7 @@ static enum step_result step_page_request(struct call *call) {
         !history_read_id(call, "after", &request->forward, &request->after) ||
         !call_limit(call, &request->limit) || !call_switch(call, "pinned", &request->pinned) ||
         !call_switch(call, "mentions", &request->mentions) || !read_query(call, request) ||
+        !call_switch(call, "saved", &request->saved) || (request->saved && !room_name_permit_saved(call)) ||
         !read_reply_filter(call, request) ||
         !read_target(call, "by", &request->has_author, &request->author) ||
         !call_switch(call, "files", &request->files))
@@ -149,7 +150,7 @@ static bool prepare_deletion(struct call *call) {
 static const struct route routes[] = {
     {METHOD_GET, "/v1/messages", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = page_steps, .limited = true,
      .room = ROOM_IN_QUERY,
-     .query = "to with before after limit q pinned by mentions thread fold replies files",
+     .query = "to with before after limit q pinned by mentions thread fold replies files saved",
      .operation = "listMessages", .tag = "activities", .summary = "Read or search message history",
      .about = "Returns a page of the stored messages of one room, or of all the user's rooms. The newest "
               "message comes "
@@ -180,6 +181,8 @@ static const struct openapi_parameter parameters[] = {
      "Return only messages with a higher ID, oldest first."},
     {"pinned", "query", "{type: boolean, default: false}",
      "Return only pinned messages. It needs the feature `rooms` in `GET /v1/features`."},
+    {"saved", "query", "{type: boolean, default: false}",
+     "Return only the messages that the user has saved. It needs the feature `habits`."},
     {"mentions", "query", "{type: boolean, default: false}",
      "Return only mentions of the user in a text or a `tag`, and `@all`, but not those by blocked users."},
     {"files", "query", "{type: boolean, default: false}",
@@ -217,6 +220,7 @@ static const char *const schemas[] = {
     ANNOTATION_PROPERTIES,
     THREAD_PROPERTY,
     IN_ROOM_PROPERTY,
+    "        saved: {const: true, description: The user has saved the message. Nobody else sees the field.}",
     "        deleted:",
     "          const: true",
     "          description: A deleted root under `replies=false`, with a nil author and an empty activity.",

@@ -4,6 +4,8 @@
 #include "http/api_section.h"
 #include "http/steps.h"
 
+struct value;
+
 extern const struct api_section history_api;
 extern const struct api_section read_markers_api;
 extern const struct api_section threads_api;
@@ -14,6 +16,9 @@ extern const struct step preference_write_steps[]; // for an idempotent write th
 
 // Makes the call's edit a READ change with one marker.
 bool read_marker_prepare(struct call *call, const struct room_ref *room, uint64_t id);
+// Makes the call's edit a MARK change. `unread` is the value of that field, and `thread` is 0 for the room's timeline.
+bool read_marker_prepare_mark(struct call *call, const struct room_ref *room, uint64_t thread,
+                              const struct value *unread);
 // Reads a parameter that is a message ID, and leaves *id unchanged without it.
 bool history_read_id(struct call *call, const char *parameter, bool *found, uint64_t *id);
 // Sets *timeline to whether the request has `replies=false`.
@@ -23,3 +28,8 @@ bool history_read_reply(struct call *call, uint64_t *thread, bool *in_room);
 // Reads the parameter `thread`, and sets *id to 0 without it.
 bool history_read_thread(struct call *call, uint64_t *id);
 #define HISTORY_THREAD_NEEDS_ROOM "threads belong to a room; add to=ROOM or with=USER"
+#define UNREAD_PROPERTY                                                                                      \
+    "        unread:", "          type: [integer, 'null']", "          format: int64",                       \
+        "          minimum: 1",                                                                              \
+        "          description: Marks the conversation as unread from this message on. Only null clears "    \
+        "the mark."

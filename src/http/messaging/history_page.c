@@ -5,6 +5,7 @@
 #include "http/messaging/mention_filter.h"
 #include "http/messaging/page_authors.h"
 #include "store/files/files.h"
+#include "store/messages/habits.h"
 #include "store/messages/message_json.h"
 #include "store/messages/threads.h"
 
@@ -95,7 +96,9 @@ static int write_fields(struct page *page, const struct stored_message *message)
         return message_write_fields(page->store, &page->json, &placeholder, &page->view, NULL, err);
     }
     if (message->implicitly && page->request->timeline) json_put_bool(&page->json, "in_room", true);
-    if (page_authors_add(&page->authors, &page->view, &message->author, err) != 0) return -1;
+    if (page_authors_add(&page->authors, &page->view, &message->author, err) != 0 ||
+        room_name_write_saved(&page->request->name, page->store, message->id, &page->json, err) != 0)
+        return -1;
     return message_write_fields(page->store, &page->json, message, &page->view, &page->request->name.reader,
                                 err);
 }
@@ -136,6 +139,10 @@ static bool take_message(const struct stored_message *message, void *context) {
     if (matches == 1 && request->files)
         matches = store_message_files(page->store, message->id, stop_at_first, NULL, &page->request->job.err);
     if (message->kind == MESSAGE_TOMBSTONE) matches = count_replies(page, message);
+    if (matches == 1 && request->saved)
+        matches = message->kind == MESSAGE_POSTED ? store_is_saved(page->store, &request->name.reader,
+                                                                   message->id, &page->request->job.err)
+                                                  : 0;
     if (matches < 0) return fail(page);
     size_t size = request->job.body.len + MESSAGE_FIELDS + message->body.len;
     if (matches == 1 && page->count > 0 && (page->count == request->limit || size > PAGE_BYTES))
@@ -159,6 +166,7 @@ static int write_messages(struct page *page, uint64_t *next) {
     struct message_query query = {.position = request->forward ? request->after : request->before,
                                   .backward = !request->forward,
                                   .pinned = request->pinned,
+                                  .saved_by = request->saved ? &name->reader : NULL,
                                   .thread = request->thread,
                                   .fold = request->fold,
                                   .timeline = request->timeline,

@@ -10,7 +10,7 @@ struct page_request {
     struct room_name name;
     uint64_t before, after;
     uint64_t thread, fold; // 0 without the parameter
-    bool forward, searches, pinned, mentions, has_author, timeline, files;
+    bool forward, searches, pinned, mentions, has_author, timeline, files, saved;
     struct room_ref author;
     char login[LOGIN_MAX_BYTES + 1]; // the reader's login
     unsigned limit;

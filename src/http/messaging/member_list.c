@@ -5,6 +5,7 @@
 #include "http/call_read.h"
 #include "http/list_page.h"
 #include "http/messaging/online.h"
+#include "http/messaging/user_status.h"
 #include "store/messages/room_members.h"
 
 #define NAMED_USERS_MAX 100u // in the parameter `users`
@@ -69,10 +70,12 @@ static bool add_member(const struct account *account, const struct membership *m
         return true;
     json_begin_object(json, NULL);
     member_write_fields(json, account, membership, members->fields);
-    if (members->fields == MEMBER_WITH_DETAILS)
+    if (members->fields == MEMBER_WITH_DETAILS) {
         json_put_bool(json, "online", stream_is_online(stream, &account->uuid, room));
+        members->failed = user_status_write_visible(members->call, &account->uuid, json, &members->err) != 0;
+    }
     json_end_object(json);
-    return ++members->count < members->page.limit;
+    return !members->failed && ++members->count < members->page.limit;
 }
 
 static bool add_if_member(const struct account *account, void *context) {

@@ -1,4 +1,4 @@
-// The routes that add and remove the reactions and the pin of a stored room message.
+// The routes that react to a stored room message, pin it or save it.
 #include "http/messaging/reactions.h"
 
 #include "base/clock.h"
@@ -7,6 +7,7 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
+#include "http/messaging/room_name.h"
 #include "stream/publish.h"
 
 #include <stdlib.h>
@@ -64,6 +65,11 @@ static bool prepare_pin(struct call *call) {
     return prepare_annotation(call, call->route->method == METHOD_PUT ? CHANGE_PIN : CHANGE_UNPIN);
 }
 
+static bool prepare_saving(struct call *call) {
+    return room_name_permit_saved(call) &&
+           prepare_annotation(call, call->route->method == METHOD_PUT ? CHANGE_SAVE : CHANGE_UNSAVE);
+}
+
 // --- responses ---------------------------------------------------------------------------------------------
 
 static const char *missing_right(const struct call *call) {
@@ -99,6 +105,7 @@ static const struct step steps[] = {
 
 #define REACTION "/v1/activities/{origin}/{number}/reactions/{emoji}"
 #define PIN      "/v1/activities/{origin}/{number}/pin"
+#define SAVED    "/v1/activities/{origin}/{number}/saved"
 
 static const struct route routes[] = {
     {METHOD_PUT, REACTION, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_reaction, .steps = steps,
@@ -123,6 +130,15 @@ static const struct route routes[] = {
      .about = "Removes a message's pin. The user needs the right to post in the room. A moderator's message "
               "needs a moderator or the user who pinned it, and an admin's pin needs an admin.",
      .gives = "204,403,404"},
+    {METHOD_PUT, SAVED, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_saving, .steps = steps,
+     .limited = true, .operation = "saveMessage", .tag = "activities", .summary = "Save a message",
+     .about = "Adds a stored room message to the user's private list of at most 1,000. It needs the feature "
+              "`habits`. "
+              "Repeating the request changes nothing.",
+     .gives = "204,403,404,409"},
+    {METHOD_DELETE, SAVED, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_saving, .steps = steps,
+     .limited = true, .operation = "unsaveMessage", .tag = "activities", .summary = "Remove a saved message",
+     .about = "Removes a message from the user's list, if it is there.", .gives = "204,403,404"},
 };
 
 static const struct openapi_parameter parameters[] = {

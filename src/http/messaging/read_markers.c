@@ -1,5 +1,5 @@
 // GET /v1/read, which lists a user's conversations with their unread counts, and PUT /v1/read, which moves a
-// read marker.
+// read marker or marks a message as unread.
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
@@ -8,6 +8,7 @@
 #include "http/messaging/history.h"
 #include "http/messaging/history_pool.h"
 #include "http/messaging/room_name.h"
+#include "store/messages/habits.h"
 #include "store/messages/participants.h"
 #include "store/messages/room_members.h"
 #include "store/messages/room_preferences.h"
@@ -132,6 +133,16 @@ static int find_unread(struct room_list *list, const struct room_view *view, str
     return with_replies.last != 0;
 }
 
+static int write_mark(struct room_list *list, const struct room_view *view) {
+    struct list_request *request = list->request;
+    struct unread_mark mark;
+    if (store_room_mark(list->store, &request->name.reader, view, request->timeline, &mark,
+                        &request->job.err) != 0)
+        return -1;
+    if (mark.id != 0) unread_mark_write(&list->json, &mark);
+    return 0;
+}
+
 static int write_room(struct room_list *list, const struct room_view *view) {
     const struct room_name *name = &list->request->name;
     struct json_writer *json = &list->json;
@@ -144,6 +155,7 @@ static int write_room(struct room_list *list, const struct room_view *view) {
     json_put_int(json, "read", (int64_t)unread.read);
     json_put_int(json, "last", (int64_t)unread.last);
     json_put_int(json, "unread", unread.unread);
+    if (write_mark(list, view) != 0) return -1;
     // The size of General is the number of accounts, which belongs to the directory.
     if (view->number != ROOM_GENERAL || name->sees_directory) {
         int64_t members;
@@ -210,19 +222,6 @@ static const struct step list_steps[] = {
 
 // --- PUT /v1/read ------------------------------------------------------------------------------------------
 
-static bool read_id(struct call *call, uint64_t *id) {
-    struct err err;
-    const struct value *body = value_read(call->worker->parser, call->request->body, &err);
-    if (value_kind(body) != VALUE_OBJECT)
-        return call_refuse(call, PROBLEM_JSON,
-                           body == NULL ? err.text : "the body must be a single JSON object", NULL);
-    const struct value *field = value_member(body, "id");
-    if (value_count(body) == 1 && value_kind(field) == VALUE_NUMBER && text_parse_u64(value_text(field), id))
-        return true;
-    return call_refuse(call, PROBLEM_FIELD,
-                       "send only the field id, with the ID of the last message that was read", "id");
-}
-
 bool read_marker_prepare(struct call *call, const struct room_ref *room, uint64_t id) {
     const struct read_marker marker = {.account = call->account.uuid, .room = *room, .id = id};
     if (!edit_new(call, CHANGE_READ)) return false;
@@ -235,16 +234,59 @@ bool read_marker_prepare(struct call *call, const struct room_ref *room, uint64_
     return true;
 }
 
-static bool prepare_marker(struct call *call) {
+bool read_marker_prepare_mark(struct call *call, const struct room_ref *room, uint64_t thread,
+                              const struct value *unread) {
+    uint64_t id = 0;
+    if (value_kind(unread) != VALUE_NULL &&
+        (value_kind(unread) != VALUE_NUMBER || !text_parse_u64(value_text(unread), &id) || id == 0))
+        return call_refuse(call, PROBLEM_FIELD,
+                           "unread must be the ID of a message, or null to clear the mark", "unread");
+    if (!edit_new(call, CHANGE_MARK)) return false;
+    call->edit->proposal.change =
+        (struct change){.kind = CHANGE_MARK,
+                        .credential = call->account.credential_version,
+                        .message = {.author = call->account.uuid, .room = *room, .id = id},
+                        .extension.thread = thread};
+    return true;
+}
+
+static bool prepare_update(struct call *call) {
     struct room_view view;
+    struct err err;
     uint64_t id;
     bool timeline;
-    if (!room_name_resolve(call, false, &view) || !history_read_timeline(call, &timeline) ||
-        !read_id(call, &id) || !read_marker_prepare(call, &view.ref, id))
-        return false;
+    if (!room_name_resolve(call, false, &view) || !history_read_timeline(call, &timeline)) return false;
+    const struct value *body = value_read(call->worker->parser, call->request->body, &err);
+    if (value_kind(body) != VALUE_OBJECT)
+        return call_refuse(call, PROBLEM_JSON,
+                           body == NULL ? err.text : "the body must be a single JSON object", NULL);
+    const struct value *read = value_member(body, "id"), *unread = value_member(body, "unread");
+    if (value_count(body) == 1 && unread != NULL) return read_marker_prepare_mark(call, &view.ref, 0, unread);
+    if (value_count(body) != 1 || value_kind(read) != VALUE_NUMBER || !text_parse_u64(value_text(read), &id))
+        return call_refuse(
+            call, PROBLEM_FIELD,
+            "send only the field id, with the ID of the last message that was read, or only the field unread",
+            "id");
+    if (!read_marker_prepare(call, &view.ref, id)) return false;
     call->edit->proposal.change.extension.reads_timeline = timeline;
     return true;
 }
+
+static enum step_result step_update_response(struct call *call) {
+    const struct answer *answer = &call->edit->proposal.answer;
+    if (answer->outcome == OUTCOME_ABSENT)
+        return step_refuse(
+            call, PROBLEM_NO_ACTIVITY,
+            TRANSLATABLE(
+                "this conversation has no such message; it may have been deleted, or be a reply in a thread"),
+            "unread");
+    call_changed(call, answer);
+    return STEP_OVER;
+}
+
+static const struct step update_steps[] = {
+    STEPS_AUTHORIZE, STEP(step_change), STEP(step_propose), STEP(step_copies), STEP(step_update_response),
+};
 
 // --- the routes --------------------------------------------------------------------------------------------
 
@@ -255,12 +297,13 @@ static const struct route routes[] = {
      .about = "Returns General and the user's groups, user rooms and direct conversations, or only the named "
               "room.",
      .gives = "200 Conversations,404"},
-    {METHOD_PUT, "/v1/read", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_marker,
-     .steps = authenticated_write_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with replies",
-     .operation = "markRead", .tag = "activities", .summary = "Mark a room as read",
+    {METHOD_PUT, "/v1/read", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
+     .steps = update_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with replies",
+     .operation = "markRead", .tag = "activities", .summary = "Mark a room as read or unread",
      .about = "Advances the user's read marker in a room. A lower ID changes nothing. The server stores "
               "markers once a "
-              "second, so the response can take that long.",
+              "second, so the response can take that long. `unread` sets or clears a mark instead, and needs "
+              "the feature `habits`.",
      .body = "ReadMarker", .gives = "204,404"},
 };
 
@@ -274,8 +317,10 @@ static const char *const schemas[] = {
     "    ReadMarker:",
     "      type: object",
     "      additionalProperties: false",
-    "      required: [id]",
+    "      minProperties: 1",
+    "      maxProperties: 1",
     "      properties:",
+    UNREAD_PROPERTY,
     ("        id: {type: integer, format: int64, minimum: 0, description: \"The ID of the last message that "
      "was read.\"}"),
     "    Conversation:",
@@ -288,6 +333,7 @@ static const char *const schemas[] = {
     "        read: {type: integer, format: int64, description: \"The user's read marker, or 0.\"}",
     "        last: {type: integer, format: int64, description: \"The ID of the newest message, or 0.\"}",
     "        unread: {type: integer, maximum: 100, description: \"Others' messages after the marker.\"}",
+    "        marked: {$ref: '#/components/schemas/Mark'}",
     ("        members: {type: integer, format: int32, description: \"For General, it depends on the option "
      "`directory`.\"}"),
     "        can_post: {type: boolean}",

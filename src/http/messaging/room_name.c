@@ -6,8 +6,22 @@
 #include "http/call_read.h"
 #include "http/messaging/room_permit.h"
 #include "http/signin/credentials.h"
+#include "store/messages/habits.h"
 #include "stream/publish.h"
 #include "stream/rooms/room_lookup.h"
+
+bool room_name_sees_saved(const struct call *call) {
+    enum principal_method method = call->principal.method;
+    return method != PRINCIPAL_BACKEND_TOKEN && method != PRINCIPAL_CLIENT_TOKEN && !call->rooms.applies;
+}
+
+bool room_name_permit_saved(struct call *call) {
+    return room_name_sees_saved(call) ||
+           call_refuse(
+               call, PROBLEM_FORBIDDEN,
+               "saved messages are private, so these credentials do not cover them; sign in as the user",
+               "Authorization");
+}
 
 bool room_name_read(struct call *call, struct room_name *name) {
     struct str room, user;
@@ -16,6 +30,7 @@ bool room_name_read(struct call *call, struct room_name *name) {
         .reader = call->account.uuid,
         .scope = call->principal.limits & PRINCIPAL_NO_DIRECT ? ROOMS_NOT_DIRECT : ROOMS_ALL,
         .sees_directory = permit_readers(&call->worker->settings, call->asker, call_is_admins(call)),
+        .sees_saved = room_name_sees_saved(call),
     };
     if (!room_permit_read_to(call, &to, &room) || !call_parameter(call, "with", &name->direct, &user))
         return false;
@@ -34,6 +49,13 @@ int room_name_find(const struct room_name *name, struct store *store, struct roo
     int found =
         room_lookup(store, &name->reader, name->direct ? none : text, text, !name->sees_directory, view, err);
     return found == 1 ? room_view_scope(view) <= name->scope : found;
+}
+
+int room_name_write_saved(const struct room_name *name, struct store *store, uint64_t message,
+                          struct json_writer *json, struct err *err) {
+    int saved = name->sees_saved ? store_is_saved(store, &name->reader, message, err) : 0;
+    if (saved == 1) json_put_bool(json, "saved", true);
+    return saved < 0 ? -1 : 0;
 }
 
 bool room_name_resolve(struct call *call, bool as_admin, struct room_view *view) {

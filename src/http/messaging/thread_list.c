@@ -34,9 +34,11 @@ static bool take_message(const struct stored_message *message, void *context) {
                      message->id > view->floor && message->clock >= view->since;
     if (!field->written) return true;
     json_begin_object(&page->json, field->name);
-    page->failed |= message_write_fields(page->store, &page->json, message, view, &page->request->name.reader,
-                                         page->err) != 0 ||
-                    page_authors_add(&page->authors, view, &message->author, page->err) != 0;
+    page->failed |=
+        message_write_fields(page->store, &page->json, message, view, &page->request->name.reader,
+                             page->err) != 0 ||
+        room_name_write_saved(&page->request->name, page->store, message->id, &page->json, page->err) != 0 ||
+        page_authors_add(&page->authors, view, &message->author, page->err) != 0;
     json_end_object(&page->json);
     return true;
 }
@@ -56,6 +58,7 @@ static void write_fields(struct page *page, const struct room_view *view, const 
     json_put_bool(json, "following", state->following);
     json_put_int(json, "read", (int64_t)state->read);
     json_put_int(json, "unread", state->unread);
+    if (state->mark.id != 0) unread_mark_write(json, &state->mark);
     json_begin_object(json, "replies");
     json_put_int(json, "count", (int64_t)replies->count);
     json_put_int(json, "last", (int64_t)replies->last);

@@ -82,8 +82,10 @@ static bool prepare_update(struct call *call) {
         return prepare_marker(call, &view.ref, thread, id);
     if (value_count(body) == 1 && value_kind(following) == VALUE_BOOL)
         return prepare_choice(call, &view.ref, thread, value_is_true(following));
+    if (value_count(body) == 1 && value_member(body, "unread") != NULL)
+        return read_marker_prepare_mark(call, &view.ref, thread, value_member(body, "unread"));
     return call_refuse(call, PROBLEM_FIELD,
-                       "send either the field read with the ID of a reply, or following with true or false",
+                       "send one field: read with the ID of a reply, following with true or false, or unread",
                        following != NULL ? "following" : "read");
 }
 
@@ -111,9 +113,11 @@ static const struct route routes[] = {
      .gives = "200 Threads,404"},
     {METHOD_PUT, "/v1/threads", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
      .steps = update_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with thread",
-     .operation = "updateThread", .tag = "activities", .summary = "Follow a thread or mark it as read",
+     .operation = "updateThread", .tag = "activities",
+     .summary = "Follow a thread or mark it as read or unread",
      .about = "Needs a room, `thread` and the feature `following`. A marker can take a second, never moves "
-              "back, and is ignored unless the user follows the thread.",
+              "back, and is ignored unless the user follows the thread. `unread` needs the feature `habits`, "
+              "and follows the thread.",
      .body = "ThreadUpdate", .gives = "204,404,409"},
 };
 
@@ -139,6 +143,7 @@ static const char *const schemas[] = {
     "      properties:",
     "        read: {type: integer, format: int64, minimum: 0, description: The last reply that was read.}",
     "        following: {type: boolean}",
+    UNREAD_PROPERTY,
     "    ThreadEvent:",
     "      description: The user's new state in a thread. It is sent only with `events=threads`.",
     "      type: object",
@@ -150,6 +155,7 @@ static const char *const schemas[] = {
     "      required: [thread, following, read, unread, replies, root, reply]",
     "      properties:",
     STATE_PROPERTIES,
+    "        marked: {$ref: '#/components/schemas/Mark'}",
     "        replies: {$ref: '#/components/schemas/Replies'}",
     "        root:",
     "          description: It is null if the root is gone or the user cannot read it.",

@@ -14,6 +14,7 @@
 #define THREADS_SCHEMA 26 // `messages.thread`
 #define ENDED_SCHEMA   27 // `ended_sessions`
 #define FOLLOWS_SCHEMA 29 // `follows`
+#define HABITS_SCHEMA  33 // `saved`, `statuses` and the columns `marked`
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -101,6 +102,13 @@ static const char ended_sessions[] =
 static const char threads[] =
     RECORD("thread") PLACE ", 'thread', thread, 'following', " FLAG("following") ", 'read', read) "
     "FROM follows JOIN rooms r ON r.id = room WHERE account = " OWNER " ORDER BY thread";
+static const char habits[] =
+    RECORD("unread_mark") PLACE ", 'message', marked) FROM (SELECT account, room, marked FROM reads "
+    "UNION ALL SELECT account, room, marked FROM follows) JOIN rooms r ON r.id = room "
+    "WHERE account = " OWNER " AND marked NOT NULL UNION ALL "
+    RECORD("saved_message") "'message', message) FROM saved WHERE account = ?1 UNION ALL "
+    RECORD("status") "'text', text, 'text_until', " TIME("text_until_ms") ", "
+    "'paused_until', " TIME("paused_until_ms") ") FROM statuses WHERE account = ?1";
 static const char missed_mail[] =
     RECORD("missed_message_email") "'enabled', " FLAG("NOT turned_off") ", 'last_sent_at', " TIME("mailed_ms") ", "
     "'last_dropped_at', " TIME("dropped_ms") ") FROM missed_mail WHERE account = ?1";
@@ -290,6 +298,7 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
     if (rc == 0 && reading.schema >= ENDED_SCHEMA) rc = run_query(&reading, ended_sessions, err);
     if (rc == 0 && reading.schema >= MISSED_SCHEMA) rc = run_query(&reading, missed_mail, err);
     if (rc == 0 && reading.schema >= FOLLOWS_SCHEMA) rc = run_query(&reading, threads, err);
+    if (rc == 0 && reading.schema >= HABITS_SCHEMA) rc = run_query(&reading, habits, err);
     if (rc == 0 && reading.schema >= HISTORY_SCHEMA) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);
     return rc;

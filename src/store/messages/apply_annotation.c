@@ -3,6 +3,7 @@
 
 #include "base/translatable.h"
 #include "store/files/files_private.h"
+#include "store/messages/habits_private.h"
 #include "store/messages/moderation.h"
 #include "store/messages/room_members.h"
 #include "store/messages/room_preferences.h"
@@ -15,15 +16,14 @@ struct target {
     struct readable_message message;
 };
 
-static enum outcome find_target(struct store *store, const struct change *change, struct target *target,
-                                struct err *err) {
+enum outcome annotations_find_target(struct store *store, const struct change *change, struct room_user *user,
+                                     struct readable_message *message, struct err *err) {
     const struct message_change *named = &change->message;
     uint64_t id;
-    int found = room_user_find(store, &named->author, change->credential, &target->user, err);
+    int found = room_user_find(store, &named->author, change->credential, user, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
     found = message_id_of(store, str_of(named->origin), named->id, &id, err);
-    if (found == 1)
-        found = message_find_readable(store, &target->user, named->restricted, id, &target->message, err);
+    if (found == 1) found = message_find_readable(store, user, named->restricted, id, message, err);
     return found < 0 ? OUTCOME_FAILED : found == 1 ? OUTCOME_DONE : OUTCOME_ABSENT;
 }
 
@@ -219,7 +219,7 @@ static enum outcome set_pin(struct store *store, const struct change *change, co
 enum outcome apply_annotation(struct store *store, const struct change *change, struct answer *answer,
                               struct err *err) {
     struct target target = {0};
-    enum outcome outcome = find_target(store, change, &target, err);
+    enum outcome outcome = annotations_find_target(store, change, &target.user, &target.message, err);
     if (outcome == OUTCOME_DONE) outcome = permit(store, change, &target, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     const struct reaction reaction = {target.message.id, change->value, (int64_t)target.user.created};

@@ -1,6 +1,6 @@
 // Adds and removes the followers of threads. See follows.h.
 #include "store/messages/follows.h"
-#include "store/messages/messages_private.h"
+#include "store/messages/habits_private.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/threads.h"
 
@@ -48,25 +48,29 @@ static enum outcome put_choice(struct store *store, struct thread_update *update
 
 // --- a user's choice -----------------------------------------------------------------------------------------
 
+enum outcome follows_choose(struct store *store, uint64_t account, int64_t room, uint64_t thread,
+                            uint64_t newest, bool following, struct answer *answer, struct err *err) {
+    struct thread_update update = {
+        .room = room, .thread = thread, .read = following ? newest : 0, .last = newest};
+    int64_t before, choice = following ? FOLLOWING : UNFOLLOWED;
+    if (find_choice(store, &update, account, &before, err) != 0) return OUTCOME_FAILED;
+    enum outcome outcome = before == choice ? OUTCOME_DONE : put_choice(store, &update, account, choice, err);
+    return outcome == OUTCOME_FULL ? answer_refuse(answer, outcome, THREAD_IS_FULL) : outcome;
+}
+
 enum outcome apply_follow(struct store *store, const struct change *change, struct answer *answer,
                           struct err *err) {
     const struct message_change *message = &change->message;
-    struct thread_update update = {0};
     struct room_user user;
     struct room_access access;
-    int64_t before, choice = change->kind == CHANGE_FOLLOW ? FOLLOWING : UNFOLLOWED;
+    uint64_t thread, newest;
     int found = room_user_find(store, &message->author, change->credential, &user, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
     found = room_find_readable(store, &user, &message->room, &access, err);
-    if (found == 1)
-        found = store_find_thread(store, &access.view, message->id, &update.thread, &update.last, err);
+    if (found == 1) found = store_find_thread(store, &access.view, message->id, &thread, &newest, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
-    update.room = access.view.number;
-    if (choice == FOLLOWING) update.read = update.last;
-    if (find_choice(store, &update, user.created, &before, err) != 0) return OUTCOME_FAILED;
-    enum outcome outcome =
-        before == choice ? OUTCOME_DONE : put_choice(store, &update, user.created, choice, err);
-    return outcome == OUTCOME_FULL ? answer_refuse(answer, outcome, THREAD_IS_FULL) : outcome;
+    return follows_choose(store, user.created, access.view.number, thread, newest,
+                          change->kind == CHANGE_FOLLOW, answer, err);
 }
 
 // --- replies -------------------------------------------------------------------------------------------------

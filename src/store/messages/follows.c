@@ -2,6 +2,7 @@
 #include "store/messages/follows.h"
 
 #include "store/messages/messages_private.h"
+#include "store/messages/threads.h"
 
 // --- one thread ----------------------------------------------------------------------------------------------
 
@@ -35,11 +36,25 @@ static int scan_unread(struct store *store, enum statement which, const struct r
     return more < 0 ? -1 : count;
 }
 
+// Checks the stored mark, and counts the replies from it on.
+static int count_marked(struct store *store, const struct room_user *user, const struct followed_room *room,
+                        struct thread_state *state, struct err *err) {
+    uint64_t id = state->following ? state->mark.id : 0;
+    state->mark = (struct unread_mark){0};
+    int found = id != 0 ? store_thread_root(store, &room->view, id, &(uint64_t){0}, err) : 0; // Access check.
+    if (found != 1) return found;
+    struct thread_state from_mark = {.thread = state->thread, .read = id - 1};
+    int count = scan_unread(store, STATEMENT_UNREAD_REPLIES_NEWEST, user, room, UNREAD_MAX, &from_mark, err);
+    state->mark = (struct unread_mark){id, count > 0 ? (unsigned)count : 1};
+    return count < 0 ? -1 : 0;
+}
+
 // Completes a state that has the values of the user's row.
 static int count_unread(struct store *store, const struct room_user *user, const struct followed_room *room,
                         struct thread_state *state, struct err *err) {
     state->read = larger(state->read, room->read);
     state->joined = room->joined;
+    if (count_marked(store, user, room, state, err) != 0) return -1;
     if (!state->following) return 0;
     int count = scan_unread(store, STATEMENT_UNREAD_REPLIES_NEWEST, user, room, UNREAD_MAX, state, err);
     if (count < 0) return -1;
@@ -63,6 +78,7 @@ int store_thread_state(struct store *store, const struct uuid *account, const st
         state->following = row_number(&row, 0) != 0;
         state->unfollowed = !state->following;
         state->read = row_natural(&row, 1);
+        state->mark.id = row_natural(&row, 2);
     }
     row_end(&row);
     return found < 0 ? -1 : count_unread(store, &user, &room, state, err);
@@ -76,7 +92,7 @@ int store_thread_followers(struct store *store, int64_t room, uint64_t thread, s
 
 // --- a user's threads ----------------------------------------------------------------------------------------
 
-enum { COLUMN_ROOM, COLUMN_THREAD, COLUMN_READ, COLUMN_LAST, COLUMN_ROOM_UUID };
+enum { COLUMN_ROOM, COLUMN_THREAD, COLUMN_READ, COLUMN_LAST, COLUMN_ROOM_UUID, COLUMN_MARKED };
 
 struct thread_list {
     struct room_user user;
@@ -114,8 +130,10 @@ static int find_room(struct thread_list *list, struct row *row, struct followed_
 // Returns 1 to continue, 0 if the callback has ended the list, or -1.
 static int give_thread(struct thread_list *list, struct row *row, struct err *err) {
     struct followed_room room;
-    struct thread_state state = {
-        .thread = row_natural(row, COLUMN_THREAD), .following = true, .read = row_natural(row, COLUMN_READ)};
+    struct thread_state state = {.thread = row_natural(row, COLUMN_THREAD),
+                                 .following = true,
+                                 .read = row_natural(row, COLUMN_READ),
+                                 .mark.id = row_natural(row, COLUMN_MARKED)};
     if (find_room(list, row, &room, err) != 0) return -1;
     if (!room.readable) return 1;
     if (count_unread(row->store, &list->user, &room, &state, err) != 0) return -1;

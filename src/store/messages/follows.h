@@ -16,7 +16,7 @@
 // The functions return 0, or -1 if the database fails.
 #pragma once
 
-#include "store/messages/rooms.h"
+#include "store/messages/habits.h"
 
 #define FOLLOWERS_MAX    1000 // of one thread, because each reply rewrites their rows
 #define FOLLOWS_SCAN     1000 // rows that one call examines
@@ -30,7 +30,8 @@ struct thread_state {
     // A follower's readable replies after `read`, within UNREAD_MAX and UNREAD_SCAN. The replies of the user and of blocked
     // users do not count, nor do those from before the user joined the room.
     unsigned unread;
-    uint64_t first_unread; // 0 if there is none
+    uint64_t first_unread;   // 0 if there is none
+    struct unread_mark mark; // It counts only while the user follows.
 };
 // `view` is the account's view of the room, and `thread` is the ID of a root.
 int store_thread_state(struct store *store, const struct uuid *account, const struct room_view *view,

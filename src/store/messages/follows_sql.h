@@ -48,12 +48,12 @@
 
 // FOLLOWS_NOTE_REPLY skips former members, whose lists would otherwise fill up with rows that they cannot read.
 #define FOLLOW_STATEMENTS(X)                                                                                 \
-    X(FOLLOW, true, "SELECT following, read FROM follows " OF_THREAD "AND account = ?3")                     \
+    X(FOLLOW, true, "SELECT following, read, marked FROM follows " OF_THREAD "AND account = ?3")             \
     X(FOLLOWERS, true,                                                                                       \
       "SELECT uuid FROM follows CROSS JOIN accounts ON created = account " OF_THREAD "AND following")        \
     X(FOLLOWER_COUNT, false, "SELECT count(*) FROM follows " OF_THREAD "AND following")                      \
     X(FOLLOWS_OF_ACCOUNT, true,                                                                              \
-      "SELECT room, thread, read, last, coalesce(r.group_uuid, iif(a = ?2, b, a)) "                          \
+      "SELECT room, thread, read, last, coalesce(r.group_uuid, iif(a = ?2, b, a)), marked "                  \
       "FROM follows INDEXED BY follows_account CROSS JOIN rooms r ON r.id = room "                           \
       "WHERE account = ?1 AND following = 1 AND last < ?3 ORDER BY last DESC")                               \
     X(FOLLOWS_AFTER, true,                                                                                   \
@@ -65,7 +65,7 @@
     X(ROOT_AUTHOR, false,                                                                                    \
       "SELECT uuid FROM messages CROSS JOIN usage USING (author) WHERE room = ?1 AND id = ?2 AND kind = 1")  \
     X(FOLLOW_PUT, false,                                                                                     \
-      "INSERT INTO follows VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT DO UPDATE "                       \
+      "INSERT INTO follows VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, NULL) ON CONFLICT DO UPDATE "                 \
       "SET following = ?4, read = max(read, ?5), last = max(last, ?6), serial = ?7")                         \
     X(FOLLOW_READ, false,                                                                                    \
       "UPDATE follows SET read = ?4, serial = ?5 " OF_THREAD "AND account = ?3 AND following AND read < ?4") \
@@ -84,7 +84,7 @@
     X(BACKFILL_ADVANCE, false, "UPDATE history SET backfill_room = ?1, backfill_thread = ?2")                \
     X(BACKFILL_THREAD, false,                                                                                \
       "INSERT INTO follows SELECT ?1, ?2, created, 1, 0, (SELECT max(id) " ROOM_REPLIES                      \
-      "AND thread = ?2), 0 "                                                                                 \
+      "AND thread = ?2), 0, NULL "                                                                           \
       "FROM accounts WHERE created IN (SELECT author " ROOM_REPLIES "AND thread = ?2 "                       \
       "UNION ALL SELECT author FROM messages WHERE id = ?2 AND room = ?1 AND kind = 1 "                      \
       "UNION ALL SELECT created FROM rooms r CROSS JOIN accounts ON uuid IN (a, b) WHERE r.id = ?1) "        \

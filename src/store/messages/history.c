@@ -1,5 +1,6 @@
 // The totals of the message history, and the settings that govern rooms.
 #include "store/files/files_private.h"
+#include "store/messages/habits_private.h"
 
 #include <string.h>
 
@@ -104,6 +105,7 @@ int history_follow(struct store *store, const struct change *change, const struc
         return expiry_hide(store, true, err);
     if (change->kind == CHANGE_GROUP_DELETE) return preferences_drop_room(store, &change->uuid, err);
     if (change->kind == CHANGE_DELETE && preferences_drop_account(store, &change->uuid, err) != 0) return -1;
+    if (change->kind == CHANGE_DELETE && habits_drop_account(store, &change->uuid, err) != 0) return -1;
     if (change->kind == CHANGE_DELETE && files_drop_account(store, &change->uuid, err) != 0) return -1;
     if (change->kind == CHANGE_DELETE && avatar_drop_account(store, &answer->account, err) != 0) return -1;
     if (change->kind == CHANGE_DELETE && annotations_remove_account(store, change, account, err) != 0)

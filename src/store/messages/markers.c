@@ -1,5 +1,5 @@
 // Read markers and unread counts. See rooms.h.
-#include "store/messages/messages_private.h"
+#include "store/messages/habits_private.h"
 #include "store/messages/missed_mail.h"
 #include "store/messages/threads.h"
 
@@ -41,8 +41,8 @@ enum outcome apply_read(struct store *store, const struct change *change, struct
 }
 
 // Scans the room's index from the newest row back to the marker.
-static int count_unread(struct store *store, uint64_t account, const struct room_view *view, bool timeline,
-                        struct room_unread *unread, struct err *err) {
+int markers_count_unread(struct store *store, uint64_t account, const struct room_view *view, bool timeline,
+                         struct room_unread *unread, struct err *err) {
     struct row row = ROW_BEGIN(store, timeline ? STATEMENT_TIMELINE_NEWEST : STATEMENT_MESSAGES_NEWEST,
                                AS_NUMBER(view->number), AS_NATURAL(view->floor), AS_NATURAL(view->since));
     int more = 0;
@@ -160,7 +160,7 @@ static int find_unread(struct store *store, const struct uuid *account, const st
     if (found != 1) return found;
     if (read_marker(store, created, view, &unread->read, err) != 0) return -1;
     if (skip_earlier(store, created, view, timeline, &unread->read, err) != 0) return -1;
-    return count_unread(store, created, view, timeline, unread, err);
+    return markers_count_unread(store, created, view, timeline, unread, err);
 }
 
 int store_unread(struct store *store, const struct uuid *account, const struct room_view *view,

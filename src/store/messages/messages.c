@@ -260,6 +260,7 @@ enum cursor_source {
     SOURCE_ROWS,
     SOURCE_AUTHOR,
     SOURCE_PINS,
+    SOURCE_SAVED,
     SOURCE_UPDATE_NOTICES,
     SOURCE_THREAD,
     SOURCE_FILES
@@ -268,13 +269,13 @@ enum cursor_source {
 struct room_cursor {
     enum cursor_source source;
     int64_t room;
-    const struct uuid *author; // only for SOURCE_AUTHOR
-    uint64_t thread;           // as in the query
-    bool timeline;             // as in the query
-    struct thread_fold *fold;  // NULL unless the query folds threads
-    uint64_t floor, since;     // See struct room_view.
-    uint64_t next;             // The room's next stop in the direction of the query, or 0 if there is none.
-    bool is_row;               // Otherwise a scan of the search index or of folded rows has paused at `next`.
+    const struct uuid *account; // only for SOURCE_AUTHOR and SOURCE_SAVED
+    uint64_t thread;            // as in the query
+    bool timeline;              // as in the query
+    struct thread_fold *fold;   // NULL unless the query folds threads
+    uint64_t floor, since;      // See struct room_view.
+    uint64_t next;              // The room's next stop in the direction of the query, or 0 if there is none.
+    bool is_row; // Otherwise a scan of the search index or of folded rows has paused at `next`.
 };
 
 struct id_range {
@@ -289,6 +290,7 @@ static int find_row(struct store *store, struct room_cursor *cursor, struct inde
         [SOURCE_FILES] = {STATEMENT_NEAR_FILE_AFTER, STATEMENT_NEAR_FILE_BEFORE},
         [SOURCE_AUTHOR] = {STATEMENT_AUTHORED_AFTER, STATEMENT_AUTHORED_BEFORE},
         [SOURCE_PINS] = {STATEMENT_PIN_AFTER, STATEMENT_PIN_BEFORE},
+        [SOURCE_SAVED] = {STATEMENT_SAVED_AFTER, STATEMENT_SAVED_BEFORE},
         [SOURCE_UPDATE_NOTICES] = {STATEMENT_UPDATE_NOTICE_AFTER}};
     int64_t next = 0;
     if (scan.above < indexed) scan.above = indexed;
@@ -300,8 +302,8 @@ static int find_row(struct store *store, struct room_cursor *cursor, struct inde
     enum statement which = statements[cursor->source][scan.backward];
     if (cursor->source == SOURCE_ROWS && cursor->timeline)
         which = scan.backward ? STATEMENT_TIMELINE_BEFORE : STATEMENT_TIMELINE_AFTER;
-    struct row row = cursor->source == SOURCE_AUTHOR
-                         ? ROW_BEGIN(store, which, AS_SCAN(&scan), AS_ID(cursor->author))
+    struct row row = cursor->source == SOURCE_AUTHOR || cursor->source == SOURCE_SAVED
+                         ? ROW_BEGIN(store, which, AS_SCAN(&scan), AS_ID(cursor->account))
                          : ROW_BEGIN(store, which, AS_SCAN(&scan));
     int found = row_take_number(&row, &next, err);
     cursor->next = (uint64_t)next;
@@ -399,6 +401,7 @@ static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t 
 
 static enum cursor_source source_for(const struct message_query *query) {
     if (query->pinned) return SOURCE_PINS;
+    if (query->saved_by != NULL) return SOURCE_SAVED;
     if (query->thread != 0) return SOURCE_THREAD;
     if (query->seeks_files && !uses_index(query)) return SOURCE_FILES;
     return query->author && !uses_index(query) ? SOURCE_AUTHOR : SOURCE_ROWS;
@@ -421,7 +424,7 @@ int store_messages_in(struct store *store, const struct room_view *views, size_t
     if (cursors == NULL) return err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < count; i++) {
         cursors[i] = cursor_of(&views[i], source_for(query));
-        cursors[i].author = query->author;
+        cursors[i].account = cursors[i].source == SOURCE_SAVED ? query->saved_by : query->author;
         cursors[i].thread = query->thread;
         cursors[i].timeline = query->timeline;
         cursors[i].fold = query->fold != 0 ? &fold : NULL;

@@ -28,10 +28,9 @@ struct history_state {
     uint64_t rows, bytes; // The table's size, as herald.history.size counts it.
     uint64_t stored;      // The number of messages ever stored.
     uint64_t evicted;     // The number of rows ever removed to stay within herald.history.size.
-    uint64_t
-        markers;   // The number of times that a read marker has advanced, or rows of `follows` have changed.
-    bool upgraded; // The database was created by a release without General and direct messages.
-    bool hides_expired; // See store_adopt_hiding.
+    uint64_t markers;     // The number of changes to read markers, to `follows` and to the state in habits.h.
+    bool upgraded;        // The database was created by a release without General and direct messages.
+    bool hides_expired;   // See store_adopt_hiding.
     // The number of expired rows that await their removal. It stays too high until the end of that removal if a
     // bulk deletion takes some of them.
     uint64_t expired_rows;
@@ -135,7 +134,8 @@ struct message_query {
     const struct probe *probe;
     const struct uuid *author;      // The query returns only the rows of this author.
     bool (*is_late)(void *context); // It is called after each step, and ends the query by returning true.
-    bool seeks_files; // The query may skip rows without files. The caller must check the others.
+    bool seeks_files;            // The query may skip rows without files. The caller must check the others.
+    const struct uuid *saved_by; // The same applies to the rows that this account has not saved.
     // Only store_messages_in with a single view accepts one of these three fields.
     uint64_t thread; // The query returns only this root and its replies.
     uint64_t fold;   // The query skips the replies up to this ID whose root the view allows.

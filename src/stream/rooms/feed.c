@@ -6,6 +6,7 @@
 #include "cluster/log/order_batch.h"
 #include "store/messages/follows.h"
 #include "store/messages/room_preferences.h"
+#include "stream/rooms/habit_events.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -44,7 +45,7 @@ static struct delivery *create_delivery(struct broadcast *broadcast, bool annota
     struct room_feed *feed = broadcast->feed;
     struct room_event event = broadcast->event;
     char name[LOGIN_MAX_BYTES + 1];
-    if (event.room_name.len == 0 &&
+    if (event.room_name.len == 0 && !uuid_is_nil(&broadcast->room.uuid) &&
         room_event_set_room(&event, feed->seats.store, &broadcast->room, name, NULL) != 0)
         return NULL;
     struct delivery *delivery = annotated || feed->has_files
@@ -231,9 +232,9 @@ static int read_markers(struct room_feed *feed, const struct history_state *hist
     return count < 0 ? -1 : 0;
 }
 
-// Returns the first of a user's subscriptions, from this one on, that has asked for `thread` events.
-static struct room_subscription *next_with_threads(struct room_subscription *each) {
-    while (each != NULL && !(each->filter.events & ROOM_WANTS_THREADS)) each = each->same_next;
+// Returns the first of a user's subscriptions, from this one on, that has asked for these events.
+static struct room_subscription *next_wanting(struct room_subscription *each, unsigned events) {
+    while (each != NULL && !(each->filter.events & events)) each = each->same_next;
     return each;
 }
 
@@ -241,7 +242,8 @@ static int take_follow(const struct changed_follow *follow, void *context, struc
     struct room_feed *feed = context;
     struct store *store = feed->seats.store;
     const struct person *person = seats_find(&feed->seats, &follow->account);
-    struct room_subscription *each = next_with_threads(person != NULL ? person->subscriptions : NULL);
+    struct room_subscription *each =
+        next_wanting(person != NULL ? person->subscriptions : NULL, ROOM_WANTS_THREADS);
     struct room_view view;
     struct thread_state state;
     // Access check: the user may have left the room since the row changed.
@@ -254,7 +256,7 @@ static int take_follow(const struct changed_follow *follow, void *context, struc
                                           .state = state.following,
                                           .id = state.read,
                                           .unread = state.unread};
-    for (; each != NULL; each = next_with_threads(each->same_next)) offer(&broadcast, each);
+    for (; each != NULL; each = next_wanting(each->same_next, ROOM_WANTS_THREADS)) offer(&broadcast, each);
     release_deliveries(&broadcast);
     return 0;
 }
@@ -263,6 +265,34 @@ static int read_follows(struct room_feed *feed, const struct history_state *hist
     if (feed->follows >= history->markers) return 0;
     int more = store_follows_after(feed->seats.store, &feed->follows, take_follow, feed, err);
     if (more == 0) feed->follows = history->markers;
+    feed->backlog |= more == 1;
+    return more < 0 ? -1 : 0;
+}
+
+// A status has no room, so only the subscriptions to all rooms get it.
+static int take_habit(const struct changed_habit *habit, void *context, struct err *err) {
+    struct room_feed *feed = context;
+    const struct person *person = seats_find(&feed->seats, &habit->account);
+    unsigned events = habit->kind == HABIT_SAVED ? ROOM_WANTS_SAVED : ROOM_WANTS_HABITS;
+    struct room_subscription *each = next_wanting(person != NULL ? person->subscriptions : NULL, events);
+    struct broadcast broadcast = {.feed = feed, .event.kind = ROOM_EVENT_HABIT, .room = habit->room};
+    struct room_view view;
+    struct buf object = {0};
+    int found = each != NULL ? habit_event_write(&object, feed->seats.store, habit, &view, err) : 0;
+    if (found == 1) {
+        broadcast.event.annotations = (struct str){object.data + 1, object.len - 2}; // without the braces
+        broadcast.scope = habit->kind == HABIT_STATUS ? ROOMS_GROUPS : room_view_scope(&view);
+        for (; each != NULL; each = next_wanting(each->same_next, events)) offer(&broadcast, each);
+    }
+    release_deliveries(&broadcast);
+    buf_free(&object);
+    return found < 0 ? -1 : 0;
+}
+
+static int read_habits(struct room_feed *feed, const struct history_state *history, struct err *err) {
+    if (feed->habits >= history->markers) return 0;
+    int more = store_habits_after(feed->seats.store, &feed->habits, take_habit, feed, err);
+    if (more == 0) feed->habits = history->markers;
     feed->backlog |= more == 1;
     return more < 0 ? -1 : 0;
 }
@@ -299,7 +329,7 @@ static int report_changes(struct room_feed *feed, struct err *err) {
 int room_feed_start(struct room_feed *feed, const struct history_state *history, struct err *err) {
     feed->generation = feed->seats.generation;
     feed->id = history->last_id;
-    feed->markers = feed->follows = history->markers;
+    feed->markers = feed->follows = feed->habits = history->markers;
     feed->live_position = reel_head(feed->live->reel);
     feed->due_ms = feed->overdue_clock = 0;
     update_throttle_clear(&feed->updates);
@@ -331,7 +361,8 @@ static int read_snapshot(struct room_feed *feed, struct err *err) {
         feed->backlog = !query.finished;
     }
     if (feed->backlog) return 0;
-    return read_markers(feed, &history, err) != 0 ? -1 : read_follows(feed, &history, err);
+    if (read_markers(feed, &history, err) != 0 || read_follows(feed, &history, err) != 0) return -1;
+    return read_habits(feed, &history, err);
 }
 
 void room_feed_read(struct room_feed *feed) {

@@ -38,7 +38,7 @@ struct room_feed {
     struct update_throttle updates;
     // How far the database has been read:
     uint64_t commits, read_told; // proposer_commits and `told` at the last read
-    uint64_t generation, id, markers, follows, changes;
+    uint64_t generation, id, markers, follows, habits, changes;
     bool general;   // herald.general is on.
     bool has_files; // The server had a file at the last read.
     bool backlog;   // The last read stopped before the end.

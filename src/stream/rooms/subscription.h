@@ -25,6 +25,9 @@ enum {
     ROOM_WANTS_TYPING = 8,
     ROOM_WANTS_DETAILS = 16, // It is set together with the first two, and turns their events into `details`.
     ROOM_WANTS_THREADS = 32,
+    ROOM_WANTS_HABITS = 64,
+    ROOM_WANTS_SAVED =
+        128, // It is set together with the previous one if the credentials cover saved messages.
 };
 #define ROOM_WANTS_MEMBER_EVENTS (ROOM_WANTS_PRESENCE | ROOM_WANTS_MEMBERS | ROOM_WANTS_DETAILS)
 

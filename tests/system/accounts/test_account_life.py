@@ -74,8 +74,10 @@ def held(site):
     message = post(site, friend, f"to={group['name']}", "to the group")
     direct = post(site, friend, f"with={user.login}", "in private")
     post(site, friend, f"with={user.login}&thread={direct}", "a reply")
-    for path in f"/v1/activities/log.rooms/{message}/reactions/%F0%9F%91%8D", f"/v1/blocks/{friend.uuid}":
-        assert site.request("PUT", path, user=user.basic).status == 204
+    for path, body in ((f"/v1/activities/log.rooms/{message}/reactions/%F0%9F%91%8D", None), (f"/v1/blocks/{friend.uuid}", None),
+                       (f"/v1/activities/log.rooms/{direct}/saved", None), (f"/v1/read?with={friend.login}", {"unread": direct}),
+                       (f"{user.path}/status", {"text": "Away"})):
+        assert site.request("PUT", path, body, user=user.basic).status == 204
     assert site.request("PUT", "/v1/notify/email", {"enabled": False}, user=user.basic).status == 204
     assert site.request("PUT", avatar_path(user.uuid), png(), user=user.basic).status == 204
     room = site.request("POST", "/v1/rooms", {"name": new_name(), "private": True}, user=user.basic).json["uuid"]
@@ -352,6 +354,9 @@ HOLDINGS = {
     "Reactions": probe_reactions,
     "Blocks": probe_blocks,
     "Followed threads": lambda site, held: kept_if(read_as_owner(site, held, "/v1/threads")["threads"]),
+    "Unread marks": lambda site, held: kept_if(any("marked" in one for one in read_as_owner(site, held, "/v1/read")["rooms"])),
+    "Saved messages": lambda site, held: kept_if(read_as_owner(site, held, "/v1/messages?saved=true")["messages"]),
+    "Status": lambda site, held: kept_if(read_as_owner(site, held, f"/v1/identities/{owner(site, held)['uuid']}/status")),
     "E-mail opt-out": lambda site, held: kept_if(not read_as_owner(site, held, "/v1/notify/email")["enabled"]),
     "Avatar": probe_avatar,
     "Files": probe_files,

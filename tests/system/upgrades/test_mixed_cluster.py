@@ -14,7 +14,7 @@ from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.cluster_admin import upgrade
 from herald_harness.collaboration import THUMB, Workspace
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, earlier
+from herald_harness.earlier import LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, LEVEL_28, earlier
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
 from herald_harness.files import CHUNK, Files, bytes_on_disk, contents
 from herald_harness.foreign_hashes import CHEAP_SCRYPT, HASHES, PASSWORD, let_in, move
@@ -43,7 +43,9 @@ pytestmark = [needs_etcd, pytest.mark.long]
 
 UPGRADED_FEATURES = ["presence", "rooms", "push", "webhooks", "session_lifetimes", "site_passwords", "details", "moderation",
                      "erasure", "mentions", "signups", "unix", "own_avatar", "account_history", "stable_signins", "leavers",
-                     "notifications", "threads", "merged_sign_outs", "complete_logouts", "following", "program_rooms"]
+                     "notifications", "threads", "merged_sign_outs", "complete_logouts", "following", "program_rooms",
+                     "habits"]
+HABIT_TABLES = {"saved", "statuses", "habit_changes"}
 EMPTY_TABLES = {"reserved",  # It has rows only while a federated server is being asked for a login.
                 "missed_mail_earlier"}  # It needs a clock that jumps, as in rooms/test_thread_notifications.py.
 
@@ -125,6 +127,17 @@ def write_thread(site):
     user, path = site.add_user(), "/v1/activities?to=@general"
     root = as_user(site, user, "POST", path, {"text": "root"})["id"]
     as_user(site, user, "POST", f"{path}&thread={root}", {"text": "reply"})
+
+
+def write_habits(site):
+    """Marks a room and a thread, saves a message and sets a status. Returns the responses."""
+    user, path = site.add_user(), "/v1/activities?to=@general"
+    root = as_user(site, user, "POST", path, {"text": "root"})["id"]
+    reply = as_user(site, user, "POST", f"{path}&thread={root}", {"text": "reply"})["id"]
+    as_user(site, user, "PUT", "/v1/read?to=@general", {"id": root})
+    writes = [("/v1/read?to=@general", {"unread": root}), (f"/v1/threads?to=@general&thread={root}", {"unread": reply}),
+              (f"/v1/activities/log.rooms/{root}/saved", None), (f"/v1/identities/{user.uuid}/status", {"text": "Away"})]
+    return [site.request("PUT", *write, user=user.basic) for write in writes]
 
 
 def write_expiry(site):
@@ -470,6 +483,7 @@ def test_old_and_new_nodes_write_every_family_of_change_and_keep_equal_databases
         suspend(site, user)
         assert count_messages(site, user, room) == 0
     write_thread(site)
+    assert {answer.status for answer in write_habits(site)} == {204}
     assert count_messages(site, *write_suspension(site)) == 1
     restart(cluster, 0)
 
@@ -770,7 +784,7 @@ def test_nodes_of_0_3_0_and_new_nodes_write_every_table_and_keep_equal_databases
     site = Workspace(cluster.members[1], service, start.keep(Receiver()))
     site.await_delivered("first")
     expected = site.describe()
-    assert empty_tables(site.server) <= EMPTY_TABLES
+    assert empty_tables(site.server) <= EMPTY_TABLES | HABIT_TABLES
     for number in 1, 2:
         restart(cluster, number)
         await_equal_tables(cluster)
@@ -826,6 +840,28 @@ def test_ended_sessions_are_remembered_only_after_the_last_node_of_0_4_0(start, 
     write_session_ends(Site(cluster.members[0], ADDRESS))
     await_equal_tables(cluster)
     assert "ended_sessions" not in empty_tables(cluster.members[2])
+    restart(cluster, 1)
+    assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
+
+
+def test_marks_saved_messages_and_statuses_wait_for_the_last_node_of_0_6_0(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_28)))
+    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, **options), tmp_path)
+    cluster.await_ready()
+    monkeypatch.setenv("HERALDD", str(current))
+    for upgraded in 0, 1:
+        restart(cluster, upgraded)
+        refusals = write_habits(Site(cluster.members[upgraded], ADDRESS))
+        assert [(one.status, "0.6.0" in one.json["detail"]) for one in refusals] == [(503, True)] * 4
+        write_thread(Site(cluster.members[2], ADDRESS))
+        await_equal_tables(cluster)
+        assert "habits" not in features_of(cluster.members[upgraded])
+    restart(cluster, 2)
+    eventually(lambda: "habits" in features_of(cluster.members[0]), "the feature is listed")
+    assert {answer.status for answer in write_habits(Site(cluster.members[0], ADDRESS))} == {204}
+    await_equal_tables(cluster)
+    assert not HABIT_TABLES & empty_tables(cluster.members[2])
     restart(cluster, 1)
     assert not list(tmp_path.glob("*/cluster/abandoned-*")) and not any(node.count_log("diverged") for node in start.servers)
 

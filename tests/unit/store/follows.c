@@ -63,8 +63,9 @@ static int count_row(const struct changed_follow *follow, void *count, struct er
 static void a_full_thread_takes_replies_but_no_followers(void **state) {
     struct store *store = store_of(state);
     uint64_t root = add_threads(store, 1, true);
-    const char *fill = "WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 998) INSERT INTO follows "
-                       "SELECT room, thread, 1000 + i, 1, 0, 1, 0 FROM n, (SELECT * FROM follows LIMIT 1)";
+    const char *fill =
+        "WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 998) INSERT INTO follows "
+        "SELECT room, thread, 1000 + i, 1, 0, 1, 0, NULL FROM n, (SELECT * FROM follows LIMIT 1)";
     assert_int_equal(store_exec(store, fill, NULL), 0);
     done(store, joining(group_room(CLASS), CEM));
     done(store, replying(CEM, done(store, replying(BOB, root, true)), true));

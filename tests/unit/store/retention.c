@@ -119,8 +119,8 @@ static void finish_removals(struct store *store) {
 static void a_deleted_groups_messages_are_unreadable_at_once(void **state) {
     struct store *store = store_of(state);
     flood(store, ANN, ROOM, "x", 2500);
-    assert_int_equal(store_exec(store, "INSERT INTO reads SELECT 1, max(id), 1, 1, NULL FROM rooms", NULL),
-                     0);
+    assert_int_equal(
+        store_exec(store, "INSERT INTO reads SELECT 1, max(id), 1, 1, NULL, NULL FROM rooms", NULL), 0);
     done(store, change_of(CHANGE_GROUP_DELETE, CLASS));
     assert_int_equal(history_of(store).rows, 1500);
     assert_live(store, 0, "");
