@@ -47,6 +47,8 @@ class ChatView {
   // Whether the thread has had the focus more recently than the room.
   #isInThread = false;
   #isLeavingThread = false;
+  // Whether the next address comes from a click in the sidebar.
+  #isFromSidebar = false;
   /** @type {URLSearchParams | undefined} The address to open once the room list has loaded. */
   #requested;
   // The query that was opened before its event `hashchange`.
@@ -205,8 +207,11 @@ class ChatView {
     hasDrawer.addEventListener("change", () => this.#showDrawer(false), { signal });
     this.#main.addEventListener("focusin", () => (this.#isInThread = false));
     // A link to the current address fires no hashchange, but must still close the drawer or scroll to its message.
-    this.#root.onclick = ({ target, defaultPrevented }) => {
+    this.#root.onclick = ({ target, defaultPrevented, detail }) => {
       const link = /** @type {Element} */ (target).closest("a");
+      this.#isFromSidebar = !defaultPrevented && this.#sidebar.element.contains(link);
+      // The second click of a double click would leave the mark that the first one has shown and cleared.
+      if (this.#isFromSidebar && detail > 1) return;
       if (!defaultPrevented && link?.href === location.href) this.shown(new URLSearchParams(link.hash.split("?")[1]));
     };
     acceptFiles(this.#state, () => (this.#root.hidden ? undefined : this.#active), signal);
@@ -251,12 +256,15 @@ class ChatView {
       { search } = this.#panel,
       id = Number(query.get("message")) || 0,
       showsList = me !== null && query.has("threads"),
-      left = this.#thread?.thread.id;
+      left = this.#thread?.thread.id,
+      // A page that has just loaded clears no mark, because the user may only have reloaded it.
+      isByUser = Boolean(this.#open ?? this.#list);
     this.#sidebar.render(this.#open?.room);
     const room = chooseRoom(state, query, this.#sidebar.order),
       root = hasThreads(state, room) ? threadOf(`&${query}`) : 0,
-      stays = showsList ? this.#list !== undefined : room === this.#open?.room;
-    this.#isLeavingThread = false;
+      stays = showsList ? this.#list !== undefined : room === this.#open?.room,
+      entersRoom = !root && (!stays || this.#isFromSidebar || !(id || left || search?.hasReturned));
+    this.#isLeavingThread = this.#isFromSidebar = false;
     this.#showDrawer(false);
     if (room.isDirect && !room.info && UUID.test(room.uuid)) room.loading ??= this.#loadDirect(room);
     if (!root) this.#closeThread();
@@ -270,8 +278,8 @@ class ChatView {
     const hasReturned = search?.hasReturned;
     if (hasReturned || !wide.matches) this.#panel.show(hasReturned ? "search" : "");
     // The room keeps its position while a thread opens or closes.
-    if (!stays || (!root && (id || !left))) this.#open?.show(root ? 0 : id);
-    if (root) this.#openThread(room, root, id);
+    if (!stays || (!root && (id || !left)) || (entersRoom && room.mark)) this.#open?.show(root ? 0 : id, isByUser && entersRoom);
+    if (root) this.#openThread(room, root, id, isByUser);
     else if (hasReturned) search.resume();
     else if (!(id && this.#panel.showsLinks)) this.#focusMain(stays && !id ? left : 0);
   }
@@ -348,7 +356,7 @@ class ChatView {
   // Opens a thread, so that Back closes it. If the thread of a search result covers its room, Back returns to the results.
   // Beside a visible room, that would also bring the previous room back, and the user's next message would go there.
   /** @param {Room} room @param {number} root @param {number} id @returns {Conversation} */
-  #openThread(room, root, id) {
+  #openThread(room, root, id, clearsMark = true) {
     const address = room.address(root, id).replace("?", this.#list ? "?threads&" : "?"),
       isResult = !fitsThread.matches && this.#panel.search?.isAtResult && location.hash === address;
     if (history.state?.isThread && !this.#uncoversResult) history.replaceState(history.state, "", address);
@@ -366,7 +374,7 @@ class ChatView {
     this.#isInThread = true;
     if (!wide.matches) this.#panel.show("");
     this.#arrange();
-    panel.conversation.show(id);
+    panel.conversation.show(id, clearsMark);
     panel.render();
     panel.focus();
     return panel.conversation;
@@ -442,7 +450,9 @@ class ChatView {
   /** @param {number} step @param {boolean} onlyUnread */
   #step(step, onlyUnread) {
     const open = this.#open?.room,
-      rooms = this.#sidebar.order.filter((room) => !onlyUnread || (room.unread > 0 && !room.isQuiet) || room === open),
+      rooms = this.#sidebar.order.filter(
+        (room) => !onlyUnread || room.mark || (room.unread > 0 && !room.isQuiet) || room === open,
+      ),
       stopsAtThreads = !open || (onlyUnread && this.#state.threads.badge > 0),
       addresses = [...(stopsAtThreads ? [THREADS_HREF] : []), ...rooms.map(({ href }) => href)];
     location.hash = addresses.at((addresses.indexOf(this.#mainAddress) + step) % addresses.length) ?? "";
@@ -524,7 +534,7 @@ class ChatView {
     this.#closeThread();
     if (open) this.#showMain(open.room);
     this.#open?.show(open?.linked);
-    if (thread) this.#openThread(thread.room, thread.thread, thread.linked);
+    if (thread) this.#openThread(thread.room, thread.thread, thread.linked, false);
     else if (document.activeElement === document.body) this.#focusMain();
   }
 
@@ -562,9 +572,9 @@ class ChatView {
   }
 
   #renderCounts() {
-    const rooms = [...this.#state.rooms.values()].filter(({ unread, level }) => unread > 0 && level !== "none"),
+    const rooms = [...this.#state.rooms.values()].filter(({ unread, mark, level }) => mark || (unread > 0 && level !== "none")),
       threads = this.#state.threads.badge,
-      count = rooms.reduce((sum, { unread }) => sum + unread, threads);
+      count = rooms.reduce((sum, { badge }) => sum + badge, threads);
     const urgent = threads > 0 || rooms.some((room) => (room.isPersonal && room.level === "all") || room.unreadMentions > 0),
       label = count ? countLabel(count) : "";
     this.#page.setStatus(this.#list ? t("Threads") : (this.#open?.room.title ?? ""), label, this.#state.use);

@@ -61,7 +61,7 @@ export class SharedConnection {
     this.#herald = herald;
     this.#deliver = deliver;
     // The tabs of earlier releases need other events, so they have a channel and a leader of their own.
-    this.#channel = new BroadcastChannel(`chat threads ${herald.address} ${herald.me?.uuid}`);
+    this.#channel = new BroadcastChannel(`chat habits ${herald.address} ${herald.me?.uuid}`);
     this.#channel.onmessage = ({ data }) => this.#receive(data);
     const { signal } = this.#closed;
     addEventListener("pagehide", () => this.#resign(), { signal });
@@ -204,6 +204,7 @@ export class SharedConnection {
       typing: (/** @type {RoomFields & {author: string}} */ notice) => emit({ type: "typing", notice }),
       read: (/** @type {RoomFields & {read: number}} */ marker) => emit({ type: "read", marker }),
       thread: (/** @type {ThreadState} */ state) => emit({ type: "thread", state }),
+      habit: (/** @type {HabitEvent} */ habit) => emit({ type: "habit", habit }),
       changed: () => emit({ type: "changed" }),
       details: (/** @type {DetailsEvent} */ details) => emit({ type: "details", details }),
       missedRooms: () => emit({ type: "missedRooms" }),

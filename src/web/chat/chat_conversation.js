@@ -105,9 +105,9 @@ export class Conversation {
   }
 
   // Shows a message, or else the first unread message.
-  show(id = this.linked) {
+  show(id = this.linked, clearsMark = false) {
     this.linked = id;
-    if (this.available && !this.room.loading) this.timeline.open(id);
+    if (this.available && !this.room.loading) this.timeline.open(id, clearsMark);
   }
 
   // Focuses a visible message, or else the field. On a touch screen, their toolbar or the keyboard would cover other messages.

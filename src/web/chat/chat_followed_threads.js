@@ -61,14 +61,15 @@ export class FollowedThreads {
   }
 
   get badge() {
-    return this.followed.filter(({ unread, isOld, room }) => unread > 0 && !isOld && room.level !== "none").length;
+    return this.followed.filter(({ unread, mark, isOld, room }) => mark || (unread > 0 && !isOld && room.level !== "none"))
+      .length;
   }
 
-  // Returns the threads of a room that have unread replies, with the latest reply first.
+  // Returns the threads of a room that have unread replies or a mark, with the latest reply first.
   /** @param {Room} room */
   unreadIn(room) {
     return [...this.#threads.values()]
-      .filter((thread) => thread.room === room && thread.unread > 0)
+      .filter((thread) => thread.room === room && thread.badge > 0)
       .sort((a, b) => b.last - a.last);
   }
 
@@ -80,6 +81,7 @@ export class FollowedThreads {
 
   /** @param {Thread} thread @param {boolean} following */
   async setFollowing(thread, following) {
+    if (!following) this.#state.unreadMarks.clear(thread);
     await this.#state.herald.attempt("PUT", thread.path, { following });
     await this.lookUp(thread);
   }
@@ -146,7 +148,9 @@ export class FollowedThreads {
 
   reconnected() {
     this.#expectsReplay = true;
-    if (this.#isShown || this.open || this.followed.some(({ unread }) => unread > 0)) this.reloadSoon();
+    // Another device may have marked any thread as unread.
+    if (this.#state.features.has("habits") || this.#isShown || this.open || this.followed.some(({ unread }) => unread > 0))
+      this.reloadSoon();
   }
 
   /** @param {Thread | undefined} thread @param {number} id @param {ChatMessage | null} message */
@@ -220,13 +224,14 @@ export class FollowedThreads {
     this.#expectsReplay = !this.#state.herald.hasSubscribed;
     for (const thread of this.#threads.values()) thread.isOutdated = false;
     for (let page = 0, next; page < this.#pages && next !== null; page++) {
+      const requestedAt = performance.now();
       /** @type {{threads: ThreadEntry[], next: number | null}} */
       const list = await this.#request(`/v1/threads${next ? `?before=${next}` : ""}`).catch((why) =>
         Promise.reject((this.error = why)),
       );
       // The first subscription also replays replies from before the visit.
       if (!this.isLoaded) this.#undecided = [];
-      for (const entry of list.threads) this.#learn(entry, version).isOld = page > 0;
+      for (const entry of list.threads) this.#learn(entry, version, requestedAt).isOld = page > 0;
       next = list.next;
       this.hasMore = next !== null;
     }
@@ -237,10 +242,11 @@ export class FollowedThreads {
 
   /** @param {Thread} thread */
   async lookUp(thread) {
-    const version = ++this.#clock;
+    const version = ++this.#clock,
+      requestedAt = performance.now();
     thread.isOutdated = false;
     try {
-      this.#learn(await this.#request(thread.path), version);
+      this.#learn(await this.#request(thread.path), version, requestedAt);
     } catch (why) {
       if (![403, 404].includes(/** @type {Refused} */ (why).status)) throw why;
       thread.describe({ following: false, read: 0, unread: 0 });
@@ -248,8 +254,8 @@ export class FollowedThreads {
     }
   }
 
-  /** @param {ThreadEntry} entry @param {number} version */
-  #learn(entry, version) {
+  /** @param {ThreadEntry} entry @param {number} version @param {number} requestedAt */
+  #learn(entry, version, requestedAt) {
     const state = this.#state,
       room = state.room(roomKey(entry)),
       thread = this.get(room, entry.thread);
@@ -262,6 +268,7 @@ export class FollowedThreads {
       thread.version = version;
       thread.describe(entry, entry.replies.last);
     }
+    if (thread.following) state.unreadMarks.learn(thread, entry.marked, requestedAt);
     // The room list may omit a direct conversation.
     if (room.isDirect && !room.info) state.lookUp(room);
     this.#settle(thread);

@@ -179,6 +179,13 @@ function mayDelete(message, context) {
   return Boolean((isOwn(message, context) || moderates) && (message.id > 0 || room.isPublic));
 }
 
+// Marks the timeline that shows the message. A root without replies marks its room, because the list of threads omits it.
+/** @param {ChatMessage} message @param {MessageContext} context */
+function markUnread({ id }, { state, room, thread }) {
+  const isInThread = thread && (id !== thread || state.replies.of(id) > 0);
+  state.unreadMarks.mark(isInThread ? state.threads.get(room, thread) : room, id);
+}
+
 /** @param {Menu} menu @param {ChatMessage} message @param {MessageContext} context */
 function fillMenu(menu, message, context) {
   const { state, room, actions } = context,
@@ -189,6 +196,7 @@ function fillMenu(menu, message, context) {
   if (room.isPublic ? state.herald.me && !room.showsJson : open) menu.add(t("Quote"), () => actions.quote(message));
   menu.add(t("Copy"), () => copy((room.showsJson && state.json?.format(message)) || message.text, t("The text was copied.")));
   if (stored) menu.add(t("Copy link"), () => copy(addressOf(message, context), t("The link was copied.")));
+  if (stored && state.unreadMarks.isOffered(room)) menu.add(t("Mark as unread"), () => markUnread(message, context));
   if (mayReact(state, room, message) && open) menu.add(pinned ? t("Unpin") : t("Pin"), () => setPinned(state, message, !pinned));
   if (isOwn(message, context) && stored && open && !message.kind) menu.add(t("Edit"), () => actions.edit(message));
   if (mayDelete(message, context)) menu.add(t("Delete"), () => actions.remove(message)).ariaKeyShortcuts = "Delete";
@@ -300,6 +308,10 @@ export function messageRow(message, context, { first, original, earlier }) {
     row.focus();
     menu?.hidePopover();
     context.actions.remove(message);
+  };
+  row.onclick = ({ altKey, target }) => {
+    const isControl = /** @type {Element} */ (target).closest("a, button, video, audio, .message-avatar");
+    if (altKey && !isControl && message.id && state.unreadMarks.isOffered(context.room)) markUnread(message, context);
   };
   row.classList.toggle("first", first);
   row.classList.toggle("mentioned", state.mentionsMe(message));

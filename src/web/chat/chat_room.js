@@ -109,6 +109,8 @@ export class Room {
   recentReplies = [];
   // The read marker, which can be ahead of the server's.
   read = 0;
+  /** @type {UnreadMark | null} The message from which on the user has marked the timeline as unread. */
+  mark = null;
   // Whether the room is new in the list, or has unread messages that are not stored. Devices could not agree on their count.
   hasActivity = false;
   /** @type {Set<number>} The IDs of the timeline's messages that are known to mention the user. */
@@ -164,7 +166,7 @@ export class Room {
   // A user who joins again may not be allowed to read the earlier messages.
   leave() {
     if (this.info) this.forgetStored();
-    this.info = null;
+    this.info = this.mark = null;
   }
 
   /** @param {"topic" | "members"} field @param {unknown} value Undefined changes nothing. */
@@ -223,7 +225,7 @@ export class Room {
     return this.info?.notify ?? this.defaultLevel;
   }
 
-  // Whether the sidebar folds the room away, and shows none of its counts.
+  // Whether the sidebar folds the room away, and shows none of its counts, unless the user has marked it as unread.
   get isQuiet() {
     return this.defaultLevel === "none" && !this.info?.notify && !this.isPersonal;
   }
@@ -244,6 +246,11 @@ export class Room {
       from = Math.max(last, this.read);
     const later = this.recent.filter(({ id, author }) => id > from && author !== this.#me?.uuid);
     return Math.min(UNREAD_MAX, (this.read < last ? unread : 0) + later.length);
+  }
+
+  // The count that the user sees.
+  get badge() {
+    return Math.max(this.unread, this.mark?.count ?? 0);
   }
 
   // Moves the read marker forwards, and returns whether the server must be told.

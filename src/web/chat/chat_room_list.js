@@ -91,7 +91,16 @@ export class RoomList {
     const memberships = JSON.stringify(
       rooms
         .filter(({ group }) => group)
-        .map((info) => ({ ...info, read: 0, last: 0, unread: 0, members: 0, topic: undefined, participants: undefined })),
+        .map((info) => ({
+          ...info,
+          read: 0,
+          last: 0,
+          unread: 0,
+          marked: 0,
+          members: 0,
+          topic: undefined,
+          participants: undefined,
+        })),
     );
     this.#listed(rooms, memberships !== this.#memberships);
     this.#memberships = memberships;
@@ -133,6 +142,7 @@ export class RoomList {
     if (this.expectsUndelivered && (info.last > room.last || info.unread > room.unread))
       this.#state.mentions.searched.delete(room);
     room.describe(info, requestedAt);
+    this.#state.unreadMarks.learn(room, info.marked, requestedAt);
     for (const user of info.participants ?? []) this.#state.people.learn(user);
     if (info.peer && info.with && info.name)
       this.#state.people.learn({

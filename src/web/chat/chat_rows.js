@@ -107,10 +107,10 @@ export class Rows {
   };
 
   /**
-   * @param {ChatMessage[]} messages @param {{hasOlder: boolean, hasNewer: boolean, newAfter: number}} layout
+   * @param {ChatMessage[]} messages @param {{hasOlder: boolean, hasNewer: boolean, newAfter: number, marked: number}} layout
    * @param {import("./chat_joins.js").Joins | null} [joins]
    */
-  draw(messages, { hasOlder, hasNewer, newAfter }, joins) {
+  draw(messages, { hasOlder, hasNewer, newAfter, marked }, joins) {
     const { state, room, thread } = this.#context,
       { people } = state,
       put = this.#put,
@@ -123,7 +123,8 @@ export class Rows {
     const putJoins = joins?.start(hasOlder ? messages[0]?.at : 0, put);
     for (const [message, ...earlier] of this.#groups(messages)) {
       const newDay = date !== dateOf(message),
-        isFirstNew = message.id > newAfter && !state.isOwn(message) && !message.isDeleted && !this.#rows.has("new"),
+        isNew = (message.id > newAfter && !state.isOwn(message)) || (marked > 0 && message.id === marked),
+        isFirstNew = isNew && !message.isDeleted && !this.#rows.has("new"),
         day = newDay && !thread && dayLabel(message.at),
         dayKey = `day ${message.key}`;
       date = dateOf(message);
@@ -174,7 +175,7 @@ export class Rows {
   #describeReplies(id, count, hasDraft) {
     const { state, room } = this.#context,
       { replies, people, threads, mentions } = state,
-      unread = threads.find(id)?.unread ?? 0;
+      unread = threads.find(id)?.badge ?? 0;
     return {
       count,
       hasDraft,

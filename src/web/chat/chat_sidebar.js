@@ -7,6 +7,7 @@ import { fold, matchesUser } from "./chat_people.js";
 import { NO_ROOM, PUBLIC, THREADS_HREF, UNREAD_MAX } from "./chat_room.js";
 import { loadRoomBrowser } from "./chat_room_menu.js";
 import { arrange } from "./chat_rows.js";
+import { SidebarMenu } from "./chat_sidebar_menu.js";
 import { Suggestions, userChoice } from "./chat_suggestions.js";
 import { mentionMark } from "./chat_threads.js";
 import { box, closer, fill, icon, inRow, make, name } from "../dom.js";
@@ -93,7 +94,7 @@ const roomChoice = (room) => [
 ];
 
 export class Sidebar {
-  /** @type {Map<Room, {item: HTMLElement, link: HTMLElement, look: string}>} */
+  /** @type {Map<Room, {item: HTMLElement, link: HTMLElement, menu: SidebarMenu, look: string}>} */
   #entries = new Map();
   /** @type {Room[]} The listed rooms, from top to bottom. */
   order = [];
@@ -217,12 +218,12 @@ export class Sidebar {
       (room) =>
         !room.isPublic &&
         room.key !== NO_ROOM &&
-        (room === current || hasUnsent(room) || (room.info && (room.isDirect ? room.last : !room.info.archived || room.unread))),
+        (room === current || hasUnsent(room) || (room.info && (room.isDirect ? room.last : !room.info.archived || room.badge))),
     );
     const shared = listed.filter((room) => !room.isPersonal).sort((a, b) => rank(a) - rank(b) || byName(a.title, b.title));
     const groups = shared.filter((room) => !room.isQuiet),
       isExpanded = this.#quietToggle.ariaExpanded === "true",
-      quiet = shared.filter((room) => room.isQuiet && (isExpanded || room === current || hasUnsent(room)));
+      quiet = shared.filter((room) => room.isQuiet && (isExpanded || room.mark || room === current || hasUnsent(room)));
     this.#quietToggle.hidden = groups.length === shared.length;
     this.#quietToggle.onclick = () => {
       this.#quietToggle.ariaExpanded = `${!isExpanded}`;
@@ -267,7 +268,8 @@ export class Sidebar {
   // Returns what a room's entry shows as new. If only a thread has caused that, `href` leads to the thread.
   /** @param {Room} room @returns {News} */
   #news(room) {
-    if (room.isQuiet || !room.info) return { unread: 0, mentions: 0, hasActivity: !room.isQuiet && room.hasActivity };
+    if (room.isQuiet || !room.info)
+      return { unread: room.mark ? room.badge : 0, mentions: 0, hasActivity: !room.isQuiet && room.hasActivity };
     const state = this.#state,
       threads = room.isPersonal ? state.threads.unreadIn(room) : [],
       named = state.mentions.inReplies(room),
@@ -275,13 +277,13 @@ export class Sidebar {
       inRoom = [...(threads.length > 0 ? room.recent : []), ...threads.flatMap(({ reply }) => reply ?? [])].filter(
         (one) => one.inRoom && !state.isOwn(one) && state.threads.isUnread(one),
       ),
-      replies = Math.max(0, threads.reduce((sum, { unread }) => sum + unread, 0) - new Set(inRoom.map(({ id }) => id)).size),
+      replies = Math.max(0, threads.reduce((sum, { badge }) => sum + badge, 0) - new Set(inRoom.map(({ id }) => id)).size),
       root = named[0]?.thread ?? (replies > 0 ? threads[0].id : 0);
     return {
-      unread: room.unread + replies,
+      unread: room.badge + replies,
       mentions: room.unreadMentions + named.length,
       hasActivity: room.hasActivity,
-      href: root && room.unread === 0 ? room.address(root, 0) : undefined,
+      href: root && room.badge === 0 ? room.address(root, 0) : undefined,
     };
   }
 
@@ -289,10 +291,12 @@ export class Sidebar {
   #entry(room, current, unsent) {
     let entry = this.#entries.get(room);
     if (!entry) {
-      const link = make("a");
-      this.#entries.set(room, (entry = { link, item: make("li", {}, link), look: "" }));
+      const link = make("a"),
+        menu = new SidebarMenu(this.#state, room, link);
+      this.#entries.set(room, (entry = { link, menu, item: make("li", {}, link, ...menu.elements), look: "" }));
     }
-    const { title, level } = room,
+    const { title, level, mark } = room,
+      hasMenu = this.#state.unreadMarks.isOffered(room) && room.last > 0,
       news = this.#news(room),
       { unread, mentions, hasActivity } = news,
       // A room that the user has left shows no messages, so nothing else leads to the draft of a thread.
@@ -312,12 +316,15 @@ export class Sidebar {
         level,
         current,
         unsent,
+        hasMenu,
+        !mark,
       ]);
     if (look === entry.look) return entry.item;
     entry.look = look;
     entry.link.setAttribute("href", href);
     entry.link.ariaCurrent = current ? "page" : null;
-    entry.link.className = level === "none" ? "silent" : unread || hasActivity ? "unread" : "";
+    entry.menu.render(hasMenu, current, unread + mentions > 0);
+    entry.link.className = level === "none" && !mark ? "silent" : unread || hasActivity ? "unread" : "";
     fill(
       entry.link,
       roomSymbol(room),
@@ -374,7 +381,7 @@ export function findConversation(state, sidebar) {
       room.isPersonal ? matchesUser({ login: "", name: room.title }, text) : titleOf(room).includes(fold(text));
     const rooms = [...state.rooms.values()]
       .filter((room) => !usersOnly && !room.isDirect && (room.isPublic ? state.publicStream : room.info) && matches(room))
-      .sort((a, b) => Number(a.isQuiet) - Number(b.isQuiet) || b.unread - a.unread)
+      .sort((a, b) => Number(a.isQuiet) - Number(b.isQuiet) || b.badge - a.badge)
       .map((room) => ({
         // A group precedes a user room with the same name.
         exact: !room.isPersonal && [`#${fold(text)}`, fold(text)].indexOf(titleOf(room)) + 1,

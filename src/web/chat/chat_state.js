@@ -17,6 +17,7 @@ import { ReplyCounts } from "./chat_reply_counts.js";
 import { GENERAL, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, storedId, threadOf, toMessage, withEdit } from "./chat_room.js";
 import { RoomList } from "./chat_room_list.js";
 import { Typing } from "./chat_typing.js";
+import { UnreadMarks } from "./chat_unread_marks.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
 import { t, tn } from "../language.js";
 import { tabStorage } from "../session.js";
@@ -96,6 +97,8 @@ export class ChatState {
     this.mentions = new UnreadMentions(this, observer.changed);
     /** @type {ReadMarkers} */
     this.markers = new ReadMarkers(this, observer.changed);
+    /** @type {UnreadMarks} */
+    this.unreadMarks = new UnreadMarks(this, observer.changed);
     /** @type {FollowedThreads} */
     this.threads = new FollowedThreads(this, observer);
     /** @type {Delays} */
@@ -164,9 +167,9 @@ export class ChatState {
   }
 
   // Repeats a task at each recovery until it succeeds, the server refuses it, or the chat is closed.
-  /** @param {() => Promise<unknown>} task */
-  persist(task) {
-    return this.herald.persist(task, this.#closed.signal).catch(() => {});
+  /** @param {() => Promise<unknown>} task @param {(why: Refused) => void} refused */
+  persist(task, refused = () => {}) {
+    return this.herald.persist(task, this.#closed.signal).catch(refused);
   }
 
   // Returns the room with this key, and creates it if necessary.
@@ -332,6 +335,9 @@ export class ChatState {
         break;
       case "thread":
         this.threads.apply(event.state);
+        break;
+      case "habit":
+        this.unreadMarks.apply(event.habit);
         break;
       case "seen":
         this.threads.withdraw(event.key);
@@ -537,6 +543,7 @@ export class ChatState {
     if (!message.id || message.id > this.#lastAtStart) this.typing.set(room.key, message.author, false);
     if (isNews && !message.id) room.hasActivity = true;
     this.mentions.note(room, message);
+    if (!own) this.unreadMarks.add(room, message);
     if (!room.info && !room.isPublic) this.refresh();
     if (own && live && message.login !== this.herald.me?.login && message.id > this.#lastAtStart) this.herald.check();
     this.#observer.added(room, message, isNews);
@@ -573,6 +580,7 @@ export class ChatState {
     if (thread) this.replies.delete(thread, id, this.pages.isLoading);
     this.threads.delete(key, thread);
     this.deleted.remember(key);
+    this.unreadMarks.delete(id, thread);
     this.pages.forgetPrefetched();
     for (const room of this.rooms.values()) {
       room.revise((message) => (message.key === key ? null : message));

@@ -16,6 +16,8 @@ export class Thread {
   isOutdated = false;
   // Whether the thread is beyond the list's first page, and so stays out of the badge.
   isOld = false;
+  /** @type {UnreadMark | null} The message from which on the user has marked the thread as unread. */
+  mark = null;
   // The server's marker and count.
   #read = 0;
   #unread = 0;
@@ -35,6 +37,7 @@ export class Thread {
   /** @param {{following: boolean, read: number, unread: number}} state @param {number} counted The latest reply that it covers. */
   describe({ following, read, unread }, counted = 0) {
     [this.following, this.#read, this.#unread] = [following, read, following ? unread : 0];
+    if (!following) this.mark = null;
     if (unread === 0) this.#cleared = Math.max(this.#cleared, counted);
   }
 
@@ -48,6 +51,11 @@ export class Thread {
 
   get unread() {
     return this.last > 0 && this.#sent >= this.last ? 0 : this.#unread;
+  }
+
+  // The count that the user sees.
+  get badge() {
+    return Math.max(this.unread, this.mark?.count ?? 0);
   }
 
   // Moves the read marker forwards, and returns whether the server must be told. It stores only the markers of followers.

@@ -50,16 +50,22 @@ export class ThreadList {
   }
 
   #markAllRead() {
-    const { threads, markers } = this.#state;
-    for (const thread of threads.followed) if (thread.unread > 0) markers.markRead(thread, thread.last);
+    const { threads, markers, unreadMarks } = this.#state;
+    for (const thread of threads.followed) {
+      if (thread.unread > 0) markers.markRead(thread, thread.last);
+      unreadMarks.clear(thread);
+    }
     this.focus();
   }
 
   // Unread threads come first, and keep their place after they were read, so that the user can work down the list.
   #listed() {
     const ranks = this.#ranks,
-      listed = this.#state.threads.followed.filter(({ count }) => count > 0);
-    for (const { id, unread, last } of listed) if (unread > 0 && !ranks.has(id)) ranks.set(id, last);
+      { open } = this.#state.threads,
+      listed = this.#state.threads.followed.filter(
+        ({ id, count, mark }) => count > 0 || mark || (id === open?.id && ranks.has(id)),
+      );
+    for (const { id, badge, last } of listed) if (badge > 0 && !ranks.has(id)) ranks.set(id, last || id);
     return listed.sort((a, b) => (ranks.get(b.id) ?? 0) - (ranks.get(a.id) ?? 0));
   }
 
@@ -74,7 +80,7 @@ export class ThreadList {
     );
     // An entry loses the focus when it moves to the top.
     focused?.focus({ preventScroll: true });
-    this.#markAll.hidden = !listed.some(({ unread }) => unread > 0);
+    this.#markAll.hidden = !listed.some(({ badge }) => badge > 0);
     this.#more.hidden = !threads.hasMore;
     let status =
       threads.isLoaded || !herald.hasThreads
@@ -92,7 +98,7 @@ export class ThreadList {
   /** @param {ChatThread} thread */
   #entry(thread) {
     const { herald, people, threads, mentions } = this.#state,
-      { id, room, root, reply, count, last, unread } = thread,
+      { id, room, root, reply, count, last, badge: unread } = thread,
       link = this.#entries.get(id)?.link ?? make("a", { href: threadKey(`${THREADS_HREF}&${room.key}`, id), "data-thread": id }),
       entry = this.#entries.get(id) ?? { link, item: make("li", {}, link), inputs: [] },
       hasDraft = thread !== threads.open && draftOf(herald, { key: threadKey(room.key, id) }).get() !== null,
@@ -110,7 +116,7 @@ export class ThreadList {
   }
 
   /** @param {ChatThread} thread @param {boolean} hasDraft @param {ChatMessage | undefined} mention */
-  #content({ room, root, reply: latest, count, last, unread }, hasDraft, mention) {
+  #content({ id, room, root, reply: latest, count, last, badge: unread }, hasDraft, mention) {
     const state = this.#state,
       reply = mention ?? latest,
       { people } = state,
@@ -123,7 +129,7 @@ export class ThreadList {
     return [
       author ? avatarOf(author) : icon("stream"),
       make("span", "cut-short", ...withNodes(origin, names)),
-      make("time", {}, hasDraft && make("b", {}, t("Draft"), " · "), shortTime(last / 1000)),
+      make("time", {}, hasDraft && make("b", {}, t("Draft"), " · "), shortTime((last || id) / 1000)),
       make("span", "thread-root", root ? name(messageExcerpt(root, people)) : t("The original message is not available.")),
       make(
         "span",

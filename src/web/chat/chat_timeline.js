@@ -51,6 +51,10 @@ export class Timeline {
   #error = "";
   // The "New messages" line stands before the first message of another user above this ID.
   #newAfter = Infinity;
+  // The line stands before this message at the latest. It stays there after the user has cleared the message's mark.
+  #marked = 0;
+  // The ID of the mark at the last render, or 0.
+  #knownMark = 0;
   // While following, the list may scroll past the messages up to this ID. The user has had time to see them, or has skipped them.
   #passed = 0;
   #lastDrawn = 0;
@@ -93,10 +97,11 @@ export class Timeline {
     make("div", "timeline-content", this.#top, this.#bottom),
   );
   #jump = make("button", { className: "jump", hidden: true, onclick: () => this.jumpToLatest() });
+  #toUnread = make("button", { onclick: () => (this.#scroller.focus(), this.open()) }, "↑ " + t("Unread messages"));
   #unreadAbove = make(
     "div",
     { className: "unread-above", hidden: true },
-    make("button", { onclick: () => (this.#scroller.focus(), this.open()) }, "↑ " + t("Unread messages")),
+    this.#toUnread,
     make("button", { onclick: () => (this.#scroller.focus(), this.markAllRead()) }, t("Mark as read")),
   );
   receipt = new Receipt(() => (this.#scroller.focus(), this.jumpToLatest()));
@@ -154,8 +159,9 @@ export class Timeline {
 
   // --- loading ---
 
-  // Opens the timeline at a message, or else at the first unread message or the end.
-  open(id = 0) {
+  // Opens the timeline at a message, or else at the first unread message or the end. The user's mark is cleared only once
+  // the messages have loaded.
+  open(id = 0, clearsMark = false) {
     const state = this.#state;
     this.#target = id;
     this.#isSeeking = this.#keepsUnread = id > 0;
@@ -169,23 +175,25 @@ export class Timeline {
         if (this.#window.isReady) return;
         id = 0;
       }
-      const { read, unread, last } = this.#place;
-      if (unread > 0) this.#newAfter = read;
+      const { read, unread, last, mark } = this.#place,
+        start = Math.min(unread > 0 ? read : Infinity, mark ? mark.id - 1 : Infinity),
+        hasUnread = start < Infinity;
+      if (hasUnread) [this.#newAfter, this.#marked] = [start, mark?.id ?? 0];
       this.#passed = unread > 0 ? read : last;
-      if (!this.#window.isReady || !this.#window.find(id))
-        await this.#window.loadAround(id ? id - 1 : unread > 0 ? read : Infinity);
+      if (!this.#window.isReady || !this.#window.find(id)) await this.#window.loadAround(id ? id - 1 : start);
       // The address may name a reply in place of the root.
       const root = this.#thread && this.messages.at(-1)?.thread;
       if (root && root !== this.#thread) return this.#redirect(root, id);
       await this.#state.waitForAttachments(this.messages);
-      this.#following = !id && !unread;
+      if (clearsMark && this.element.isConnected && this.#place.mark?.id === mark?.id) state.unreadMarks.clear(this.#place);
+      this.#following = !id && !hasUnread;
       this.#hasPosition = true;
       this.#draw();
       const found = this.messages.find((message) => message.id >= id),
         target = this.#rows.get(id ? found?.key : "new");
       if (id && found?.id !== id) toast(t("This message was deleted, or you cannot read it."));
-      if (target && (id || unread)) this.#scrollTo(target, id ? this.#scroller.clientHeight / 3 : 48);
-      else if (id || unread) this.#scrollToBottom();
+      if (target && (id || hasUnread)) this.#scrollTo(target, id ? this.#scroller.clientHeight / 3 : 48);
+      else if (id || hasUnread) this.#scrollToBottom();
       for (const row of this.#rows.element.children) row.classList.toggle("highlighted", found?.id === id && row === target);
     });
   }
@@ -211,6 +219,7 @@ export class Timeline {
   }
 
   markAllRead() {
+    this.#state.unreadMarks.clear(this.#place);
     this.#state.markers.markRead(this.#place, Math.max(this.#place.last, this.#lastDrawn));
     this.jumpToLatest();
   }
@@ -219,6 +228,7 @@ export class Timeline {
   posted() {
     const place = this.#place,
       isAtEnd = this.#window.isReady && this.#following;
+    this.#state.unreadMarks.clear(place);
     if (!isAtEnd && place.unread > 0) {
       this.#keepsUnread = true;
       return this.receipt.track(this.#state.outbox.of(threadKey(this.#room.key, this.#thread)).at(-1));
@@ -324,7 +334,15 @@ export class Timeline {
 
   // Moves the "New messages" line to the read marker.
   #showNewLine() {
-    this.#newAfter = this.#place.read;
+    [this.#newAfter, this.#marked] = [this.#place.read, this.#place.mark?.id ?? 0];
+  }
+
+  // Moves that line to a new mark, unless unread messages precede it.
+  #followMark() {
+    const { mark, unread, read } = this.#place;
+    if (mark && mark.id !== this.#knownMark) [this.#newAfter, this.#marked] = [unread > 0 ? read : Infinity, mark.id];
+    this.#knownMark = mark?.id ?? 0;
+    this.element.classList.toggle("marked", mark !== null);
   }
 
   // --- rendering ---
@@ -365,6 +383,7 @@ export class Timeline {
   #draw() {
     const { anchors, focused } = this.#position(),
       scroller = this.#scroller;
+    this.#followMark();
     this.#drawEdges();
     this.#drawRows();
     const row = this.#rows.get(focused);
@@ -390,7 +409,7 @@ export class Timeline {
         (message.id > this.#place.read || state.markers.hasSeen(message)),
     );
     if (!first || first === this.messages.at(-1) || !this.#isAbove(first)) return;
-    this.#newAfter = first.id - 1;
+    [this.#newAfter, this.#marked] = [first.id - 1, 0];
     this.#drawRows();
     this.#scrollTo(/** @type {HTMLElement} */ (this.#rows.get("new")), 48);
   }
@@ -430,7 +449,8 @@ export class Timeline {
   }
 
   #drawRows() {
-    const layout = { hasOlder: this.#window.hasOlder, hasNewer: this.#window.hasNewer, newAfter: this.#newAfter };
+    const { hasOlder, hasNewer } = this.#window,
+      layout = { hasOlder, hasNewer, newAfter: this.#newAfter, marked: this.#marked };
     this.#rows.draw(this.messages, layout, this.#window.isReady ? this.joins : null);
     this.#lastDrawn = Math.max(0, ...this.messages.map(({ id }) => id));
   }
@@ -465,7 +485,10 @@ export class Timeline {
     }
     const unseen = this.#firstUnseen(),
       skipped = this.#place.unread > 0 && (!this.#reachesMarker() || (unseen !== undefined && this.#isAbove(unseen)));
-    this.#unreadAbove.hidden = !skipped;
+    const { mark } = this.#place,
+      marked = mark && this.#window.find(mark.id);
+    this.#unreadAbove.hidden = !skipped && !mark;
+    this.#toUnread.hidden = !skipped && Boolean(marked && !this.#isAbove(marked));
     if (isWatched(this.element)) this.#glance();
     const hasMarker = "following" in this.#place ? this.#place.following : room.info?.history,
       count = !hasMarker ? this.#arrived : skipped ? 0 : this.#place.unread;

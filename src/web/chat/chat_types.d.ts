@@ -37,6 +37,7 @@ interface RoomInfo extends RoomFields {
   read: number;
   last: number;
   unread: number;
+  marked?: UnreadMark;
   members?: number;
   can_post: boolean;
   muted: boolean;
@@ -88,8 +89,11 @@ interface WireMessage extends RoomFields {
 }
 
 type ThreadState = import("../herald.js").ThreadState;
+type HabitEvent = import("../herald.js").HabitEvent;
+type UnreadMark = import("../herald.js").Mark;
 // An entry of GET /v1/threads.
 type ThreadEntry = ThreadState & {
+  marked?: UnreadMark;
   root: WireMessage | null;
   reply: WireMessage | null;
   replies: { count: number; last: number };
@@ -163,6 +167,7 @@ type ChatEvent =
   | { type: "deleted"; key: string; thread?: number }
   | { type: "read"; marker: RoomFields & { read: number } }
   | { type: "thread"; state: ThreadState }
+  | { type: "habit"; habit: HabitEvent }
   | { type: "updated"; marks: MarksEvent }
   | { type: "typing"; notice: RoomFields & { author: string } }
   | ({ type: "reacted" } & MarkClick)

@@ -401,9 +401,10 @@ def test_only_users_with_the_right_are_offered_reactions_and_pins(team, chat):
     visit(chat)
     team.change_group("7b", speakers=team.groups["10a"])
     team.ask("DELETE", f"/v1/groups/{team.groups['10a']}/members/{team['ann'].uuid}")
-    eventually(lambda: chat.actions("Rules") == ["Add reaction", "Copy", "Copy link"], "a reader may only react")
+    eventually(lambda: chat.actions("Rules") == ["Add reaction", "Copy", "Copy link", "Mark as unread"],
+               "a reader may only react")
     team.put("ann", "7b", muted=True)
-    eventually(lambda: chat.actions("Rules") == ["Copy", "Copy link"], "a muted user may not react")
+    eventually(lambda: chat.actions("Rules") == ["Copy", "Copy link", "Mark as unread"], "a muted user may not react")
     chat.click(".reactions [aria-disabled=true]")
     chat.reads("Bob Stone reacted with 👍")
 
