@@ -30,6 +30,11 @@ def has_mark(team: RoomTeam, room: str, message: int | None, thread: int = 0) ->
     eventually(lambda: stored().get("marked", {}).get("id") == message, f"the mark {message}")
 
 
+def save(team: RoomTeam, message: int, saved: bool = True) -> None:
+    """Saves a message for ann on another device, or removes it."""
+    team.request("ann", "PUT" if saved else "DELETE", f"/v1/activities/log.rooms/{message}/saved")
+
+
 def post_read(team: RoomTeam, room: str, *texts: str) -> list[int]:
     """Posts messages of bob that ann has read, and returns their IDs."""
     ids = [team.post("bob", room.replace("bob", "ann"), text)["id"] for text in texts]
@@ -45,6 +50,13 @@ class HabitsChat(RoomChat):
 
     def counts_threads(self, count: int) -> None:
         self.wait(f"{THREADS_BADGE} === a[0]", count)
+
+    def offers_saved(self, offered: bool = True) -> None:
+        self.wait("document.querySelector('.sidebar-saved').hidden !== a[0]", offered)
+
+    def lists_saved(self, *texts: str) -> None:
+        self.wait("""document.querySelector('.chat-panel h2').innerText === 'Saved' &&
+            Array.from(document.querySelectorAll('.search-text'), (one) => one.innerText).join() === a[0].join()""", texts)
 
     def _move_to(self, element: str, *arguments: str) -> dict[str, float]:
         x, y = self.wait(f"(({{ x, y, height }}) => [x + 20, y + height / 2])({element}.getBoundingClientRect())", *arguments)

@@ -141,13 +141,16 @@ class ChatView {
     page.herald.on("change", () => page.herald.state === "ended" && this.#notifier.close(), this.#closed.signal);
     this.#sidebar = new Sidebar(this.#state, this.#notifier.button);
     this.#sidebar.mentions.onclick = () => this.#panel.startSearch("");
+    this.#sidebar.saved.onclick = () => this.#panel.startSearch("", true);
     this.#panel = new SidePanel(this.#state, {
       changed: () => (this.#back.update(), this.#changed()),
       switchFormat: () => this.#switchFormat(),
       makeRoom: () => (this.#showDrawer(false), this.#dropThread()),
       // The button of the mentions is out of sight while the sidebar is a drawer.
-      focusOpener: (kind) =>
-        (kind === "pins" ? this.#header : this.#menu.offsetParent ? this.#menu : this.#sidebar.mentions).focus(),
+      focusOpener: (kind) => {
+        const opener = kind === "saved" && !this.#sidebar.saved.hidden ? this.#sidebar.saved : this.#sidebar.mentions;
+        (kind === "pins" ? this.#header : this.#menu.offsetParent ? this.#menu : opener).focus();
+      },
     });
     this.#header = new RoomHeader(this.#state, ...this.#panel.tools);
     this.#header.add({
@@ -511,6 +514,7 @@ class ChatView {
     }
     if (!this.#root.hidden && (this.#open || this.#list)) this.#renderParts();
     state.threads.update(this.#list !== undefined && !this.#root.hidden && !document.hidden);
+    state.saved.update();
     state.attachments?.render();
     this.#renderCounts();
     this.#renderDelay = Math.min(RENDER_MAX_MS, Math.max(RENDER_MIN_MS, (performance.now() - began) / RENDER_SHARE));

@@ -191,12 +191,15 @@ function fillMenu(menu, message, context) {
   const { state, room, actions } = context,
     stored = message.id > 0,
     open = Boolean(room.info?.can_post),
-    pinned = state.marks.isPinned(message.id);
+    pinned = state.marks.isPinned(message.id),
+    saved = state.saved.has(message.id);
   menu.element.replaceChildren();
   if (room.isPublic ? state.herald.me && !room.showsJson : open) menu.add(t("Quote"), () => actions.quote(message));
   menu.add(t("Copy"), () => copy((room.showsJson && state.json?.format(message)) || message.text, t("The text was copied.")));
   if (stored) menu.add(t("Copy link"), () => copy(addressOf(message, context), t("The link was copied.")));
   if (stored && state.unreadMarks.isOffered(room)) menu.add(t("Mark as unread"), () => markUnread(message, context));
+  if (stored && state.features.has("habits"))
+    menu.add(saved ? t("Remove from saved") : t("Save for later"), () => state.saved.set(message, !saved));
   if (mayReact(state, room, message) && open) menu.add(pinned ? t("Unpin") : t("Pin"), () => setPinned(state, message, !pinned));
   if (isOwn(message, context) && stored && open && !message.kind) menu.add(t("Edit"), () => actions.edit(message));
   if (mayDelete(message, context)) menu.add(t("Delete"), () => actions.remove(message)).ariaKeyShortcuts = "Delete";
@@ -290,6 +293,7 @@ export function messageRow(message, context, { first, original, earlier }) {
       "div",
       "message-body",
       state.marks.isPinned(message.id) && make("p", "pin-mark", icon("pin"), t("Pinned")),
+      state.saved.has(message.id) && make("p", "saved-mark", icon("saved"), t("Saved for later")),
       quotedId(message, state) > 0 && quote(original, context),
       ...body(message, context),
       files(message, context),

@@ -39,6 +39,7 @@ export class Pages {
       const room = state.room(roomKey(wire)),
         message = toMessage(wire);
       state.marks.learn(wire, now);
+      if (!state.deleted.has(message.key)) state.saved.learn(wire, now);
       state.replies.learn(wire, version);
       if (edits.get(message.key)?.editedAt > message.editedAt) Object.assign(message, withEdit(message, edits.get(message.key)));
       if (!state.deleted.has(message.key)) return { room, message };

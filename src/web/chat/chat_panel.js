@@ -21,7 +21,7 @@ export const wide = matchMedia("(min-width: 68rem)");
  * @property {() => void} changed
  * @property {() => void} switchFormat Switches the public stream between text and JSON.
  * @property {() => void} makeRoom Closes whatever would hide the panel.
- * @property {(kind: "pins" | "mentions") => void} focusOpener
+ * @property {(kind: "pins" | "mentions" | "saved") => void} focusOpener
  */
 
 export class SidePanel {
@@ -140,12 +140,12 @@ export class SidePanel {
     this.show(isShown ? "members" : "", true);
   }
 
-  /** @param {string} text An empty text lists the user's mentions. */
-  async startSearch(text) {
+  /** @param {string} text An empty text lists the user's mentions, or their saved messages. */
+  async startSearch(text, showsSaved = false) {
     const room = this.#open?.room,
       module = await import("./chat_search.js").catch(explainImport).catch((why) => void toast(why.message));
     if (!module || room !== this.#open?.room) return;
-    (this.search ??= new module.Search(this.#state, this.#searchField)).start(text, room);
+    (this.search ??= new module.Search(this.#state, this.#searchField)).start(text, room, showsSaved);
     this.#host.makeRoom();
     this.show("search", !wide.matches || !text);
   }
@@ -166,6 +166,7 @@ export class SidePanel {
     this.reset();
     if (kind === "pins") return this.#host.focusOpener(kind);
     if (this.search?.showsMentions) return this.#host.focusOpener("mentions");
+    if (this.search?.showsSaved) return this.#host.focusOpener("saved");
     this.#searchField.value = "";
     // On a phone, the focused field and the keyboard would cover the conversation again.
     if (!hasTouchKeyboard()) this.#searchField.focus();
@@ -176,6 +177,7 @@ export class SidePanel {
     let [title, closeLabel] = PANEL_TITLES[kind];
     if (kind === "members" && this.#open?.room.isPublic) [title, closeLabel] = [t("Senders"), t("Close senders")];
     if (kind === "search" && this.search?.showsMentions) [title, closeLabel] = [t("Mentions"), t("Close mentions")];
+    if (kind === "search" && this.search?.showsSaved) [title, closeLabel] = [t("Saved"), t("Close saved messages")];
     const close = iconButton("close", closeLabel, () => this.close());
     if (kind !== "search") this.search?.hide();
     if (kind !== "pins") this.pins = undefined;

@@ -227,6 +227,7 @@ export class Rows {
       room.info?.moderator,
       mayReact(state, room, message),
       marks.isPinned(id),
+      state.saved.has(id),
       fileCount,
       fileCount && state.attachments,
     ];

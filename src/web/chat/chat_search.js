@@ -1,8 +1,8 @@
 // Searches the stored history, and lists the results as links to the messages in context. A search without a text lists
-// the user's mentions.
+// the user's mentions or saved messages.
 import { fileIcon, visibleName } from "./chat_download.js";
 import { shownFiles } from "./chat_files.js";
-import { dayLabel } from "./chat_message.js";
+import { dayLabel, iconButton } from "./chat_message.js";
 import { displayName, fold } from "./chat_people.js";
 import { isEveryone, mentionedLogins, messageExcerpt } from "./chat_format.js";
 import { splitFilters } from "./chat_search_filters.js";
@@ -20,6 +20,7 @@ const NO_RESULTS = t(
   "No messages match. Try fewer or shorter words, or from:name for the messages of one user. Search covers only your own rooms and direct messages.",
 );
 const NO_MENTIONS = t("Messages that mention or quote you appear here.");
+const NO_SAVED = t("Messages that you save for later appear here. Only you can see this list.");
 const NO_AUTHOR = t("No user has the name after “from:”. Check its spelling.");
 const SEVERAL_AUTHORS = t("Several users have this name. Choose one, or type more of the name.");
 const SEVERAL_ROOMS = t("Several conversations have this name. Choose one, or type more of the name.");
@@ -63,6 +64,9 @@ function snippet(text, words) {
 }
 
 export class Search {
+  showsSaved = false;
+  // The version of the saved messages that the results show.
+  #savedVersion = 0;
   #text = "";
   /** @type {Room | undefined} The room that was open when the search started. */
   #room;
@@ -96,12 +100,12 @@ export class Search {
   }
 
   get showsMentions() {
-    return this.#text === "";
+    return this.#text === "" && !this.showsSaved;
   }
 
   /** @param {string} text @param {Room} [room] */
-  start(text, room) {
-    [this.#text, this.#room] = [text, room];
+  start(text, room, showsSaved = false) {
+    [this.#text, this.#room, this.showsSaved] = [text, room, showsSaved];
     fill(
       this.#scope,
       this.#only,
@@ -171,8 +175,11 @@ export class Search {
   // Removes the result for a deleted message.
   /** @param {string} key */
   delete(key) {
-    this.#listed.get(key)?.item.remove();
+    const item = this.#listed.get(key)?.item;
+    if (item?.contains(document.activeElement)) (item.nextElementSibling?.querySelector("a") ?? this.#status).focus();
+    item?.remove();
     this.#listed.delete(key);
+    if (item && this.showsSaved && this.#listed.size === 0 && !this.#status.firstChild) fill(this.#status, NO_SAVED);
   }
 
   /** @param {ChatMessage} message */
@@ -208,6 +215,7 @@ export class Search {
   // Marks the mentions that are still unread, and shows the names that the page has learned since.
   render() {
     const { version } = this.#state.people;
+    if (this.showsSaved) this.#followSaved();
     for (const result of this.#listed.values()) {
       const { room, message } = result,
         isUnread = this.#state.inTimeline(message) ? room.isMentionUnread(message.id) : this.#state.threads.isUnread(message);
@@ -218,12 +226,23 @@ export class Search {
     this.#namesVersion = version;
   }
 
+  #followSaved() {
+    const { saved } = this.#state;
+    for (const [key, { room, message }] of this.#listed)
+      if (!saved.has(message.id) || !(room.info || room.isDirect)) this.delete(key);
+    if (this.#savedVersion === saved.version) return;
+    this.#savedVersion = saved.version;
+    this.reload();
+  }
+
   async #restart() {
     this.stop();
     this.#isNewest = true;
     this.#terms = [];
     this.#filters = { since: 0, unknown: [] };
-    this.#scope.hidden = !this.#room?.info || this.showsMentions;
+    this.#scope.hidden = !this.#room?.info || !this.#text;
+    this.#savedVersion = this.#state.saved.version;
+    if (this.showsSaved) return this.#load("saved=true", null);
     if (this.showsMentions) return this.#load("mentions=true", null);
     const run = this.#run;
     fill(this.#status, t("Searching…"));
@@ -302,6 +321,7 @@ export class Search {
         full = count >= RESULTS_MAX;
       const more = () => (full && this.#clear(), this.#load(query, before));
       if (before) fill(this.#status, make("button", { onclick: more }, full ? t("Show older results") : t("Show more results")));
+      else if (this.showsSaved) fill(this.#status, count === 0 && NO_SAVED);
       else if (this.showsMentions) fill(this.#status, count === 0 && NO_MENTIONS);
       else fill(this.#status, count ? tn("{count} result", "{count} results", count) : NO_RESULTS);
       for (const filter of new Set(unknown))
@@ -362,6 +382,7 @@ export class Search {
         this.#excerpt(message),
         this.#fileNames(message),
       ),
+      this.showsSaved && iconButton("close", t("Remove from saved"), () => this.#state.saved.set(message, false)),
     );
     this.#listed.set(message.key, { room, message, item, badge, fileCount: this.#state.marks.files(message.id).length });
     return item;

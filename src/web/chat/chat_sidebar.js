@@ -125,6 +125,7 @@ export class Sidebar {
   );
   #mentionsCount = make("span");
   mentions = make("button", { className: "bare sidebar-mentions", hidden: true }, icon("at"), t("Mentions"), this.#mentionsCount);
+  saved = make("button", { className: "bare sidebar-saved", hidden: true }, icon("saved"), t("Saved"));
 
   /** @param {ChatState} state @param {Node} footer */
   constructor(state, footer) {
@@ -162,6 +163,7 @@ export class Sidebar {
         ),
       this.#threads,
       this.mentions,
+      this.saved,
       make("div", "sidebar-lists", this.#groupSection, this.#directSection, this.#publicSection),
       footer,
     );
@@ -195,6 +197,7 @@ export class Sidebar {
     this.#threads.ariaCurrent = showsThreads ? "page" : null;
     drawBadge(this.#threadsCount, threads.badge);
     this.mentions.hidden = !herald.me || (features.size > 0 && !features.has("mentions"));
+    this.saved.hidden = !features.has("habits") || !this.#state.saved.hasEntries;
     // Direct conversations are left out, because the page does not search them for earlier mentions.
     drawBadge(
       this.#mentionsCount,

@@ -16,6 +16,7 @@ import { RecentKeys } from "./chat_recent_keys.js";
 import { ReplyCounts } from "./chat_reply_counts.js";
 import { GENERAL, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, storedId, threadOf, toMessage, withEdit } from "./chat_room.js";
 import { RoomList } from "./chat_room_list.js";
+import { SavedMessages } from "./chat_saved.js";
 import { Typing } from "./chat_typing.js";
 import { UnreadMarks } from "./chat_unread_marks.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
@@ -99,6 +100,8 @@ export class ChatState {
     this.markers = new ReadMarkers(this, observer.changed);
     /** @type {UnreadMarks} */
     this.unreadMarks = new UnreadMarks(this, observer.changed);
+    /** @type {SavedMessages} */
+    this.saved = new SavedMessages(this, observer.changed);
     /** @type {FollowedThreads} */
     this.threads = new FollowedThreads(this, observer);
     /** @type {Delays} */
@@ -274,6 +277,7 @@ export class ChatState {
     else if (hasOtherMemberships) {
       this.#accountChanged();
       this.threads.reloadSoon();
+      this.saved.reload();
     }
     this.loaded = true;
     this.#subscribeIfReady();
@@ -338,6 +342,7 @@ export class ChatState {
         break;
       case "habit":
         this.unreadMarks.apply(event.habit);
+        this.saved.apply(event.habit);
         break;
       case "seen":
         this.threads.withdraw(event.key);
@@ -390,6 +395,7 @@ export class ChatState {
       // A room without an unread mention cannot have lost one.
       this.mentions.searched = new Set([...this.mentions.searched].filter((room) => room.unreadMentions === 0));
       this.#reloadCountsAndMarks();
+      this.saved.doubt();
       this.#observer.recover(true);
       this.#observer.purged();
     });
@@ -412,6 +418,7 @@ export class ChatState {
 
   #reloadSettings() {
     this.mentions.dropBlocked();
+    this.saved.doubt();
     // A block changes which replies count.
     if (this.threads.followed.length > 0) this.threads.reload();
     this.refresh();
@@ -452,6 +459,7 @@ export class ChatState {
     if (room.replyMentions.size > 0) this.threads.reload();
     this.mentions.forget(room);
     this.mentions.searched.delete(room);
+    this.saved.doubt();
     this.marks.distrust();
     this.refresh();
     this.#observer.recover(true);
@@ -497,6 +505,7 @@ export class ChatState {
     if (!gap) this.refresh();
     if (!gap && !isFirst) {
       this.threads.reconnected();
+      this.saved.reload();
       this.#list.rememberPast();
     }
     herald.recover(gap);
@@ -511,6 +520,7 @@ export class ChatState {
       this.#forgetStored();
       this.mentions.searched = new Set();
       this.#reloadCountsAndMarks();
+      this.saved.reload();
     }
     this.people.retry();
     this.#observer.recover(gap);
@@ -581,6 +591,7 @@ export class ChatState {
     this.threads.delete(key, thread);
     this.deleted.remember(key);
     this.unreadMarks.delete(id, thread);
+    this.saved.delete(id);
     this.pages.forgetPrefetched();
     for (const room of this.rooms.values()) {
       room.revise((message) => (message.key === key ? null : message));

@@ -85,6 +85,7 @@ interface WireMessage extends RoomFields {
   replies?: import("../herald.js").Replies;
   reactions?: Reaction[];
   pinned?: boolean;
+  saved?: true;
   files?: StoredFile[];
 }
 

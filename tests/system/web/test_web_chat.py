@@ -39,6 +39,8 @@ RECORD_REQUESTS = """
         return response;
     };"""
 
+MEMBER_ACTIONS = ["Add reaction", "Reply in thread", "Quote", "Copy", "Copy link", "Mark as unread", "Save for later", "Pin"]
+
 
 @pytest.fixture(scope="module")
 def browsers():
@@ -171,7 +173,7 @@ def test_users_mention_reply_edit_delete_and_write_to_each_other(team, browse):
     bob.shows("Ready, @Bob Stone?")
     sender = "return ['.message-author', '.shield'].map((one) => document.querySelector('.mentioned ' + one).textContent)"
     assert bob.run(sender) == ["Ann Lee", "AL"]
-    assert bob.actions("Ready") == ["Add reaction", "Reply in thread", "Quote", "Copy", "Copy link", "Mark as unread", "Pin"]
+    assert bob.actions("Ready") == MEMBER_ACTIONS
     bob.act("Ready", "Quote")
     bob.keys("Yes.", "Enter")
     assert ann.wait("document.querySelector('a.message-quote').textContent") == "Ann Lee Ready, @Bob Stone?"
@@ -263,7 +265,7 @@ def test_a_moderator_deletes_and_mutes_and_refused_text_is_kept(team, browse):
     ann.press("Retry")
     mara.shows("Me!")
     mara.enter("10a")
-    assert mara.actions("elsewhere") == ["Add reaction", "Reply in thread", "Quote", "Copy", "Copy link", "Mark as unread", "Pin"]
+    assert mara.actions("elsewhere") == MEMBER_ACTIONS
 
     team.change_group("7b", speakers="00000000-0000-0000-0000-000000000001")
     ann.reads("This room is read-only for you.")

@@ -401,10 +401,11 @@ def test_only_users_with_the_right_are_offered_reactions_and_pins(team, chat):
     visit(chat)
     team.change_group("7b", speakers=team.groups["10a"])
     team.ask("DELETE", f"/v1/groups/{team.groups['10a']}/members/{team['ann'].uuid}")
-    eventually(lambda: chat.actions("Rules") == ["Add reaction", "Copy", "Copy link", "Mark as unread"],
+    eventually(lambda: chat.actions("Rules") == ["Add reaction", "Copy", "Copy link", "Mark as unread", "Save for later"],
                "a reader may only react")
     team.put("ann", "7b", muted=True)
-    eventually(lambda: chat.actions("Rules") == ["Copy", "Copy link", "Mark as unread"], "a muted user may not react")
+    eventually(lambda: chat.actions("Rules") == ["Copy", "Copy link", "Mark as unread", "Save for later"],
+               "a muted user may not react")
     chat.click(".reactions [aria-disabled=true]")
     chat.reads("Bob Stone reacted with 👍")
 

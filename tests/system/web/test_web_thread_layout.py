@@ -48,7 +48,7 @@ def test_the_menu_of_a_message_has_words_and_stays_on_the_screen(team, chat):
             chat.click(".message:focus-within [title='More actions']")
             chat.find(".menu:popover-open")
             items = chat.run("return [...document.querySelectorAll('.menu:popover-open button')].map((one) => one.textContent)")
-            assert items == ["Quote", "Copy", "Copy link", "Mark as unread", "Pin", "Edit", "Delete"]
+            assert items == ["Quote", "Copy", "Copy link", "Mark as unread", "Save for later", "Pin", "Edit", "Delete"]
             assert chat.run("""const menu = document.querySelector('.menu:popover-open'), box = menu.getBoundingClientRect();
                 return box.top >= 0 && box.left >= 0 && box.bottom <= innerHeight && box.right <= innerWidth
                     && menu.scrollHeight <= menu.clientHeight""")
