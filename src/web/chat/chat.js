@@ -19,6 +19,7 @@ import { loadLevels, roomMenuItems } from "./chat_room_menu.js";
 import { arrange } from "./chat_rows.js";
 import { countLabel, findConversation, Sidebar } from "./chat_sidebar.js";
 import { ChatState } from "./chat_state.js";
+import { StatusControls } from "./chat_status_controls.js";
 import { offlineNotice, ThreadPanel } from "./chat_thread_panel.js";
 import { hasThreads } from "./chat_threads.js";
 import { isWatched } from "./chat_timeline.js";
@@ -64,6 +65,7 @@ class ChatView {
   /** @type {Notifier} */
   #notifier;
   #offer;
+  #status;
   #sidebar;
   #header;
   /** @type {SidePanel} */
@@ -173,6 +175,8 @@ class ChatView {
     );
     this.#header.add(...roomMenuItems(this.#state));
     this.#offer = new NotificationOffer(this.#state, this.#changed, () => this.#header.focus());
+    this.#status = new StatusControls(this.#state, () => this.#header.focus());
+    this.#notifier.button.before(this.#status.button);
     this.#menu.append(this.#menuCount);
     root.className = page.herald.me ? "chat" : "chat guest";
     root.append(
@@ -347,7 +351,8 @@ class ChatView {
     const header = this.#list?.header ?? this.#header.element,
       body = this.#list?.element ?? this.#open?.element;
     if (!header.contains(this.#menu)) header.prepend(this.#menu);
-    arrange(this.#main, [header, this.#offer.element, this.#offline, room ? this.#header.notice : [], body ?? []].flat());
+    const notices = [this.#offer.element, this.#offline, this.#status.notice];
+    arrange(this.#main, [header, notices, room ? this.#header.notice : [], body ?? []].flat());
     this.#panel.accompany(this.#open);
   }
 
@@ -506,6 +511,7 @@ class ChatView {
     this.#offline.hidden = !state.herald.offline;
     if (!state.loaded || this.#offer.isWaiting) return;
     this.#offer.render();
+    this.#status.render();
     const requested = this.#page.chooseStart(state.use) && !this.#root.hidden && this.#requested;
     // Only the features tell whether a thread can be opened.
     if (requested && !(requested.has("thread") && state.herald.me && state.features.size === 0)) {
@@ -551,7 +557,7 @@ class ChatView {
         knowsMembers = !room.isLarge && (this.#panel.kind === "members" || !open ? !members.problem : members.isComplete);
       room.showsUsernames = Boolean(room.info?.group) && !knowsMembers;
     }
-    if (open) this.#header.render(open.room, open.members.presence(open.members.rows.get(open.room.uuid)));
+    if (open) this.#header.render(open.room, open.members);
     this.#main.classList.toggle("covered", this.#panel.covers);
     for (const part of [open, this.#list, this.#thread, this.#panel]) part?.render();
     this.#sidebar.render(open?.room, !open);

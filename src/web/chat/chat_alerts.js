@@ -160,9 +160,10 @@ export class Notifier {
     const state = this.#state;
     if (!state.connection.leads || !isEnabled()) return;
     state.people.authorOf(message); // This looks up an unknown author's name meanwhile.
+    const wasPaused = state.statuses.isPaused();
     this.#due.set(
       message.key,
-      setTimeout(() => this.#show(room, message), message.id && pushWorks(state.herald) ? PUSH_MS : SEEN_MS),
+      setTimeout(() => this.#show(room, message, wasPaused), message.id && pushWorks(state.herald) ? PUSH_MS : SEEN_MS),
     );
   }
 
@@ -217,15 +218,16 @@ export class Notifier {
     }
   }
 
-  /** @param {Room} room @param {ChatMessage} message */
-  async #show(room, message) {
-    const { people } = this.#state,
+  /** @param {Room} room @param {ChatMessage} message @param {Promise<boolean>} wasPaused At the arrival of the message. */
+  async #show(room, message, wasPaused) {
+    const { people, statuses } = this.#state,
       { id, key } = message,
       thread = this.#threadOf(message),
       tag = threadKey(room.key, thread);
     const [isBlocked, registration] = await Promise.all([this.#state.blocks.has(message.author), this.#pushWorker()]);
+    const isPaused = (await wasPaused) || (await statuses.isPaused());
     // The notification may have been withdrawn meanwhile.
-    if (!this.#due.delete(key) || isBlocked || this.#isCovered(room, message)) return;
+    if (!this.#due.delete(key) || isBlocked || isPaused || this.#isCovered(room, message)) return;
     const author = displayName(people.authorOf(message)),
       names = room.info?.participants
         ?.filter(({ uuid }) => uuid !== message.author)
@@ -272,6 +274,7 @@ export class Notifier {
   #label() {
     const { herald, features } = this.#state;
     if (!isEnabled()) return t("Turn on notifications");
+    if (this.#state.statuses.own.paused_until) return t("Notifications are paused");
     if (pushChoice(herald).get()) return pushWorks(herald) ? t("Notifications are on") : t("Push is not working");
     if (features.has("push")) return t("Push notifications are off");
     if (features.size === 0) return t("Notifications");

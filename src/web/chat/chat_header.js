@@ -4,6 +4,7 @@ import { PRESENCE_LABELS } from "./chat_members.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
 import { roomName, roomSymbol, statusSymbol } from "./chat_sidebar.js";
+import { statusLine } from "./chat_status.js";
 import { fill, icon, make, name } from "../dom.js";
 import { t, tn } from "../language.js";
 
@@ -94,10 +95,12 @@ export class RoomHeader {
     this.#opener.focus();
   }
 
-  /** @param {Room} room @param {string} presence The other user's presence, in a direct conversation. */
-  render(room, presence) {
-    const { herald, publicStream, publicGap } = this.#state,
-      { key, title, info } = room;
+  /** @param {Room} room @param {Members} members In a direct conversation, they have the other user's presence and status. */
+  render(room, members) {
+    const { herald, publicStream, publicGap, statuses } = this.#state,
+      { key, title, info } = room,
+      presence = members.presence(members.rows.get(room.uuid)),
+      status = statuses.ofPeer(room, members);
     // An open menu must not act on another room than the one that it was opened for.
     if (room !== this.#room) this.#menu.close();
     this.#room = room;
@@ -112,6 +115,7 @@ export class RoomHeader {
       info?.avatar,
       info?.topic,
       details,
+      status,
       notice,
       offered.map(({ item }) => item.label),
     ]);
@@ -124,7 +128,8 @@ export class RoomHeader {
     if (offered.length === 0) fill(this.#heading, label);
     else if (!this.#opener.isConnected) fill(this.#heading, this.#opener);
     fill(this.#symbol, roomSymbol(room));
-    fill(this.#details, details, details && info?.topic && " · ", info?.topic && formatTopic(info.topic));
+    const remark = info?.topic ? formatTopic(info.topic) : statusLine(status);
+    fill(this.#details, details, details && remark && " · ", remark);
     this.#details.title = info?.topic ?? "";
     this.notice.textContent = notice;
     this.notice.hidden = !notice;

@@ -3,6 +3,7 @@ import { avatarOf, called } from "../avatar.js";
 import { PRESENCE_LABELS } from "./chat_members.js";
 import { byDisplayName, displayName } from "./chat_people.js";
 import { arrange } from "./chat_rows.js";
+import { statusLine } from "./chat_status.js";
 import { button, make, name } from "../dom.js";
 import { t } from "../language.js";
 
@@ -58,7 +59,7 @@ export class MemberList {
   }
 
   render() {
-    const { people, herald } = this.#state,
+    const { people, herald, statuses } = this.#state,
       { info, isLarge, isPublic } = this.#room,
       members = this.#members,
       previous = this.#drawn;
@@ -74,8 +75,9 @@ export class MemberList {
     /** @param {ChatMember} user */
     const row = (user) => {
       const online = !isPublic && members.presence(user) === "online",
-        showsLogin = (isLarge && user.name !== "") || people.hasNamesake(user);
-      return keep([{ ...user, online }, showsLogin, isLarge], () => this.#row(user, online, showsLogin));
+        showsLogin = (isLarge && user.name !== "") || people.hasNamesake(user),
+        status = statuses.of(user.uuid, user);
+      return keep([{ ...user, online, status }, showsLogin, isLarge], () => this.#row(user, online, showsLogin, status));
     };
     const sections = this.#sections().flatMap(([title, users], index) => {
       const heading = isLarge ? title : `${title} · ${users.length}`,
@@ -100,8 +102,8 @@ export class MemberList {
       /** @type {HTMLElement | null} */ (this.element.querySelector(`[data-control="${CSS.escape(focused)}"]`))?.focus();
   }
 
-  /** @param {ChatMember} user @param {boolean} online @param {boolean} showsLogin */
-  #row(user, online, showsLogin) {
+  /** @param {ChatMember} user @param {boolean} online @param {boolean} showsLogin @param {UserStatus} status */
+  #row(user, online, showsLogin, status) {
     const { isLarge } = this.#room; // A small room has headings for these states.
     return make(
       "li",
@@ -119,6 +121,7 @@ export class MemberList {
           { className: "cut-short", title: user.name },
           called(displayName(user)),
           showsLogin && make("small", "soft cut-short", name(`@${user.login}`)),
+          statusLine(status),
         ),
         isLarge && online && make("span", "unseen", t("Online")),
         isLarge && user.disabled && make("span", "role", t("Disabled")),

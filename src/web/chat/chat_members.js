@@ -215,7 +215,8 @@ export class Members {
   /** @param {DetailsEvent} event */
   #applyToRows({ user = "", member, online, deleted }) {
     const row = this.rows.get(user);
-    if (member !== undefined || deleted) this.#put(user, member);
+    // An event never has the status.
+    if (member !== undefined || deleted) this.#put(user, member && { ...member, status: row?.status });
     else if (row) this.rows.set(user, { ...row, online });
   }
 

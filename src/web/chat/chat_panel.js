@@ -137,6 +137,8 @@ export class SidePanel {
   showMembers(isShown) {
     if (wide.matches) localStorage.setItem("members", isShown ? "open" : "closed");
     this.#host.makeRoom();
+    // No event reports a change of a status.
+    if (isShown && this.kind !== "members" && this.#state.statuses.isOffered) this.#open?.members.invalidate();
     this.show(isShown ? "members" : "", true);
   }
 

@@ -3,6 +3,7 @@ import { avatarOf, called } from "../avatar.js";
 import { PRESENCE_LABELS } from "./chat_members.js";
 import { displayName } from "./chat_people.js";
 import { popup } from "./chat_popup.js";
+import { ProfileStatus } from "./chat_profile_status.js";
 import { loadBlocks, loadRoomDialogs } from "./chat_room_menu.js";
 import { isMember } from "./chat_user_search.js";
 import { button, closer, focusedCloser, inRow, make, name, pause, toast } from "../dom.js";
@@ -115,7 +116,8 @@ export async function showProfile(state, room, members, user, click, isWanted) {
       className: presence === "online" ? "status online" : "status",
     });
   };
-  const send = isOther && state.direct !== "off" && !member?.disabled && sendButton(profile);
+  const send = isOther && state.direct !== "off" && !member?.disabled && sendButton(profile),
+    userStatus = new ProfileStatus(profile);
   const dialog = popup(
     click,
     "profile",
@@ -129,13 +131,16 @@ export async function showProfile(state, room, members, user, click, isWanted) {
       member?.moderator && make("span", "role", t("Moderator")),
       member?.muted && make("span", "role", t("Muted")),
     ),
+    userStatus.element,
     inRow(
       send,
       ...(isOther ? moderation(profile, member) : []),
+      userStatus.button,
       isOther && state.features.has("rooms") && blockButton(profile),
       (send ? closer : focusedCloser)(t("Close")),
     ),
   );
   drawStatus(row);
+  userStatus.show(row, lookup);
   lookup.then((current) => current && drawStatus(current));
 }

@@ -17,6 +17,7 @@ import { ReplyCounts } from "./chat_reply_counts.js";
 import { GENERAL, PARTICIPANTS_MAX, PUBLIC, Room, roomKey, storedId, threadOf, toMessage, withEdit } from "./chat_room.js";
 import { RoomList } from "./chat_room_list.js";
 import { SavedMessages } from "./chat_saved.js";
+import { Statuses } from "./chat_status.js";
 import { Typing } from "./chat_typing.js";
 import { UnreadMarks } from "./chat_unread_marks.js";
 import { explainImport, loadStyles, pause, toast } from "../dom.js";
@@ -109,6 +110,8 @@ export class ChatState {
     this.people = new People(herald, observer.changed);
     this.marks = new Marks(herald.me?.uuid ?? "", observer.changed);
     this.typing = new Typing(this, observer.changed);
+    /** @type {Statuses} */
+    this.statuses = new Statuses(this, observer.changed);
     const { signal } = this.#closed;
     this.connection = new SharedConnection(herald, (event) => this.#receive(event));
     this.outbox = new Outbox(
@@ -307,6 +310,7 @@ export class ChatState {
     if (event.type === "connected" && !this.loaded) herald.recover();
     if (event.type === "features") this.#setFeatures(event.features);
     if (event.type === "cancelled") this.outbox.cancel(event.id);
+    this.statuses.apply(event);
     this.#apply(event);
   }
 

@@ -15,12 +15,15 @@ interface ChatMember extends ChatUser {
   disabled?: boolean;
   online?: boolean;
   position?: number;
+  status?: UserStatus;
 }
 interface MemberPage {
   members: ChatMember[];
   next: string | null;
 }
 type DetailsEvent = import("../herald.js").DetailsEvent;
+type HabitEvent = import("../herald.js").HabitEvent;
+type UserStatus = import("../herald.js").UserStatus;
 
 // The fields with which the API names a room: `group` for General and groups, and `peer` for direct messages.
 interface RoomFields {

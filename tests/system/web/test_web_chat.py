@@ -328,7 +328,7 @@ def test_the_chat_reports_a_rollback_of_the_server_and_keeps_sending(team, brows
 
 
 @pytest.mark.long
-def test_a_reconnect_sends_three_requests_and_still_shows_what_changed(team, browse):
+def test_a_reconnect_sends_four_requests_and_still_shows_what_changed(team, browse):
     # The page would repeat an unfinished search for mentions after the restart. The badge shows that the search has ended.
     team.post("bob", "10a", "before the visit, @ann")
     ann = browse(team).visit("ann", "7b")
@@ -347,12 +347,13 @@ def test_a_reconnect_sends_three_requests_and_still_shows_what_changed(team, bro
     team.restart()
     team.post("bob", "10a", "missed, @ann")
     ann.counts(_10a=2, _7b=1)
-    ann.wait("requests.includes('GET /read?replies=false')")
+    status = f"GET /identities/{team['ann'].uuid}/status"
+    ann.wait("requests.includes('GET /read?replies=false') && requests.includes(a[0])", status)
     team.post("bob", "7b", "live")
     ann.receives("live")
-    assert ann.run("return requests") == [
-        "GET /sessions/self", "GET /activities?rooms=all&events=updated%2Ctyping%2Cdetails%2Cthreads",
-        "GET /read?replies=false"]
+    assert sorted(ann.run("return requests")) == [
+        "GET /activities?rooms=all&events=updated%2Ctyping%2Cdetails%2Cthreads%2Chabits", status,
+        "GET /read?replies=false", "GET /sessions/self"]
 
     team.server.kill()
     ann.reads("Reconnecting…")

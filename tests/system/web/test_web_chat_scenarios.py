@@ -287,7 +287,7 @@ def test_the_keyboard_alone_is_enough(start, browse):
     ann.find("[name=login]:focus")
     ann.keys("ann", "Tab", team["ann"].secret, "Enter")
     ann.ready().find(f"{FIELD}:focus")
-    reach(f".sidebar a[href$='{team.key('10a')}']", "Shift+Tab", 11)
+    reach(f".sidebar a[href$='{team.key('10a')}']", "Shift+Tab", 12)
     ann.keys("Enter")
     ann.shows("Who is there?")
     ann.keys("one", "Shift+Enter", "two", "Enter")

@@ -153,7 +153,8 @@ def test_the_next_visitor_finds_no_password_link_and_no_waiting_application(call
 def test_the_next_user_does_not_inherit_a_push_subscription(window, call):
     call("chat_alerts", """chat_alerts.pushChoice(await newTab("ann")).set(true);
         useWorker({ getSubscription: async () => ({ unsubscribe: async () => (window.unsubscribed = true) }) });
-        new chat_alerts.Notifier({ herald: await newTab("bob"), features: new Set() }, AbortSignal.abort());""")
+        const state = { herald: await newTab("bob"), features: new Set(), statuses: { own: {} } };
+        new chat_alerts.Notifier(state, AbortSignal.abort());""")
     window.wait("window.unsubscribed")
 
 

@@ -181,6 +181,25 @@ def test_the_dialogs_of_a_room(page, chat):
 
 
 @pytest.mark.long
+def test_the_status_and_the_pause(page, chat):
+    chat.click(".chat-menu")
+    page.press("Set status or pause")
+    chat.type("[name=text]", "Pizza")
+    chat.keys("Tab", "Tab", "End")
+    page.check("status", "Date and time")
+    page.press("Save")
+    chat.find(".pause-notice")
+    page.check("status-sidebar", "Notifications are paused")
+    chat.keys("Escape")
+    page.check("status-paused", "Resume notifications")
+    page.press("Room menu", "View members")
+    chat.click(".member:has(.user-status)")
+    page.check("status-profile", selector=".profile-status")
+    page.press("Set status or pause")
+    page.check("status-set", "Clear status")
+
+
+@pytest.mark.long
 def test_the_conversations_and_notifications(page, chat, team):
     def open_drawer():
         page.visit(f"{team.address}#stream?{team.key('lunch')}")

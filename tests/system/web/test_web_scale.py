@@ -117,13 +117,15 @@ def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
     # The room list is read again once the subscription has started, because read markers and memberships are not replayed.
     allowed = {
         "load": {"GET /about": 2, "GET /features": 3, "GET /sessions/self": 3, "GET /identities": 1, "GET /identities/apps": 1,
-                 "GET /read": 2, "GET /activities": 1, "GET /threads": 1, "GET /messages": 2, "GET /groups/members": 2},
+                 "GET /read": 2, "GET /activities": 1, "GET /threads": 1, "GET /messages": 2, "GET /groups/members": 2,
+                 "GET /identities/status": 1},
         "mention": {"GET /groups/members": 1},
         "changes": {},
         "reactions of unknown users": {},
         "changes elsewhere": {},
         "poll": {"GET /groups/members": 1},
-        "reconnect": {"GET /sessions/self": 1, "GET /activities": 1, "GET /read": 1, "GET /groups/members": 2, "GET /": 1},
+        "reconnect": {"GET /sessions/self": 1, "GET /activities": 1, "GET /read": 1, "GET /groups/members": 2, "GET /": 1,
+                      "GET /identities/status": 1},
         "new conversation": {"GET /read": 1, "GET /messages": 1, "GET /groups/members": 1},
         "switch": {"GET /messages": 1, "GET /groups/members": 1},
     }
