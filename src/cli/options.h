@@ -204,7 +204,7 @@
     X(limit, "--limit", NULL, "N", ONE, CLI_IN(history), "print at most N messages")                         \
     X(unread, "--unread", NULL, NULL, NONE, CLI_IN(history), "read forwards from the first unread message")  \
     X(mark_read, "--mark-read", NULL, NULL, NONE, CLI_IN(history),                                           \
-      "move your read marker to the last printed message")                                                   \
+      "mark the room as read up to the last printed message")                                                \
     X(by, "--by", NULL, "LOGIN", ONE, CLI_IN(message) | CLI_IN(history), "the author's login or UUID")       \
     X(open_team, "--open", NULL, "TEAM", ONE, CLI_IN(message),                                               \
       "let every user join this team's public channels; repeatable")                                         \

@@ -4,7 +4,6 @@
 #include "cli/live/chat.h"
 
 #include "cli/live/event_stream.h"
-#include "cli/live/room.h"
 #include "cli/signals.h"
 #include "wire/change.h"
 #include "wire/message_change.h"
@@ -168,7 +167,8 @@ void chat_mark_read(struct chat *chat) {
 static void print_room(struct chat *chat, const struct value *room) {
     bool direct = value_member(room, "with") != NULL;
     const char *current = direct ? chat->args->with : chat->args->to;
-    struct str name = value_member_text(room, direct ? "with" : "to"), unread = room_unread_count(room);
+    struct str name = value_member_text(room, direct ? "with" : "to"),
+               unread = value_member_text(room, "unread");
     char count[40] = ": you are here";
     if (name.len == 0) return; // The other user was deleted, so the conversation cannot be opened by name.
     if (current == NULL || strcasecmp(current, name.ptr) != 0)

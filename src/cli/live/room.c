@@ -227,12 +227,3 @@ const char *room_cure(const struct herald_event *left_out) {
         return "an admin can allow posting with herald group unmute or herald group speakers";
     return NULL;
 }
-
-struct str room_unread_count(const struct value *room) {
-    struct str unread = value_member_text(room, "unread"),
-               marked = value_member_text(value_member(room, "marked"), "count");
-    uint64_t unread_count = 0, marked_count = 0;
-    (void)text_parse_u64(unread, &unread_count);
-    (void)text_parse_u64(marked, &marked_count);
-    return marked_count > unread_count ? marked : unread;
-}

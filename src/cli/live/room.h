@@ -50,7 +50,3 @@ const struct value *room_api_fetch(struct api *api, struct ask *ask);
 
 // Returns advice for the user whose message the server rejected (HERALD_LEFT_OUT), or NULL if there is none.
 const char *room_cure(const struct herald_event *left_out);
-
-struct value;
-// Returns the digits of the larger of `unread` and the mark's count, for an entry of GET /v1/read.
-struct str room_unread_count(const struct value *room);

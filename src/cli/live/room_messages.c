@@ -6,7 +6,6 @@
 #include "cli/history/history.h"
 #include "cli/live/locate.h"
 #include "cli/live/note.h"
-#include "cli/live/room.h"
 #include "cli/live/thread.h"
 #include "cli/local/saved.h"
 #include "cli/manage/exchange.h"
@@ -261,10 +260,20 @@ const struct cli_row message_command = {
 
 // --- rooms ------------------------------------------------------------------------------------------------
 
+// Returns the digits of the larger of `unread` and the count of the user's mark.
+static struct str unread_count_of(const struct value *room) {
+    struct str unread = value_member_text(room, "unread"),
+               marked = value_member_text(value_member(room, "marked"), "count");
+    uint64_t unread_count = 0, marked_count = 0;
+    (void)text_parse_u64(unread, &unread_count);
+    (void)text_parse_u64(marked, &marked_count);
+    return marked_count > unread_count ? marked : unread;
+}
+
 // Appends a row such as "to 7b: 3 unread" or "with bob: 0 unread".
 static int add_room(struct buf *out, const struct value *room) {
     const char *field = value_member(room, "with") != NULL ? "with" : "to";
-    struct str unread = room_unread_count(room);
+    struct str unread = unread_count_of(room);
     return buf_printf(out, "%s ", field) || plain_append(out, value_member_text(room, field)) ||
            plain_append_after(out, ": ", unread) ||
            buf_append_text(out, str_equal_text(unread, UNREAD_MAX) ? "+ unread" : " unread");

@@ -72,7 +72,7 @@ static bool take_thread(const struct room_view *view, const struct thread_state 
     struct page *page = context;
     struct reply_counter replies = {.room = ROOM_UNUSED};
     page->failed = store_count_replies(page->store, view, state->thread, &replies, page->err) != 0;
-    if (page->failed || replies.count == 0) return !page->failed;
+    if (page->failed || (replies.count == 0 && state->mark.id == 0)) return !page->failed;
     json_begin_object(&page->json, NULL);
     write_fields(page, view, state, &replies);
     json_end_object(&page->json);

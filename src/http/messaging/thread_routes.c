@@ -107,9 +107,10 @@ static const struct route routes[] = {
     {METHOD_GET, "/v1/threads", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = list_steps, .limited = true,
      .room = ROOM_IN_QUERY, .query = "to with thread before", .operation = "listThreads", .tag = "activities",
      .summary = "List followed threads",
-     .about = "Returns up to 100 followed threads that have a readable reply, the most recently active "
-              "first. With a room and `thread`, it returns only that thread, followed or not. It needs the "
-              "feature `following`.",
+     .about =
+         "Returns up to 100 followed threads that have a readable reply or a mark, the most recently active "
+         "first. With a room and `thread`, it returns only that thread, followed or not. It needs the "
+         "feature `following`.",
      .gives = "200 Threads,404"},
     {METHOD_PUT, "/v1/threads", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
      .steps = update_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with thread",

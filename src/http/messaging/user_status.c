@@ -110,7 +110,7 @@ static bool delete_status(struct call *call) {
     return begin_change(call, &(struct user_status){0});
 }
 
-// A private server restricts only what applications rely on, and they never receive a status.
+// A private server restricts only what applications rely on, and a status is in no claim or LDAP entry.
 static enum step_result step_permit(struct call *call) {
     struct user_status status;
     (void)user_status_decode(call->edit->proposal.change.value, &status);

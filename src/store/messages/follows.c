@@ -39,7 +39,7 @@ static int scan_unread(struct store *store, enum statement which, const struct r
 // Checks the stored mark, and counts the replies from it on.
 static int count_marked(struct store *store, const struct room_user *user, const struct followed_room *room,
                         struct thread_state *state, struct err *err) {
-    uint64_t id = state->following ? state->mark.id : 0;
+    uint64_t id = state->mark.id;
     state->mark = (struct unread_mark){0};
     int found = id != 0 ? store_thread_root(store, &room->view, id, &(uint64_t){0}, err) : 0; // Access check.
     if (found != 1) return found;

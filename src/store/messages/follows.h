@@ -31,7 +31,7 @@ struct thread_state {
     // users do not count, nor do those from before the user joined the room.
     unsigned unread;
     uint64_t first_unread;   // 0 if there is none
-    struct unread_mark mark; // It counts only while the user follows.
+    struct unread_mark mark; // Unfollowing clears it.
 };
 // `view` is the account's view of the room, and `thread` is the ID of a root.
 int store_thread_state(struct store *store, const struct uuid *account, const struct room_view *view,

@@ -66,7 +66,8 @@
       "SELECT uuid FROM messages CROSS JOIN usage USING (author) WHERE room = ?1 AND id = ?2 AND kind = 1")  \
     X(FOLLOW_PUT, false,                                                                                     \
       "INSERT INTO follows VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, NULL) ON CONFLICT DO UPDATE "                 \
-      "SET following = ?4, read = max(read, ?5), last = max(last, ?6), serial = ?7")                         \
+      "SET following = ?4, read = max(read, ?5), last = max(last, ?6), serial = ?7, "                        \
+      "marked = iif(?4, marked, NULL)")                                                                      \
     X(FOLLOW_READ, false,                                                                                    \
       "UPDATE follows SET read = ?4, serial = ?5 " OF_THREAD "AND account = ?3 AND following AND read < ?4") \
     X(FOLLOWS_NOTE_REPLY, false,                                                                             \

@@ -42,7 +42,7 @@ struct changed_habit {
     struct room_ref room; // It is nil for a status.
     uint64_t id;          // the saved message, or the thread of a mark, or 0
 };
-// Lists what has changed since history_state.markers was *serial, without checking access. The list reaches back one minute.
+// Lists what has changed since history_state.markers was *serial, without checking access. The list reaches back at least a minute.
 // Returns 1 if it has paused at the new *serial. A callback that returns -1 ends the list with that result.
 int store_habits_after(struct store *store, uint64_t *serial,
                        int (*each)(const struct changed_habit *habit, void *context, struct err *err),

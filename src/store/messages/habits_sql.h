@@ -27,7 +27,9 @@
     "  room BLOB NOT NULL,"                                                                                  \
     "  direct INTEGER NOT NULL,"                                                                             \
     "  id INTEGER NOT NULL"                                                                                  \
-    ") STRICT;"
+    ") STRICT;"                                                                                              \
+    "CREATE INDEX habit_changes_account ON habit_changes (account);"                                         \
+    "CREATE INDEX habit_changes_room ON habit_changes (room);"
 
 #define HABITS_DIGEST_QUERIES                                                                                \
     "SELECT * FROM saved ORDER BY account, message", "SELECT * FROM statuses ORDER BY account",              \
@@ -69,4 +71,4 @@
       "DELETE FROM habit_changes WHERE serial < "                                                            \
       "(SELECT serial FROM habit_changes WHERE at_ms BETWEEN ?1 - 60000 AND ?1 + 60000 ORDER BY serial "     \
       "LIMIT 1)")                                                                                            \
-    X(HABIT_CHANGES_OF_ACCOUNT_DELETE, false, "DELETE FROM habit_changes WHERE account = ?1")
+    X(HABIT_CHANGES_OF_ACCOUNT_DELETE, false, "DELETE FROM habit_changes WHERE account = ?1 OR room = ?1")

@@ -20,7 +20,7 @@ const NO_RESULTS = t(
   "No messages match. Try fewer or shorter words, or from:name for the messages of one user. Search covers only your own rooms and direct messages.",
 );
 const NO_MENTIONS = t("Messages that mention or quote you appear here.");
-const NO_SAVED = t("Messages that you save for later appear here. Only you can see this list.");
+const NO_SAVED = t("Messages that you save for later appear here. The list is private, but admins can export it.");
 const NO_AUTHOR = t("No user has the name after “from:”. Check its spelling.");
 const SEVERAL_AUTHORS = t("Several users have this name. Choose one, or type more of the name.");
 const SEVERAL_ROOMS = t("Several conversations have this name. Choose one, or type more of the name.");

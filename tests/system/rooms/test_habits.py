@@ -102,6 +102,12 @@ def test_a_mark_in_a_thread_follows_it(forum):
     forum.mark("cem", None, thread=root)
     assert not forum.state("cem", root)["following"]
     forum.mark("cem", first, thread=root)
+    for following in False, True:
+        forum.update("cem", root, following=following)
+    assert "marked" not in forum.state("cem", root)
+    forum.mark("cem", other, thread=other)
+    assert [one["marked"]["id"] for one in forum.get("cem", "/v1/threads")["threads"] if one["reply"] is None] == [other]
+    forum.mark("cem", first, thread=root)
     forum.delete("bob", first)
     assert "marked" not in forum.state("cem", root)
 

@@ -47,18 +47,18 @@ def test_a_pause_withholds_pushes_and_their_retries_for_good(site, service):
     set_status(site, paused, PAUSE)
     set_status(site, away, {"text": "Away", "paused_until": "2020-01-01T00:00:00Z"})
     message = say(site, "@all one")
+    settle(site.server, message)
     site.act(marker, "PUT", "/v1/read?to=@general", {"id": message})
     site.act(marker, "PUT", "/v1/read?to=@general", {"unread": message})
-    settle(site.server, message)
     set_status(site, retried, PAUSE)
     await_zero(site, "herald_push_pending")
-    assert [len(phone.requests()) for phone in (phones[0], *phones[2:])] == [0, 1, 0]
+    assert [len(phone.requests()) for phone in (phones[0], *phones[2:])] == [0, 1, 1]
     assert site.act(paused, "GET", "/v1/read?to=@general")["rooms"][0]["unread"] == 1
     service.statuses.clear()
     for user in paused, retried:
         set_status(site, user, {})
     settle(site.server, say(site, "@all two"))
-    assert [phone.texts() for phone in phones] == [["@all two"], ["@all two"], ["@all one", "@all two"], ["@all two"]]
+    assert [phone.texts() for phone in phones] == [["@all two"]] * 2 + [["@all one", "@all two"]] * 2
 
 
 def test_the_email_about_a_missed_message_follows_after_the_pause(site):

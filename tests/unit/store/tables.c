@@ -120,7 +120,7 @@ static const struct account_table {
      .remains = "A login stays reserved, so that no other user gets its rights in an application.",
      .not_exported = "The export has the earlier logins from the change log, until that is trimmed."},
     {"found", DELETES, NOTHING, .not_exported = "It is the search index of the login and the name."},
-    {"habit_changes", DELETES, NOTHING, .not_exported = "It only names what has changed in the last minute."},
+    {"habit_changes", DELETES, NOTHING, .not_exported = "It only names the latest changes."},
     {"last_active", DELETES, NOTHING},
     {"logouts", UPDATES, NOTHING, .remains = "The UUID stays until the application has got the logout."},
     {"membership", DELETES, NOTHING},
