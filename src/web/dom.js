@@ -176,7 +176,8 @@ async function count(place, seconds) {
 
 /**
  * Creates a form that passes its values to `send`, prevents double submission, and shows an error beside the field
- * that caused it. `send` reports several errors as an AggregateError. A rate-limited request is retried automatically after a countdown.
+ * that caused it, until that field is edited. `send` reports several errors as an AggregateError. A rate-limited request is
+ * retried automatically after a countdown.
  * @param {(Field | HTMLElement)[]} fields An element is inserted as it is, and the caller reads its controls.
  * @param {string} button
  * @param {(values: Record<string, any>) => Promise<unknown>} send @param {Content} more Shown after the submit button.
@@ -187,6 +188,17 @@ export function form(fields, button, send, ...more) {
   const wrong = make("p", { className: "wrong", role: "alert", id: `wrong-${Math.random()}` });
   const whole = make("form", "form", ...labels, wrong, inRow(submit, ...more));
 
+  /** @param {Element} control */
+  const clearError = (control) => {
+    document.getElementById(control.getAttribute("aria-describedby") ?? "")?.replaceChildren();
+    control.removeAttribute("aria-invalid");
+    control.removeAttribute("aria-describedby");
+  };
+  // The controls of a fieldset answer one question, so each of them can correct its error.
+  whole.addEventListener("input", ({ target }) => {
+    for (const control of whole.querySelectorAll("[aria-invalid]"))
+      if ((control.closest("fieldset") ?? control).contains(/** @type {Node} */ (target))) clearError(control);
+  });
   /** @param {unknown} why @param {HTMLElement} place */
   const tell = (why, place) => {
     const field = why instanceof Refused ? why.field : "";
@@ -217,7 +229,7 @@ export function form(fields, button, send, ...more) {
     const values = Object.fromEntries(inputs.map((one) => [one.name, one.type === "checkbox" ? one.checked : one.value]));
     // Phone keyboards append a space to a completed word, and logins never contain spaces.
     if (typeof values.login === "string") values.login = values.login.trim();
-    for (const control of whole.querySelectorAll("[aria-invalid]")) control.removeAttribute("aria-invalid");
+    whole.querySelectorAll("[aria-invalid]").forEach(clearError);
     wrong.textContent = "";
     for (const place of further) place.remove();
     submit.disabled = true;

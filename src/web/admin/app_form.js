@@ -25,6 +25,8 @@ const FOR_USERS = [...OPENID, "forward", "directory"];
 const SITE = "https://app.example.org";
 const GROUPS_FROM_RULES = "Groups only from rules";
 const AS_URL = { inputMode: "url" };
+// In "localhost:8000/app/", the host has the form of an application's own scheme. The API must keep accepting such a URI.
+const HOST_AND_PORT = /^[a-z][a-z\d.-]*:\d+([/?#]|$)/i;
 
 /** @type {[keyof App, string, string, AppType[]][]} The field, label and hint of each flag, and the types that offer it. */
 const FLAGS = [
@@ -86,6 +88,7 @@ const isRequired = (field, type, app) =>
 // Returns the common mistakes in a URI, in the form's terms. The server checks the rest.
 /** @param {string} uri @param {boolean} allowsHttp */
 function uriMistake(uri, allowsHttp, example = "https://app.example.org/callback") {
+  if (HOST_AND_PORT.test(uri)) return `“${uri}” has no scheme. Start it with https://, or with http:// for localhost.`;
   if (!/^[a-z][a-z\d+.-]*:./i.test(uri)) return `“${uri}” is not a complete URI. Write it like ${example}.`;
   if (allowsHttp || !/^http:/i.test(uri) || /^http:\/\/(localhost|127\.0\.0\.1|\[::1\])([:/?#]|$)/i.test(uri)) return "";
   return `“${uri}” would expose sign-ins on the network. Use https, or allow plain HTTP under “Advanced”.`;
@@ -95,10 +98,15 @@ function uriMistake(uri, allowsHttp, example = "https://app.example.org/callback
 /**
  * @param {Record<string, any>} fields @param {(field: string) => boolean} requires
  * @param {Record<string, string | false>} ofClaims The mistakes in the claim rules.
+ * @param {string[]} stored The application's current URIs. A missing scheme among them must not block other edits.
  */
-function check(fields, requires, ofClaims) {
+function check(fields, requires, ofClaims, stored) {
   const lacks = (/** @type {string} */ field) => requires(field) && !isSet(fields[field]),
-    uris = (/** @type {string[]} */ list = []) => list.map((uri) => uriMistake(uri, fields.allow_http)).find(Boolean);
+    uris = (/** @type {string[]} */ list = []) =>
+      list
+        .filter((uri) => !(stored.includes(uri) && HOST_AND_PORT.test(uri)))
+        .map((uri) => uriMistake(uri, fields.allow_http))
+        .find(Boolean);
   const mistakes = Object.entries({
     name:
       "name" in fields &&
@@ -304,7 +312,8 @@ export function appForm(about, groups, app, send, ...more) {
     app ? "Save" : "Add application",
     (values) => {
       const fields = { ...read(), ...(!app && { name: values.name.trim(), ...IMPLIED[type] }) };
-      check(fields, (field) => isRequired(field, type, app), claims.whole.hidden ? {} : claims.mistakes());
+      const stored = [...(saved.redirect_uris ?? []), ...(saved.after_logout_uris ?? [])];
+      check(fields, (field) => isRequired(field, type, app), claims.whole.hidden ? {} : claims.mistakes(), stored);
       // During a rolling upgrade, an older node refuses the fields that it does not know, even if they are empty.
       const used = Object.fromEntries(Object.entries(fields).filter(([, value]) => isSet(value)));
       return send(app ? fields : used).catch(rethrowAsSentence);

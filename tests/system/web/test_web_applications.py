@@ -10,6 +10,7 @@ from herald_harness.linux_host import NEW_SECRET, disconnect_command
 from herald_harness.openid import Provider
 from herald_harness.server import reserve_port
 
+ERRORS = "Array.from(document.querySelectorAll('dialog .wrong:not(:empty)'), (one) => one.textContent)"
 SAVE = "aside form > .row > .main"
 VALUES = """Object.fromEntries(Array.from(document.querySelectorAll(`${a[0]} dt`),
     (one) => [one.textContent, one.nextElementSibling.firstChild.textContent]))"""
@@ -125,11 +126,9 @@ def test_an_application_is_added_edited_given_a_new_secret_and_deleted(window, s
 
 @pytest.mark.long
 def test_the_form_reports_all_mistakes_at_once_and_keeps_its_buttons_in_view(window, server):
-    errors = "Array.from(document.querySelectorAll('dialog .wrong:not(:empty)'), (one) => one.textContent)"
-
     def refused(*starts):
         submit(window)
-        window.wait(f"{errors}.length === a.length && {errors}.every((text, i) => text.startsWith(a[i]))", *starts)
+        window.wait(f"{ERRORS}.length === a.length && {ERRORS}.every((text, i) => text.startsWith(a[i]))", *starts)
 
     window.look(360, 640)
     begin_adding(window, "School Wiki")
@@ -151,6 +150,43 @@ def test_the_form_reports_all_mistakes_at_once_and_keeps_its_buttons_in_view(win
     submit(window)
     take_secret(window)
     assert ask(server, "GET", f"/v1/apps/{name}")["redirect_uris"] == ["http://localhost:8080/cb"]
+
+
+@pytest.mark.long
+def test_a_host_and_port_without_a_scheme_is_refused_unless_it_is_stored(window, server):
+    begin_adding(window, new_name("spa"))
+    tick(window, "Browser or mobile app")
+    tick(window, "Everyone with an account")
+    for uri in "localhost:8000/app/", "app.example.org:8443":
+        retype(window, "dialog [name=redirect_uris]", uri)
+        submit(window)
+        window.reads(f"“{uri}” has no scheme.")
+    check_screen(window, "app-no-scheme")
+
+    name, uris = register(server, redirect_uris=["localhost:8000/app/"]), ["localhost:8000/app/", "app.example:2fa/done"]
+    show(window, f"apps?open={name}")
+    retype(window, "aside [name=redirect_uris]", "\n".join(uris))
+    save(window)
+    assert sorted(ask(server, "GET", f"/v1/apps/{name}")["redirect_uris"]) == sorted(uris)
+
+
+@pytest.mark.long
+def test_editing_a_field_clears_only_its_own_error(window):
+    def remaining():
+        return [text.split()[0] for text in window.run(f"return {ERRORS}")], window.run(
+            "return Array.from(document.querySelectorAll('dialog [aria-invalid], dialog [aria-describedby]'), (one) => one.name)")
+
+    begin_adding(window, "School Wiki")
+    submit(window)
+    window.wait(f"{ERRORS}.length === 3")
+    window.type("dialog [name=redirect_uris]", "h")
+    assert remaining() == (["The", "Choose"], ["name", "admission"])
+    tick(window, "Everyone with an account")
+    assert remaining() == (["The"], ["name"])
+    window.type("dialog [name=name]", "s")
+    assert remaining() == ([], [])
+    submit(window)
+    window.wait(f"{ERRORS}.length === 2")
 
 
 @pytest.mark.long
