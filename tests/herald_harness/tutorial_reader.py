@@ -106,6 +106,7 @@ class Reader:
         self.enter(admin, "Rooms", from_page("7b"))
         self.choose(admin, "Add application")
         admin.reads("Discovery URL")
+        admin.reads(re.findall(r"Now that an application exists", PAGE)[0])
 
         read_until(self.checkout.terminal(self.blocks.pop(0)), "Serving HTTP")
         bob.go(address)

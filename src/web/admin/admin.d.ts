@@ -104,6 +104,7 @@ interface SignupLink {
   groups: { uuid: string; name: string }[];
   uses: number;
   used: number;
+  approve: boolean | null;
   needs_approval: boolean;
   created_at: string;
   expires_at: string;

@@ -10,10 +10,34 @@ import { address, byName, list, search } from "../list.js";
 import { columns, Edits, Entry, panel } from "../panel.js";
 import { allGroups } from "./users.js";
 
+// Returns a note if the site's only application has made an active sign-up link need approval, or else an empty string.
+/** @param {SessionClient} herald */
+async function approvalNote(herald) {
+  if (!(await herald.supports("signups")) || (await herald.request("GET", "/v1/apps")).apps.length !== 1) return "";
+  for (let after = ""; ;) {
+    /** @type {{signups: SignupLink[], next: string | null}} */
+    const { signups, next } = await herald.request("GET", `/v1/signups?limit=1000${after}`);
+    if (signups.some(({ state, approve }) => state === "active" && approve === null)) break;
+    if (!next) return "";
+    after = `&after=${encodeURIComponent(next)}`;
+  }
+  return make(
+    "p",
+    "note small",
+    "Now that an application exists, an admin must approve each new user of your sign-up link. A self-chosen username could claim somebody else’s account in the application. ",
+    make("a", { href: "#signups" }, "Go to Sign-up links"),
+  );
+}
+
 /** @param {AppPage} page @param {string} id The name of the application. @param {{close: () => void, changed: () => void}} on */
 async function application({ herald, about }, id, on) {
   const entry = new Entry(herald, `/v1/apps/${encodeURIComponent(id)}`);
-  const [groups, hasFilters] = await Promise.all([allGroups(herald), herald.supports("account_history"), entry.read()]);
+  const [groups, hasFilters, approval] = await Promise.all([
+    allGroups(herald),
+    herald.supports("account_history"),
+    approvalNote(herald),
+    entry.read(),
+  ]);
   const app = () => /** @type {App} */ (entry.now);
   const values = appValues(herald, entry.path);
 
@@ -66,6 +90,7 @@ async function application({ herald, about }, id, on) {
   values.draw(app());
   const whole = panel(on.close, name(id), make("span", "mark", TYPES[typeOf(app())][0]));
   whole.append(
+    approval,
     hasFilters ? make("p", {}, make("a", { href: address("people", { app: id }) }, "Show who can open it")) : "",
     values.whole,
     make("section", {}, make("h3", {}, "Settings"), settings.whole),

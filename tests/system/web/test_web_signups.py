@@ -6,7 +6,7 @@ import sqlite3
 from contextlib import closing
 
 import pytest
-from herald_harness import eventually, new_name
+from herald_harness import control, eventually, new_name
 from herald_harness.admin_page import ADMIN, ask, check_screen, look, show, sign_in, signs_in, tick, user, with_admin
 from herald_harness.browser import Driver
 from herald_harness.chat_page import HOLD_TIMERS
@@ -133,6 +133,31 @@ def test_thirty_users_behind_one_address_join_on_phones_and_the_next_is_told_why
     window.reads(USED_UP)
     assert window.run("return document.querySelector('input')") is None
     check_screen(window, "signup-used-up")
+
+
+@pytest.mark.long
+def test_the_first_application_says_that_an_active_link_now_needs_approval(server, window):
+    def has_note():
+        show(window, "apps?open=wiki")
+        window.reads("Discovery URL")
+        return "an admin must approve each new user" in window.text()
+
+    def add_application(name):
+        body = {"name": name, "redirect_uris": ["https://wiki.example/"], "everyone": True}
+        assert control(server, command="app_add", body=body)["ok"]
+
+    sign_up(server, new_link(server), "ann")  # This link is used up.
+    new_link(server, approve=False)
+    add_application("wiki")
+    as_admin(window, server, "apps")
+    assert not has_note()
+    new_link(server)
+    assert has_note()
+    check_screen(window, "signup-first-application")
+    window.press("Go to Sign-up links")
+    window.reads("Needs approval")
+    add_application("files")
+    assert not has_note()
 
 
 @pytest.mark.long
