@@ -117,3 +117,21 @@ def tick(window, label):
         return true;
     })""", label)
     window.keys("Space")
+
+
+def unfold(window, title):
+    """Opens the folded part of a panel by keyboard, unless it is open."""
+    summary = "Array.from(document.querySelectorAll('aside summary')).find((one) => one.textContent === a[0])"
+    if window.wait(f"{summary}.parentElement.open ? 'open' : ({summary}.focus(), 'closed')", title) == "closed":
+        window.keys("Enter")
+    window.wait(f"{summary}.parentElement.open", title)
+
+
+def on_first_screen(window, selector):
+    """Returns whether something matches, and each match can be clicked without scrolling."""
+    return window.run("""scrollTo(0, 0);
+        const all = Array.from(document.querySelectorAll(arguments[0]));
+        return all.length > 0 && all.every((one) => {
+            const { x, y, width, height } = one.getBoundingClientRect();
+            return one.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+        })""", selector)

@@ -1,5 +1,5 @@
 // Shows and edits expiry dates. A date means the end of that day in UTC, so nothing here uses the browser's time zone.
-import { button, fill, form, make, toast } from "../dom.js";
+import { inRow, make } from "../dom.js";
 import { Refused } from "../herald.js";
 import { Edits } from "../panel.js";
 import { utcDay } from "./user_overview.js";
@@ -29,66 +29,53 @@ export function chosenExpiry(day) {
   return day || null;
 }
 
-/** @param {import("../panel.js").Entry} entry @param {() => void} saved */
-function expiryForm(entry, saved) {
-  const stored = entry.now.expires_at,
+/**
+ * Creates the part of a user's profile form that edits the expiry. Call `draw` after each change of the entry.
+ * `check` throws if a typed date is refused, and `store` also saves it. The date has its own Edits, because enabling a user
+ * saves it without the rest of the form.
+ * @param {import("../panel.js").Entry} entry
+ */
+export function expiryField(entry) {
+  const { label, hint, ...props } = EXPIRY_FIELD,
     day = () => entry.now.expires_at?.slice(0, 10) ?? "";
-  const store = async () => {
+  const input = make("input", props),
+    status = make("p", "grow");
+  const onclick = () => {
+    input.value = "";
+    input.dispatchEvent(new Event("input", { bubbles: true }));
+  };
+  const stored = inRow(status, make("button", { onclick }, "Clear date")),
+    whole = make("div", "form", make("label", {}, label, input, make("small", {}, hint)), stored);
+  const startEdits = () => {
+    input.value = day();
+    return new Edits(entry, {
+      names: { expires_at: "expiry date" },
+      read: () => ({ expires_at: input.value || null }),
+      show: () => (input.value = day()),
+    });
+  };
+  let edits = startEdits(),
+    shown = entry.now.expires_at;
+  const isEdited = () => edits.edited.length > 0;
+  const draw = () => {
+    const { admin, expires_at: time } = entry.now;
+    // An admin cannot expire, and a date in the hidden field would keep the form from being saved.
+    if (admin || (shown !== time && !isEdited())) edits = startEdits();
+    shown = time;
+    whole.hidden = !!admin;
+    stored.hidden = !time;
+    if (time)
+      status.textContent = hasExpired(time)
+        ? `Expired on ${expiryText(time)}. Enabling the user removes this date.`
+        : `Expires on ${expiryText(time)}.`;
+  };
+  const check = () => {
     if (input.validity.badInput) throw new Error("The expiry date is incomplete or invalid. Correct or remove it.");
-    if (edits.edited.length) chosenExpiry(input.value);
+    if (isEdited()) chosenExpiry(input.value);
+  };
+  const store = async () => {
+    check();
     await edits.save();
   };
-  const save = async () => {
-    await store();
-    saved();
-    toast(entry.now.disabled ? "Saved. The user is still disabled." : "Saved.");
-  };
-  const remove = async () => {
-    input.value = "";
-    fields.requestSubmit();
-  };
-  const fields = form([{ ...EXPIRY_FIELD, value: day() }], "Save date", save, button("Remove date", remove, { hidden: !stored }));
-  const input = /** @type {HTMLInputElement} */ (fields.querySelector("input"));
-  const edits = new Edits(entry, {
-    names: { expires_at: "expiry date" },
-    read: () => ({ expires_at: input.value || null }),
-    show: () => (input.value = day()),
-  });
-  fields.oninput = () => void fields.classList.toggle("unsaved", edits.edited.length > 0);
-  if (stored)
-    fields.prepend(
-      make(
-        "p",
-        {},
-        hasExpired(stored)
-          ? `Expired on ${expiryText(stored)}. Enabling the user removes this date.`
-          : `Expires on ${expiryText(stored)}.`,
-      ),
-    );
-  return { fields, store };
-}
-
-/**
- * Creates the part of a user's panel that edits the expiry. Call `draw` after each change of the entry.
- * `store` saves a typed date, and throws if that date is refused.
- * @param {import("../panel.js").Entry} entry @param {() => void} changed
- */
-export function expirySection(entry, changed) {
-  const whole = make("div", { tabIndex: -1 });
-  const saved = () => {
-    changed();
-    whole.focus(); // The form that had the focus may have been replaced.
-  };
-  let shown = entry.now.expires_at,
-    current = expiryForm(entry, saved);
-  const draw = () => {
-    whole.hidden = !!entry.now.admin;
-    if (shown !== entry.now.expires_at) {
-      current = expiryForm(entry, saved);
-      fill(whole, current.fields);
-    }
-    shown = entry.now.expires_at;
-  };
-  fill(whole, current.fields);
-  return { whole, draw, store: () => current.store() };
+  return { whole, draw, isEdited, check, store };
 }

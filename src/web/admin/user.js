@@ -1,4 +1,4 @@
-// The detail panel of a user: overview, profile, permissions, groups and sessions.
+// The detail panel of a user: permissions, groups, overview, profile and sessions.
 import { keyRemovalFields } from "../account/account_section.js";
 import { sshKeyList } from "../account/credential_list.js";
 import { signedIn } from "../account/session_list.js";
@@ -7,7 +7,8 @@ import { avatarEditor } from "../image_editor.js";
 import { date } from "../list.js";
 import { confirmAction, Edits, Entry, lockDialog, panel } from "../panel.js";
 import { confirmErasure } from "./erasure.js";
-import { expirySection } from "./expiry.js";
+import { expiryField } from "./expiry.js";
+import { fold } from "./fold.js";
 import { accessSummary, DISABLE_WARNING, loadAccess } from "./remaining_access.js";
 import { confirmRemoval } from "./room_options.js";
 import { unixSection } from "./unix.js";
@@ -226,7 +227,7 @@ export async function person({ herald, about }, uuid, groups, on) {
   const whole = panel(on.close);
   whole.addEventListener("refresh", overview.load);
   const record = () => /** @type {Person} */ (entry.now);
-  const expiry = expirySection(entry, () => changed());
+  const expiry = expiryField(entry);
   const draw = () => {
     whole.querySelector("h2")?.replaceChildren(avatarOf(record()), called(entry.now.login));
     expiry.draw();
@@ -240,6 +241,7 @@ export async function person({ herald, about }, uuid, groups, on) {
     admin.input.checked = !!entry.now.admin;
     disabled.input.checked = !!entry.now.disabled;
     draw();
+    fields.dispatchEvent(new Event("input")); // The expiry date may have been saved or reset, which affects the Save button.
     refresh();
   };
 
@@ -310,15 +312,21 @@ export async function person({ herald, about }, uuid, groups, on) {
   ].map((field) => ({ ...field, value: entry.now[field.name] || "" }));
   // "Verified" is preselected for an address that the admin enters, but not for one that the user has entered.
   const preselected = () => !entry.now.email || !!entry.now.email_verified;
-  const fields = form([...texts, { ...VERIFIED, checked: preselected() }], "Save", async () => {
+  const fields = form([...texts, { ...VERIFIED, checked: preselected() }, expiry.whole], "Save", async () => {
+    const hasNewDate = expiry.isEdited();
+    expiry.check();
     await edits.save();
     // Reload after renaming the current user, because the old username appears throughout the UI.
     if (self && entry.now.login !== herald.me?.login) location.reload();
-    changed();
-    toast("Saved.");
+    await expiry.store().finally(changed);
+    toast(hasNewDate && entry.now.disabled ? "Saved. The user is still disabled." : "Saved.");
   });
   const input = (/** @type {string} */ field) => /** @type {HTMLInputElement} */ (fields.elements.namedItem(field));
   const [email, verified] = [input("email"), input("verified")];
+  const nameParts = fold("First and last name", ...NAME_PARTS.map((field) => input(field.name).parentElement));
+  input("name").parentElement?.after(nameParts);
+  // A new full name clears the first and last name, which must not happen unseen.
+  input("name").oninput = () => void (nameParts.open ||= !!(entry.now.first_name || entry.now.last_name));
   const edits = new Edits(entry, {
     names: FIELDS,
     linked: ["email", "email_verified"],
@@ -333,7 +341,7 @@ export async function person({ herald, about }, uuid, groups, on) {
   });
   when(fields, () => {
     /** @type {HTMLElement} */ (verified.parentElement).hidden = !email.value;
-    return whole.classList.toggle("unsaved", edits.edited.length > 0);
+    return whole.classList.toggle("unsaved", edits.edited.length > 0 || expiry.isEdited());
   });
 
   const change = (/** @type {Record<string, any>} */ patch) => entry.change(patch).then(changed);
@@ -420,31 +428,24 @@ export async function person({ herald, about }, uuid, groups, on) {
 
   draw();
   whole.append(
-    overview.facts,
     inRow(make("button", { onclick: reset }, "Reset password…")),
-    overview.history,
-    make("section", {}, make("h3", {}, "Profile"), fields),
-    picture ? make("div", {}, make("h3", {}, "Avatar"), picture) : "",
-    make(
-      "fieldset",
-      {},
-      make("legend", {}, "Permissions"),
-      admin.whole,
-      disabled.whole,
-      make("p", "soft small", "To make this user a moderator, open the room in ", make("a", { href: "#groups" }, "Groups"), "."),
-    ),
-    expiry.whole,
+    make("fieldset", {}, make("legend", {}, "Permissions"), admin.whole, disabled.whole),
     make(
       "fieldset",
       {},
       make("legend", {}, "Groups"),
       make("div", "ticks", ...ticks),
       ticks.length ? "" : make("a", { href: "#groups" }, "Create the first group"),
+      make("p", "soft small", "To make this user a moderator, open the room in ", make("a", { href: "#groups" }, "Groups"), "."),
     ),
+    overview.facts,
+    overview.history,
+    make("section", {}, make("h3", {}, "Profile"), fields),
+    picture ? make("div", {}, make("h3", {}, "Avatar"), picture) : "",
     unix?.whole ?? "",
     credentials.factors,
     credentials.keys,
-    make("div", {}, make("h3", {}, "Sessions"), places, end),
+    fold("Sessions", places, inRow(end)),
     inRow(
       make(
         "p",

@@ -1,8 +1,9 @@
-// The top of a user's panel: how the user signs in, what the user can open, and what has happened to the account.
+// The overview in a user's panel: how the user signs in, what the user can open, and what has happened to the account.
 import { accountHistory } from "../account/account_history.js";
 import { fill, loadFailure, make, name } from "../dom.js";
 import { locale } from "../language.js";
 import { byName } from "../list.js";
+import { fold } from "./fold.js";
 import { accessSummary, loadAccess } from "./remaining_access.js";
 import { recordsActivity } from "./user_query.js";
 
@@ -68,12 +69,12 @@ export async function userOverview(herald, uuid) {
     const wasListed = facts.querySelector(".remaining-access");
     fill(facts, content);
     if (wasListed) return;
-    // The checkbox "Disabled" is far below a new list. If it kept the focus, Space would enable the user unnoticed.
+    // Scrolling to a new list hides the checkbox "Disabled". If it kept the focus, Space would enable the user unnoticed.
     const list = /** @type {HTMLElement | null} */ (facts.querySelector(".remaining-access"));
     list?.focus();
     list?.scrollIntoView();
   };
   await load();
   const note = make("p", "soft small", "Failed sign-ins, LDAP and other logins of programs are only in the server’s log.");
-  return { facts, history: history ? make("section", {}, make("h3", {}, "History"), history.whole, note) : "", load };
+  return { facts, history: history ? fold("History", history.whole, note) : "", load };
 }

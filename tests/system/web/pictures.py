@@ -123,7 +123,7 @@ def test_the_pictures_of_the_page(start, tmp_path):
         window = sign_in("harbour", width=1280, height=850)
         window.press("Users")
         window.click("tbody tr:nth-child(3) a")
-        window.find("aside .form")
+        window.find("aside form")
         save(window, "people")
 
 

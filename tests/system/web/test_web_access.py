@@ -6,7 +6,7 @@ from datetime import date
 
 import pytest
 from herald_harness import binary, eventually
-from herald_harness.admin_page import ADMIN, check_screen, load, sign_in, tick, with_admin
+from herald_harness.admin_page import ADMIN, check_screen, load, sign_in, tick, unfold, with_admin
 from herald_harness.browser import Driver
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import upgrade
@@ -96,7 +96,7 @@ def last_active(site, user):
     return site.manage("GET", f"/v1/identities/{user.uuid}?activity=true")["last_active"]
 
 
-def test_each_of_four_questions_takes_at_most_three_actions(window, school):
+def test_each_filter_takes_three_actions_and_a_users_history_four(window, school):
     def begin():
         window.press("Chat")
         window.find(".composer textarea")
@@ -115,9 +115,10 @@ def test_each_of_four_questions_takes_at_most_three_actions(window, school):
     window.paste("marsh")
     lists(window, ["bob"], "1 user matches")
     window.click("tbody a")
+    window.click("aside summary")
     says(window, ".account-history", "App password added · Unknown phone")
     says(window, ".account-history", "Signed in with the password")
-    assert window.run("return actions") == 3
+    assert window.run("return actions") == 4
     assert window.run("return document.querySelector('.account-history').getBoundingClientRect().bottom < innerHeight")
 
 
@@ -163,6 +164,7 @@ def test_markup_stays_text_in_the_list_and_in_both_histories(window, start):
     enter(window, site.issuer, f"people?app=wiki&open={user.uuid}", chief)
     tick(window, group)
     lists(window, [login, chief], "2 users match")
+    unfold(window, "History")
     says(window, ".user-list", group)
     says(window, ".user-facts", f"Groups {group} Applications {title}")
     says(window, "[data-filter=app]", title)
@@ -284,6 +286,7 @@ def test_a_users_page_is_current_after_each_action_of_the_admin(window, start):
 
     enter(window, site.issuer, f"people?begins=ann&open={site.ann.uuid}")
     says(window, ".user-facts", "Second factors Authenticator app Groups None Applications hosts (needs a Unix account)")
+    unfold(window, "History")
     press("Add Unix account…", "Add Unix account")
     says(window, ".user-facts", "Applications hosts Unix account ann")
     tick(window, "choir")
@@ -331,6 +334,7 @@ def test_the_screens_work_by_keyboard_and_pass_axe(window, school):
     window.keys("Escape", *["Shift+Tab"] * 7, "Enter")
     lists(window, ["ann", "bob", "mara", *PUPILS], "250 users")
     window.keys("/", "Down", "Down", "Enter")
+    unfold(window, "History")
     says(window, ".account-history", "Unknown phone")
     check_screen(window, "access-user")
     for _ in range(2):

@@ -6,7 +6,7 @@ import sqlite3
 
 import pytest
 from herald_harness import Http, admin, eventually, new_name
-from herald_harness.admin_page import ADMIN, ask, fits, load, look, show, signed_in, user, with_admin
+from herald_harness.admin_page import ADMIN, ask, fits, load, look, show, signed_in, unfold, user, with_admin
 from herald_harness.browser import Driver
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.server import reserve_port, version
@@ -329,12 +329,15 @@ def test_first_and_last_names_are_previewed_imported_and_edited(window, roll, tm
     window.reads("1 user imported")
     show(window, f"people?open={user(roll, login)['uuid']}")
     window.wait("document.querySelector('aside [name=last_name]')?.value === 'van der Veen'")
+    unfold(window, "First and last name")
     look(window, "user-names")
     window.type("aside [name=first_name]", " Lee")
     window.press("Save")
     window.reads("Saved.")
     assert (user(roll, login)["first_name"], user(roll, login)["last_name"]) == ("Nora Lee", "van der Veen")
+    window.reload()
     window.type("aside [name=name]", "een")
+    window.reads("Changing only the full name clears both.")
     window.press("Save")
     window.wait("document.querySelector('aside [name=last_name]').value === ''")
     assert not {"first_name", "last_name"} & user(roll, login).keys()

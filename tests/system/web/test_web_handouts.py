@@ -7,7 +7,8 @@ import re
 
 import pytest
 from herald_harness import control, eventually, new_name
-from herald_harness.admin_page import ask, check_screen, fits, load, look, show, signed_in, signs_in, tick, user, with_admin
+from herald_harness.admin_page import (ask, check_screen, fits, load, look, show, signed_in, signs_in, tick, unfold, user,
+                                       with_admin)
 from herald_harness.browser import Driver
 
 SLIPS = """Array.from(document.querySelectorAll('.slip'),
@@ -98,6 +99,7 @@ def test_revoking_all_sessions_asks_first(window, server):
     uuid = ask(server, "POST", "/v1/identities", {"login": login, "password": "chalk and board"})["uuid"]
     assert signs_in(server, login, "chalk and board")
     show(window, f"people?open={uuid}")
+    unfold(window, "Sessions")
     window.press("Revoke all…")
     window.reads("Revoke all sessions?")
     window.keys("Enter")  # Cancel has the focus.

@@ -2,7 +2,7 @@
 
 import pytest
 from herald_harness import eventually
-from herald_harness.admin_page import ADMIN, ask, check_screen, look, show, sign_in, signed_in, tick, user, with_admin
+from herald_harness.admin_page import ADMIN, ask, check_screen, look, show, sign_in, signed_in, tick, unfold, user, with_admin
 from herald_harness.browser import Driver
 from herald_harness.command import herald_run
 from herald_harness.openid import Provider
@@ -129,8 +129,6 @@ def test_only_a_complete_future_date_replaces_a_stored_time(site, window):
     stored = "2097-03-04T00:30:00.000Z"
     show(window, f"people?open={site.add_user('eva', expires_at=stored).uuid}")
     window.reads("Expires on Mar 4, 2097, 00:30 UTC.")
-    window.press("Save date")
-    window.reads("Saved.")
     window.type("aside [name=name]", "Eva Lind\n")
     window.wait("document.querySelector('.user-list').innerText.includes('Eva Lind')")
     window.run("const field = document.querySelector(arguments[0]); field.focus();"
@@ -142,11 +140,41 @@ def test_only_a_complete_future_date_replaces_a_stored_time(site, window):
     assert expiry_of(site, "eva") == stored
     window.reload()
     window.type(DATE, "08012098")
-    window.press("Save date")
+    window.press("Save")
     window.reads("Expires on Aug 1, 2098.")
     check_screen(window, "expiry-panel")
-    window.press("Remove date")
+    window.press("Clear date")
+    window.press("Save")
     eventually(lambda: expiry_of(site, "eva") is None, "the removal of the date")
+
+
+@pytest.mark.long
+def test_one_save_stores_the_name_and_the_date_and_a_past_date_stores_neither(site, window):
+    show(window, f"people?open={site.add_user('ines').uuid}")
+    window.type("aside [name=name]", "Ines Roth")
+    assert window.run("return document.querySelectorAll('aside form .main').length") == 1
+    window.type(DATE, "08012020")
+    window.press("Save")
+    window.find(f"{DATE}[aria-invalid]:focus")
+    assert not user(site.server, "ines").get("name")
+    window.type("aside [name=name]", "e")
+    window.type(DATE, "08012098")
+    window.press("Save")
+    window.reads("Expires on Aug 1, 2098.")
+    assert (user(site.server, "ines")["name"], expiry_of(site, "ines")) == ("Ines Rothe", "2098-08-01T23:59:59.000Z")
+
+
+@pytest.mark.long
+def test_a_date_that_was_typed_before_a_promotion_does_not_block_the_profile(site, window):
+    show(window, f"people?open={site.add_user('pia').uuid}")
+    window.type(DATE, "08012098")
+    tick(window, "Admin")
+    window.press("Make admin")
+    window.reads("is now an admin")
+    assert not window.run("return document.querySelector('.unsaved')")
+    window.type("aside [name=name]", "Pia Lund\n")
+    window.reads("Saved.")
+    assert (user(site.server, "pia")["name"], expiry_of(site, "pia")) == ("Pia Lund", None)
 
 
 @pytest.mark.long
@@ -228,7 +256,7 @@ def test_a_typed_date_outlasts_a_search(site, window):
     window.type(DATE, "08012098")
     window.type(".admin [type=search]", "zz")
     window.reads("No users matching “zz”")
-    window.press("Save date")
+    window.press("Save")
     window.reads("Expires on Aug 1, 2098.")
     assert not window.run("return document.querySelector('.unsaved')")
 
@@ -316,6 +344,7 @@ def test_the_erasure_does_not_mistake_an_outage_for_an_older_node(site, window):
 @pytest.mark.long
 def test_a_user_without_sessions_can_be_signed_out_of_applications(site, window):
     show(window, f"people?open={ask(site.server, 'POST', '/v1/identities', {'login': 'idle'})['uuid']}")
+    unfold(window, "Sessions")
     window.reads("No active sessions")
     window.press("Revoke all…")
     window.press("Revoke sessions")
@@ -332,6 +361,7 @@ def test_the_history_shows_expiry_events_in_the_language_of_the_user(site, windo
     eventually(lambda: user(site.server, "greta").get("disabled"), "the expiry")
     ask(site.server, "PATCH", f"/v1/identities/{uuid}", {"disabled": False})
     show(window, f"people?open={uuid}")
+    unfold(window, "History")
     for text in "Account expired", "Expiry date removed", "Expiry date set · Jan 31, 2020\n":
         window.reads(text)
     ask(site.server, "PATCH", f"/v1/identities/{uuid}", {"expires_at": "2097-03-04T00:30:00Z"})

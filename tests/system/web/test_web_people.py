@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from herald_harness import Http, admin, control, eventually
-from herald_harness.admin_page import act_on_member, member_is
+from herald_harness.admin_page import act_on_member, check_screen, member_is, on_first_screen, unfold
 from herald_harness.browser import KEYS, Driver
 
 ADMIN = ("mara", "harbour")
@@ -177,7 +177,7 @@ def test_a_person_is_changed_by_the_keyboard_alone(window, roll):
     lists(window, "bea")
     window.keys("Down", "Enter")
     window.wait("document.activeElement.matches('aside h2')")
-    window.keys(*["Tab"] * 5, "Control+a", "Bea Lund", "Enter")  # past Close, Reset password, the history and the login
+    window.keys(*["Tab"] * 10, "Control+a", "Bea Lund", "Enter")  # The tenth control is the full name.
     window.reads("Saved.")
     assert roll.ask("GET", "/v1/identities?login=bea")["name"] == "Bea Lund"
     window.keys("Escape")
@@ -187,6 +187,25 @@ def test_a_person_is_changed_by_the_keyboard_alone(window, roll):
     window.wait("!row.isConnected && document.activeElement.matches('tbody a')")  # also when the list is drawn anew
     window.keys("/", "tom")
     lists(window, "tom")
+
+
+@pytest.mark.long
+def test_a_users_page_starts_with_permissions_and_groups_and_folds_what_is_rarely_needed(window, roll):
+    window.show(f"people?open={roll.uuid('carol')}")
+    window.find("aside .ticks")
+    for size in (360, 740), (1440, 900):
+        window.look(*size)
+        assert on_first_screen(window, "aside fieldset [type=checkbox]")
+    folds = ["History", "First and last name", "Sessions"]
+    closed = "return Array.from(document.querySelectorAll('aside details:not([open]) > summary'), (one) => one.textContent)"
+    assert window.run(closed) == folds
+    check_screen(window, "user-folded", whole=True)
+    for title in folds:
+        unfold(window, title)
+    check_screen(window, "user-unfolded", whole=True)
+    window.click(f"a[data-uuid='{roll.uuid('tom')}']")
+    window.wait("document.querySelector('aside [name=login]').value === 'tom'")
+    assert window.run(closed) == []
 
 
 @pytest.mark.long
@@ -447,7 +466,7 @@ def test_nothing_is_cut_off_or_pale_or_nameless(window, roll, width, dark):
                       f"groups?open={roll.groups['7b']}", "texts", f"texts?open={key}", "import", "servers"):
             window.show(place)
             if "open=" in place:
-                window.find("aside .form, aside textarea")
+                window.find("aside form, aside textarea")
             assert not window.beyond(), place
             assert window.barriers() == [], place
     finally:

@@ -4,7 +4,8 @@ import shutil
 
 import pytest
 from herald_harness import Http, Server, eventually, new_name
-from herald_harness.admin_page import act_on_member, ask, fits, load, look, member_is, show, signed_in, tick, user, with_admin
+from herald_harness.admin_page import (act_on_member, ask, fits, load, look, member_is, show, signed_in, tick, unfold, user,
+                                       with_admin)
 from herald_harness.browser import Driver
 from herald_harness.released import RELEASED
 
@@ -136,6 +137,7 @@ def test_session_lifetimes_are_configured_and_a_lower_one_asks_first(window, ser
     with Http(server) as http:
         assert http.post("/v1/sessions", {"login": login, "password": PASSWORD, "keep": True}).status == 201
     show(window, f"people?open={account['uuid']}")
+    unfold(window, "Sessions")
     window.reads("Kept signed in. Without use, it ends")
 
 

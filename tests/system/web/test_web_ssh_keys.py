@@ -2,7 +2,7 @@
 
 import pytest
 from herald_harness import new_secret
-from herald_harness.admin_page import check_screen, open_account_menu, show
+from herald_harness.admin_page import check_screen, open_account_menu, show, unfold
 from herald_harness.browser import Driver
 from herald_harness.factors import Site, credentials_of
 from herald_harness.ssh_keys import new_key, rsa_key
@@ -106,6 +106,7 @@ def test_an_admin_removes_a_key_and_a_new_password_removes_the_rest(site, window
     window.click("[aria-label='Remove: Laptop']")
     window.press("Remove")
     window.wait("!document.querySelector(a[0])", "[aria-label='Remove: Laptop']")
+    unfold(window, "History")
     window.reads("SSH key removed · Laptop")
     assert site.kinds(user) == ["ssh_key"]
     check_screen(window, "ssh-admin")
