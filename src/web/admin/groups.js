@@ -2,6 +2,7 @@
 import { box, button, closer, destructive, form, icon, inRow, make, name, toast, when } from "../dom.js";
 import { address, byLogin, list, people, search } from "../list.js";
 import { checkbox, columns, Edits, Entry, panel } from "../panel.js";
+import { fold } from "./fold.js";
 import {
   confirmRemoval,
   GENERAL,
@@ -331,26 +332,9 @@ async function group(page, uuid, on) {
     );
   const whole = panel(on.close, heading);
   whole.append(
-    rename,
-    unix?.whole ?? "",
     make(
       "section",
-      "form",
-      make("h3", {}, "Room"),
-      speakersChoice(entry, all, "Only members see the room in Chat, even among admins."),
-      level,
-      historyForm(entry, siteAge),
-    ),
-    make(
-      "section",
-      "row spread",
-      clearButton(herald, uuid, () => entry.now.name),
-      make("button", { className: "alarm", onclick: remove }, "Delete group…"),
-    ),
-    // The list can be very long, so it comes last.
-    make(
-      "section",
-      {},
+      "group-members",
       make("div", "row spread", make("h3", {}, "Members"), make("button", { onclick: logins }, "Passwords or invitation links…")),
       moderatorHint(),
       membersOf(herald, path, () => {
@@ -358,6 +342,16 @@ async function group(page, uuid, on) {
         unix?.load();
       }),
     ),
+    make("section", {}, rename),
+    fold(
+      "Room settings",
+      speakersChoice(entry, all, "Only members see the room in Chat, even among admins."),
+      level,
+      historyForm(entry, siteAge),
+      inRow(clearButton(herald, uuid, () => entry.now.name)),
+    ),
+    unix?.whole ?? "",
+    make("section", "row", make("button", { className: "alarm", onclick: remove }, "Delete group…")),
   );
   return whole;
 }

@@ -4,7 +4,8 @@ import re
 
 import pytest
 from herald_harness import Http, control, eventually, new_name
-from herald_harness.admin_page import ADMIN, ask, check_screen, load, look, show, signed_in, tick, user, with_admin
+from herald_harness.admin_page import (ADMIN, ask, check_screen, load, look, on_first_screen, show, signed_in, tick, unfold, user,
+                                       with_admin)
 from herald_harness.browser import Driver
 from herald_harness.places import WallClock
 from herald_harness.server import ROOT
@@ -192,9 +193,23 @@ def test_the_admin_pages_share_one_width_and_hints_name_the_manual(window):
     assert len(edges) == 1
 
 
-def test_the_members_of_a_group_come_last_and_each_has_one_menu(window, server):
+@pytest.mark.long
+def test_a_group_starts_with_its_members_and_folds_the_settings_of_its_room(window, server):
     show_choir(window, server)
-    assert window.run("return !!document.querySelector('aside > :last-child .members')")
+    for width, height in (360, 740), (1440, 900):
+        window.look(width, height)
+        assert on_first_screen(window, ".members [type=search], .members li:first-child [data-member]")
+        assert window.run("return document.querySelector('aside').offsetHeight") < 1.5 * height
+    assert "Who can post" not in window.text()
+    check_screen(window, "group-folded", whole=True)
+    unfold(window, "Room settings")
+    window.reads("Who can post")
+    check_screen(window, "group-unfolded", whole=True)
+    window.look(1440)
+
+
+def test_each_member_of_a_group_has_one_menu(window, server):
+    show_choir(window, server)
     assert window.run("return Array.from(document.querySelectorAll('.members li:first-child button'))"
                       ".filter((one) => one.checkVisibility()).length") == 1
     window.run("document.querySelector('[aria-label=\"Actions: pupil001\"][data-member]').focus()")

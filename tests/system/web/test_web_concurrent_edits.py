@@ -2,7 +2,7 @@
 
 import pytest
 from herald_harness import Http, control, eventually, new_name
-from herald_harness.admin_page import ask, fits, look, show, signed_in, tick, user, with_admin
+from herald_harness.admin_page import ask, fits, look, show, signed_in, tick, unfold, user, with_admin
 from herald_harness.browser import Driver
 
 
@@ -63,6 +63,7 @@ def test_an_address_that_the_admin_has_not_seen_is_not_verified(window, server):
 def test_saving_one_room_option_keeps_the_others(window, server):
     path = f"/v1/groups/{add_group(server)['uuid']}"
     show(window, path.replace("/v1/groups/", "groups?open="))
+    unfold(window, "Room settings")
     window.type("aside [name=past]", "The whole")
     ask(server, "PATCH", path, {"max_age": "12h", "history": False})
     window.press("Save history settings")

@@ -2,6 +2,7 @@
 
 import pytest
 from herald_harness import eventually
+from herald_harness.admin_page import unfold
 from herald_harness.chat_page import RECORD_NOTIFICATIONS
 from herald_harness.user_room_page import chat, driver, team, title_of
 
@@ -98,6 +99,7 @@ def test_a_new_group_notifies_of_all_messages_and_an_admin_changes_any_room(team
     chat.check_screen("new-group")
     chat.confirm()
     assert default_of(team, "Choir") == "all"
+    unfold(chat, "Room settings")
     change("Choir", "all", "mentions")
     chat.check_screen("group-level")
     chat.click("[href*='open=ffffffff']")

@@ -63,6 +63,7 @@ def test_a_moderator_posts_in_a_read_only_room_without_a_helper_group(window, se
     show(window, f"groups?open={uuid}")
     act_on_member(window, teacher, "Make moderator")
     member_is(window, teacher, "moderator")
+    unfold(window, "Room settings")
     choose(window, "Who can post", "Only moderators (read-only room)")
     window.reads("Saved.")
     assert (post(server, teacher, uuid), post(server, pupil, uuid)) == (202, 403)
