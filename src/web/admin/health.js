@@ -119,6 +119,13 @@ const backupNotice = (node) =>
     ),
   );
 
+// "No problems detected" would contradict a notice below it.
+/** @param {number} count The number of problems. @param {boolean} hasNotice */
+function summaryOf(count, hasNotice) {
+  if (count) return `${count} ${count === 1 ? "problem needs" : "problems need"} attention.`;
+  return hasNotice ? "" : "No problems detected.";
+}
+
 /** @type {Tab} */
 export const open = (root, { herald, about }) => {
   const first = make("p", { role: "status" });
@@ -149,8 +156,8 @@ export const open = (root, { herald, about }) => {
         /** @type {ServerStatus} */
         const { problems: listed, backup } = await herald.request("GET", "/v1/status");
         const count = listed.filter(({ severity }) => severity !== "notice").length;
-        if (differs(first, count))
-          fill(first, count ? `${count} ${count === 1 ? "problem needs" : "problems need"} attention.` : "No problems detected.");
+        const summary = summaryOf(count, listed.length > count || !backup);
+        if (differs(first, summary)) fill(first, summary);
         if (differs(problems, [listed, !backup]))
           fill(
             problems,

@@ -303,7 +303,8 @@ def test_the_last_hour_is_told_in_steps(driver, start):
     assert len(load["steps"][-1]) == len(load["numbers"]) and load["steps"][-1][load["numbers"].index("disk_free")] > 0
     assert ask(roll, "GET", f"/v1/load?since={load['steps'][-1][0]}")["steps"] in ([], ask(roll, "GET", "/v1/load")["steps"][-1:])
     window.press("Health")
-    window.reads("No problems detected.")
+    window.reads("No backup is scheduled")
+    assert "No problems detected." not in window.text()
     window.wait("document.querySelectorAll('.chart').length === 6")
     assert "peak" in window.run("return document.querySelector('.chart').innerText")
     look(window, "health")
@@ -311,7 +312,7 @@ def test_the_last_hour_is_told_in_steps(driver, start):
     window.run("document.querySelector('.chart input').focus()")
     window.keys("Home")
     chart = "document.querySelector('.chart')"
-    window.wait(f"/ at [0-9][0-9]:/.test({chart}.innerText) || {chart}.querySelector('input').max === '0'")
+    window.wait(f"/ at [0-9]+:/.test({chart}.innerText) || {chart}.querySelector('input').max === '0'")
     assert not [line for line in window.log() if "Security" in line]
     window.close()
 

@@ -61,7 +61,7 @@ def test_a_problem_appears_on_every_page_of_an_admin_and_clears(driver, start):
         fits(root)
 
         team.ask("DELETE", LIMIT)
-        root.reads("No problems detected.")
+        root.wait("!document.querySelector('[data-problem=history]') && !document.body.innerText.includes('needs attention')")
         root.wait("document.getElementById('banner').hidden")
         assert not ann.run(f"const a = arguments; return {REQUESTED}", "v1/status|web/problems|setup")
 
@@ -158,3 +158,16 @@ def test_the_health_page_shows_the_last_backup(driver, start, tmp_path):
         root.reads("Last backup: ")
         root.reads(str(tmp_path / "backups"))
         assert "Invalid" not in root.text()
+        root.reads("No problems detected.")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("notice", ["no_backups", "open"])
+def test_the_health_page_does_not_say_no_problems_above_a_notice(driver, start, tmp_path, notice):
+    (tmp_path / "backups").mkdir()
+    options = {"address": "https://chat.example.org", "backup_dir": tmp_path / "backups"} if notice == "open" else {}
+    with visit(driver, Team(start(**options)), "root") as root:
+        root.press("Health")
+        root.find(f".health [data-problem={notice}]")
+        assert root.run("return document.querySelector('.health [role=status]').textContent") == ""
+        check_screen(root, f"health-{notice}")
