@@ -58,7 +58,7 @@ class Reader:
         self.enter(admin, "Your full name", from_page("Ada Anchor"))
         self.enter(admin, "Site name", from_page("Harbour School"))
         self.choose(admin, "Save")
-        admin.reads("1 of 5 steps")
+        admin.reads("1 of 6 steps")
         self.camera(admin, "setup")
         self.choose(admin, "Private", "Save choice")
         admin.reads("This server is private.")

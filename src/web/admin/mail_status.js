@@ -6,7 +6,7 @@ import { writeText } from "./settings.js";
 import { seeManual } from "./manual.js";
 
 /** @param {Herald} herald */
-function sendTest(herald) {
+export function sendTest(herald) {
   const dialog = box(
     "Send test e-mail",
     make("p", "soft", "If the mail server refuses it, you see its reply here."),

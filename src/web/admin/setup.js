@@ -10,7 +10,9 @@ import { FORCED, leftovers, loadPrivacy, OPEN_MEANS, PRIVATE_MEANS, setPrivate }
 import { differs, FINISHED, hasAddedUsers, SETUP } from "./problems.js";
 import { GENERAL, levelChoice, readLevel, writeLevel } from "./room_options.js";
 import { readText, writeText } from "./settings.js";
+import { readServices, SERVICES, servicesStep } from "./setup_services.js";
 import { siteLanguageField, siteNameField } from "./site.js";
+import { watch } from "./watch.js";
 
 /**
  * @typedef {object} SetupStep
@@ -26,6 +28,7 @@ const FACTOR = "factor";
 const LANGUAGE = "herald.language";
 const MISSED = "herald.mail.missed";
 const MISSED_PER_DAY = "200";
+const POLL_MS = 3000;
 
 /** @param {string} href @param {string} text */
 const go = (href, text) => make("a", { href }, text);
@@ -165,14 +168,16 @@ const addressStep = (me) =>
 /** @param {AppPage} page @param {() => Promise<void>} next @returns {Promise<SetupStep[]>} */
 async function loadSteps(page, next) {
   const { herald } = page;
-  /** @type {[Privacy, {apps: App[]}, {credentials: {kind: string}[]}, Person, unknown]} */
-  const [privacy, { apps }, { credentials }, me] = await Promise.all([
+  /** @type {[Privacy, {apps: App[]}, {credentials: {kind: string}[]}, Person, SetupStep]} */
+  const [privacy, { apps }, { credentials }, me, services] = await Promise.all([
     loadPrivacy(herald),
     herald.request("GET", "/v1/apps"),
     herald.request("GET", `/v1/identities/${herald.me?.uuid}/credentials`),
     herald.request("GET", `/v1/identities/${herald.me?.uuid}`),
-    herald.loadAbout(),
+    servicesStep(herald),
   ]);
+  // Loading this afterwards ensures that it is not older than the state of e-mail.
+  await herald.loadAbout();
   const hasUsers = await hasAddedUsers(herald, herald.me, privacy);
   return [
     await nameStep(page, me, hasUsers, next),
@@ -186,8 +191,6 @@ async function loadSteps(page, next) {
       go("#people", "Go to Users"),
       go("#import", "Import a list"),
     ),
-    ...(page.about.mail ? [addressStep(me)] : []),
-    ...(page.about.mail && (await herald.supports("notifications")) ? [await missedStep(page, next)] : []),
     linkStep(
       "application",
       "Connect an application",
@@ -202,6 +205,10 @@ async function loadSteps(page, next) {
       "Your account can change every other account. Protect it with an authenticator app or a passkey.",
       go("#account", "Go to Account settings"),
     ),
+    services,
+    // These steps come last, because they are appended to the open guide when e-mail is turned on.
+    ...(page.about.mail ? [addressStep(me)] : []),
+    ...(page.about.mail && (await herald.supports("notifications")) ? [await missedStep(page, next)] : []),
   ];
 }
 
@@ -210,9 +217,12 @@ export const open = (root, page) => {
   const { herald } = page;
   const progress = make("p", { className: "soft", role: "status" }),
     list = make("ol", "form"),
-    failure = make("div");
+    failure = make("div"),
+    outage = make("p", { className: "wrong", role: "status", hidden: true });
   /** @type {Map<string, HTMLElement>} */
   const items = new Map();
+  // The state of e-mail and backups that the guide shows, as JSON.
+  let shownServices = "";
 
   const factorSkipped = tabStorage(herald, "skipped second factor");
   const stored = async () => (await readText(herald, SETUP)).split(" ").filter(Boolean);
@@ -241,7 +251,8 @@ export const open = (root, page) => {
     if (!items.has(id)) list.append(element);
     items.set(id, element);
     if (!differs(element, [state, inputs])) return;
-    const skip = () => record(id).then(next);
+    const skip = () => record(id).then(next),
+      hadFocus = element.contains(document.activeElement);
     element.dataset.state = state;
     fill(
       element,
@@ -251,21 +262,37 @@ export const open = (root, page) => {
       ),
       ...content(state === "open" ? button("Skip", skip, { className: "link", "aria-label": `Skip: ${title}` }) : null),
     );
+    if (hadFocus) element.querySelector("h2")?.focus();
   };
   const draw = async () => {
     const [steps, words] = await Promise.all([loadSteps(page, next), stored()]);
     for (const step of steps) item(step, step.id === FACTOR ? Boolean(factorSkipped.get()) : words.includes(step.id));
+    for (const [id, element] of items) element.hidden = !steps.some((step) => step.id === id);
+    shownServices = JSON.stringify(steps.find(({ id }) => id === SERVICES)?.inputs);
     progress.textContent = `${steps.filter(({ done }) => done).length} of ${steps.length} steps are done.`;
-    Object.assign(finish, { hidden: false, className: list.querySelector("[data-state=open]") ? "" : "main" });
+    Object.assign(finish, { hidden: false, className: list.querySelector("[data-state=open]:not([hidden])") ? "" : "main" });
     fill(failure);
   };
   // The control that had the focus is gone. Accounts to review come before the next step.
   const next = async () => {
     const reviewed = list.querySelector(".leftovers");
     await draw();
-    const target = (!reviewed && list.querySelector(".leftovers summary")) || list.querySelector("[data-state=open] h2");
+    const target =
+      (!reviewed && list.querySelector(".leftovers summary")) || list.querySelector("[data-state=open]:not([hidden]) h2");
     /** @type {HTMLElement} */ (target ?? finish).focus();
   };
+
+  // The admin edits herald.conf in a terminal, and the server sends no event about it.
+  const watchServices = watch(
+    root,
+    outage,
+    async () => {
+      const isAwaited = items.get(SERVICES)?.dataset.state === "open" && herald.state === "active";
+      if (isAwaited && JSON.stringify(await readServices(herald)) !== shownServices) await draw();
+      outage.hidden = true;
+    },
+    POLL_MS,
+  );
 
   root.className = "admin setup";
   root.append(
@@ -275,6 +302,7 @@ export const open = (root, page) => {
       make("div", {}, make("h1", {}, "Set up your server"), progress),
       failure,
       list,
+      outage,
       inRow(finish, make("p", "soft", "You can open this guide again from Settings.")),
     ),
   );
@@ -287,6 +315,7 @@ export const open = (root, page) => {
         }
         await draw();
         if (query.has("start")) list.querySelector("input")?.focus();
+        watchServices();
       } catch (why) {
         fill(failure, loadFailure(why, reopen));
       }

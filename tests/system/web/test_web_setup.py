@@ -10,6 +10,7 @@ from herald_harness.browser import Driver
 from herald_harness.chat_page import Chat, Team
 from herald_harness.factors import Authenticator
 from herald_harness.mail_server import MailServer
+from herald_harness.server import ROOT
 
 STATES = "Array.from(document.querySelectorAll('[data-step]'), (one) => one.dataset.state).join(' ')"
 GENERAL_LEVEL = "/v1/notify?to=@general"
@@ -67,12 +68,12 @@ def test_the_first_admin_names_the_site_and_makes_it_private_by_keyboard(window,
     server = start()
     assert register(server, "office") == 201
     use_admin_link(window, server)
-    steps(window, "open open open open open")
+    steps(window, "open open open open open open")
     window.wait("document.activeElement.name === 'full_name'")
     window.keys("Mara Keller", "Tab", "Harbour School", "Enter")
     window.wait("document.activeElement.textContent === 'Choose private or open'")
     window.keys("Tab", "Enter")
-    steps(window, "done done open open open")
+    steps(window, "done done open open open open")
     window.reads("Self-registered accounts (1)")
     window.wait("document.querySelector('#me').innerText.includes('Mara Keller')")
     window.look(800)
@@ -102,7 +103,7 @@ def test_the_first_step_saves_the_browsers_language_for_the_poster(window, start
     server = start()
     window.prefer_language("de-AT")
     use_admin_link(window, server)
-    steps(window, "open open open open open")
+    steps(window, "open open open open open open")
     if is_named:
         ask(server, "PUT", "/v1/settings/herald.name", b"Chor")
         window.reload()
@@ -120,7 +121,7 @@ def test_a_finished_site_stays_english_for_an_admin_with_another_language(window
     server = start()
     window.prefer_language("de-AT")
     use_admin_link(window, server)
-    steps(window, "open open open open open")
+    steps(window, "open open open open open open")
     ask(server, "PUT", "/v1/settings/herald.name", b"Choir")
     ask(server, "PUT", "/v1/settings/herald.setup", b"started finished")
     window.reload()
@@ -171,10 +172,58 @@ def test_a_server_with_mail_asks_for_an_address_and_offers_emails_about_missed_m
 
 
 @pytest.mark.long
+def test_the_guide_shows_the_lines_for_e_mail_and_backups_and_notices_when_they_work(window, start, tmp_path):
+    def configure(options):
+        server.reconfigure(file, "".join(f"{key} = {value}\n" for key, value in options.items()))
+
+    smtp, file, folder = start.keep(MailServer(tmp_path)), tmp_path / "herald.conf", tmp_path / "backups"
+    file.write_text("")
+    folder.mkdir()
+    server = with_admin(start("-c", file))
+    window.go(f"http://127.0.0.1:{server.http_port}/#setup")
+    sign_in(window)
+    window.find("[data-step=services][data-state=open]")
+    mail, backups = window.run("return Array.from(document.querySelectorAll('.setup pre'), (one) => one.textContent)")
+    assert mail in (ROOT / "docs/admin/mail.md").read_text() and backups in (ROOT / "docs/admin/backup.md").read_text()
+    check_screen(window, "setup-services", whole=True)
+    window.type("[name=name]", "Harbour")
+
+    options = dict(line.split(" = ") for line in f"{mail}\n{backups}".splitlines()) | smtp.options() | {"backup_dir": folder}
+    configure(options)
+    window.reads("Backups work.")
+    window.reads("E-mail is configured.")
+    steps(window, "open open open open open open open open")
+    assert window.run("return document.activeElement.value") == "Harbour"
+
+    password, smtp.password = smtp.password, "changed"
+    window.press("Send test e-mail…")
+    window.type("dialog [name=to]", "mara@example.org\n")
+    window.wait("document.querySelector('[data-step=services] .wrong').innerText.includes('535')")
+    smtp.password = password
+    window.press("Send")
+    window.find("[data-step=services][data-state=done]")
+    assert "E-mail works." in window.text() and "herald.conf" not in window.text()
+    check_screen(window, "setup-services-done", whole=True)
+
+
+@pytest.mark.long
+def test_the_guide_does_not_take_a_failed_backup_for_a_working_one(window, start, tmp_path):
+    (folder := tmp_path / "backups").mkdir()
+    server = start(backup_dir=folder)
+    folder.rmdir()  # Backups begin with the first account.
+    window.go(f"http://127.0.0.1:{with_admin(server).http_port}/#setup")
+    sign_in(window)
+    window.wait("document.querySelector('[data-step=services] .wrong').innerText.includes(a[0])", str(folder))
+    window.reads("Backups are scheduled, but do not work yet.")
+    window.click("[data-step=services] [aria-label^=Skip]")
+    window.find("[data-step=services][data-state=skipped]")
+
+
+@pytest.mark.long
 def test_the_guide_follows_the_server_and_continues_on_another_device(driver, window, start):
     server = start()
     use_admin_link(window, server)
-    steps(window, "open open open open open")
+    steps(window, "open open open open open open")
     look(window, "setup")
     fits(window)
     assert REMINDER not in window.text()
@@ -183,11 +232,11 @@ def test_the_guide_follows_the_server_and_continues_on_another_device(driver, wi
     window.press("Cancel")
     window.type("[name=name]", "Harbour")
     window.click("[data-step=application] button")
-    steps(window, "open open open skipped open")
+    steps(window, "open open open skipped open open")
     assert window.run("return document.querySelector('[name=name]').value") == "Harbour"
     window.click("[value=open]")
     window.press("Save choice")
-    steps(window, "open done open skipped open")
+    steps(window, "open done open skipped open open")
     assert not ask(server, "GET", "/v1/privacy")["private"]
 
     window.press("Go to Users")
@@ -196,7 +245,7 @@ def test_the_guide_follows_the_server_and_continues_on_another_device(driver, wi
     window.press("Create user")
     window.press("Later")
     window.press("Continue the setup")
-    steps(window, "open done done skipped open")
+    steps(window, "open done done skipped open open")
     window.press("Go to Account settings")
     window.press("Set up authenticator app")
     secret = window.wait("document.querySelector('dialog code')?.textContent").replace(" ", "")
@@ -204,14 +253,14 @@ def test_the_guide_follows_the_server_and_continues_on_another_device(driver, wi
     window.keys("Enter")
     window.press("Done")
     window.press("Continue the setup")
-    steps(window, "open done done skipped done")
+    steps(window, "open done done skipped done open")
 
     ask(server, "POST", "/v1/identities", {"login": "deputy", "password": ADMIN[1]})
     assert control(server, command="admin_add", login="deputy")["ok"]
     with closing(driver.open(f"http://127.0.0.1:{server.http_port}/", width=360)) as phone:
         sign_in(phone, "deputy")
         phone.press("Continue the setup")
-        steps(phone, "open done done skipped open")
+        steps(phone, "open done done skipped open open")
         with Http(server) as http:
             wiki = {"name": "wiki", "redirect_uris": ["https://wiki.example/back"], "everyone": True}
             assert http.post("/v1/apps", wiki, user=("deputy", ADMIN[1])).status == 201
@@ -223,11 +272,11 @@ def test_the_guide_follows_the_server_and_continues_on_another_device(driver, wi
     window.wait("!document.querySelector('.reminder')")
     window.press("Settings")
     window.press("Setup guide")
-    steps(window, "open done done done done")
+    steps(window, "open done done done done open")
     look(window, "setup-done")
     fits(window)
     window.click("[data-step=name] button.link")
-    steps(window, "skipped done done done done")
+    steps(window, "skipped done done done done open")
     assert not reminds_after_reload(window)
 
 
@@ -241,7 +290,7 @@ def test_a_first_admin_who_was_promoted_is_led_to_the_guide_until_it_is_finished
     window.go(f"http://127.0.0.1:{server.http_port}/")
     sign_in(window)
     window.press("Continue the setup")
-    steps(window, "open open open open open")
+    steps(window, "open open open open open open")
     window.press("Finish setup")
     window.press("Finish anyway")
     window.wait("!document.querySelector('.reminder')")
@@ -253,9 +302,9 @@ def test_visitors_cannot_learn_that_the_admin_skipped_the_second_factor(window, 
     server = start()
     use_admin_link(window, server)
     window.click("[data-step=factor] button")
-    steps(window, "open open open open skipped")
+    steps(window, "open open open open skipped open")
     window.reload()
-    steps(window, "open open open open skipped")
+    steps(window, "open open open open skipped open")
     with Http(server) as http:
         assert http.get("/v1/settings/herald.setup").body == b"started"
 
@@ -278,7 +327,7 @@ def test_the_option_private_is_explained_and_the_password_minimum_is_stated(wind
     window.type("[name=password]", "eleven char")
     assert window.run("return document.querySelector('[name=password]').validity.tooShort")
     window.keys("s", "Enter")
-    steps(window, "open done open open open")
+    steps(window, "open done open open open open")
     window.reads("The server option “private” keeps this server private.")
     window.press("Settings")
     window.reads("This server is private.")
