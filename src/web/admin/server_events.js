@@ -104,6 +104,10 @@ export class EventLog {
   #about = make("p", "soft small", `Since this page was opened at ${timeOf(Date.now())}, newest first`);
   element = make("section", "sheet events", make("h2", {}, "Events"), this.#about, this.#log);
 
+  get isEmpty() {
+    return !this.#list.firstChild;
+  }
+
   /** @param {ServerEvent[]} events */
   add(events) {
     for (const { text, isBad } of events) {

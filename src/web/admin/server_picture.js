@@ -18,7 +18,7 @@ const ICONS = { coordinator: "flag", away: "close", lost: "close" };
 
 // Describes the load of a server. Other servers report only their TCP clients, so the label names what is counted.
 /** @param {Server} server */
-function load({ subscribers, clients }) {
+export function load({ subscribers, clients }) {
   const count = subscribers ?? clients;
   return `${count.toLocaleString()} ${subscribers === undefined ? "TCP client" : "subscriber"}${count === 1 ? "" : "s"}`;
 }
@@ -112,8 +112,13 @@ export class Picture {
     const used = new Map();
     /** @param {Card} card */
     const update = (card) => (used.set(card.key, this.#card(card)), card.key);
-    const state = federated.length ? "This server" : "Standalone",
-      single = { key: own.name, title: own.name, kind: "single", state, facts: [`version ${own.version}`, load(own)] };
+    const single = {
+      key: own.name,
+      title: own.name,
+      kind: "single",
+      state: "This server",
+      facts: [`version ${own.version}`, load(own)],
+    };
     const nodes = (cluster?.members.map((node) => nodeCard(node, topology)) ?? [single]).map(update);
     const neighbours = new Set(federated.filter(({ link }) => link !== "indirect").map(({ id }) => id)),
       nested = federated.filter(({ link, parent }) => link === "indirect" && neighbours.has(parent));

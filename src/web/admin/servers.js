@@ -8,12 +8,16 @@ import { drawElection } from "./server_election.js";
 import { ClusterEvents, EventLog, timeOf } from "./server_events.js";
 import { Federation } from "./server_federation.js";
 import { keyOf, linkOf, Picture } from "./server_picture.js";
+import { SingleServer } from "./server_single.js";
 import { survey } from "./server_status.js";
 import { watch } from "./watch.js";
 
 const POLL_MS = 2000;
 // A longer gap between two polls means that the page was hidden.
 const GAP_MS = 15_000;
+
+/** @param {Topology} topology */
+const isSingle = ({ cluster, federated }) => !cluster && federated.length === 0;
 
 // Returns the name and the facts of the server whose card has this key, or null.
 /** @param {Topology} topology @param {string} key @returns {[string, string[][]] | null} */
@@ -87,6 +91,8 @@ export const open = (root, { herald }) => {
   const note = make("div", { role: "status", hidden: true }),
     election = make("section", { className: "sheet election", hidden: true });
   const [picture, log, clusterEvents, federation] = [new Picture(), new EventLog(), new ClusterEvents(), new Federation()];
+  const single = new SingleServer(),
+    reports = make("div", { className: "reports", hidden: true }, election, log.element);
   /** @type {Topology | undefined} */
   let topology;
   /** @type {ReturnType<typeof details> | null} */
@@ -94,7 +100,7 @@ export const open = (root, { herald }) => {
   let [updatedAt, isOutdated, isPolling] = [0, false, false];
   const more = button("Add node…", async () => topology?.cluster && addNode(herald, topology.cluster), { hidden: true });
   const close = () => (location.hash = "servers");
-  const content = [picture.element, make("div", "reports", election, log.element)];
+  const content = [single.element, picture.element, reports];
   const side = columns(root, "Servers", "Cluster nodes and federated servers", [more], [note], content, close);
   root.classList.add("servers");
 
@@ -112,13 +118,17 @@ export const open = (root, { herald }) => {
       state = why instanceof Refused && why.code ? "does not report its status" : "is not responding";
     const remedy = topology.cluster ? "The other nodes may still work: open this page on one of them." : "";
     showNote([`${who}, which serves this page, ${state}.`, `${sentence(why.message)} Retrying…`, remedy]);
-    picture.markStale(`Outdated: this was the state at ${timeOf(updatedAt)}`);
+    for (const view of [single, picture]) view.markStale(`Outdated: this was the state at ${timeOf(updatedAt)}`);
     if (!isOutdated) log.add([{ text: `${who}, which serves this page, ${state}`, isBad: true }]);
     root.classList.toggle("outdated", (isOutdated = true));
+    draw();
   };
 
   const draw = () => {
     if (!topology) return;
+    picture.element.hidden = isSingle(topology);
+    single.element.hidden = !isSingle(topology);
+    reports.hidden = isSingle(topology) && log.isEmpty;
     picture.draw(topology);
     picture.select(opened?.key ?? "");
     drawElection(election, topology.cluster);
@@ -136,8 +146,9 @@ export const open = (root, { herald }) => {
     log.add(events);
     [topology, updatedAt] = [{ own, servers, cluster, federated: federation.servers }, Date.now()];
     root.classList.toggle("outdated", (isOutdated = false));
-    picture.markStale("");
-    showNote(wrong);
+    for (const view of [single, picture]) view.markStale("");
+    if (isSingle(topology)) single.draw(own, wrong?.slice(1).join(" ") ?? "");
+    showNote(isSingle(topology) ? null : wrong);
     draw();
   };
 

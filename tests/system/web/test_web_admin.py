@@ -207,11 +207,12 @@ def test_the_tree_is_told_with_whom_is_whose_parent(start):
         assert http.request("GET", "/v1/servers").status == 401
 
 
-def test_one_server_says_what_that_means(window):
+def test_a_single_server_is_one_card_that_says_what_that_means(window, roll):
     window.press("Servers")
     window.reads("if its disk fails, all accounts are lost")
-    window.click(".tree a")
-    window.reads("independent, with its own accounts")
+    cards = window.run("""return Array.from(document.querySelectorAll('.servers .left :is(.sheet, .note, a)'))
+        .filter((one) => one.checkVisibility() && one.clientLeft).map((one) => one.innerText)""")  # These have a border.
+    assert len(cards) == 1 and all(text in cards[0] for text in (roll.address, version(), "Keep a backup"))
 
 
 @pytest.mark.long
@@ -224,6 +225,7 @@ def test_a_server_that_does_not_answer_is_told_until_it_is_back(driver, start):
     window.reads("Retrying…")
     window.wait(MARKED)
     start.restart(server, listen=server.address)
+    window.reads("is responding again")
     window.reads("if its disk fails")
     window.wait(f"!({MARKED})")
     assert "Retrying" not in window.text()

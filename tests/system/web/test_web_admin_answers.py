@@ -182,7 +182,7 @@ def test_the_chart_counts_room_direct_and_public_messages_since_the_start(driver
 def test_the_admin_pages_share_one_width_and_hints_name_the_manual(window):
     window.look(1440)
     edges = set()
-    for place, text in {"people": "Pupil 1", "groups": "choir", "apps": "No applications yet", "servers": "version",
+    for place, text in {"people": "Pupil 1", "groups": "choir", "apps": "No applications yet", "servers": "Version",
                         "health": "docs/admin/mail.md", "settings": "docs/reference/configuration.md",
                         "files": "Nobody has uploaded", "signups": "New link", "import": "File"}.items():
         show(window, place)

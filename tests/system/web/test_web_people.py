@@ -60,7 +60,7 @@ def window(browser, roll):
     def show(place):
         browser.go("about:blank")
         browser.go(f"http://127.0.0.1:{roll.server.http_port}/#{place}")
-        browser.wait("document.querySelector('.admin:not([hidden]) :is(.foot:not(:empty), .rows a, .tree a, [type=file])')")
+        browser.wait("document.querySelector('.admin:not([hidden]) :is(.foot:not(:empty), .rows a, .rows dd, [type=file])')")
     browser.go(f"http://127.0.0.1:{roll.server.http_port}/")
     browser.type("[name=login]", ADMIN[0])
     browser.type("[name=password]", ADMIN[1])

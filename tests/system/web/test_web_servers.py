@@ -41,7 +41,7 @@ def open_page(driver):
         def open_at(server):
             window = stack.enter_context(contextlib.closing(signed_in(driver, with_admin(server))))
             window.press("Servers")
-            window.find(".tree a")
+            window.find(".tree:not([hidden]) a, .single-server:not([hidden])")
             return window
         yield open_at
 
@@ -70,12 +70,15 @@ def check_whole(window, name):
 def test_names_with_markup_stay_text_and_a_lost_server_keeps_its_card_and_the_focus(start, open_page):
     server = start(name=MARKUP)
     window = open_page(server)
-    await_card(window, MARKUP, "Standalone")
+    window.reads(MARKUP)
     peer, far = Peer.dial(server), f"{MARKUP}:7"
     with contextlib.closing(peer):
         peer.keep_announcing(hostname=MARKUP, port=7, id='"><img src=x>')
         await_event(window, f"the federated server {far} has joined")
         await_card(window, far, f"child of {MARKUP}")
+        assert window.run("return document.querySelector('.single-server').hidden")
+        window.click_found(CARD, MARKUP)
+        window.reads("independent, with its own accounts")
         window.click_found(CARD, far)
         window.wait("document.querySelector('.servers aside h2').textContent === a[0]", far)
         window.run("document.querySelector('.tree a[aria-current]').focus()")
