@@ -520,7 +520,7 @@ class ChatView {
     }
     if (!this.#root.hidden && (this.#open || this.#list)) this.#renderParts();
     state.threads.update(this.#list !== undefined && !this.#root.hidden && !document.hidden);
-    state.saved.update();
+    if (!document.hidden) state.updateHabits();
     state.attachments?.render();
     this.#renderCounts();
     this.#renderDelay = Math.min(RENDER_MAX_MS, Math.max(RENDER_MIN_MS, (performance.now() - began) / RENDER_SHARE));

@@ -148,9 +148,7 @@ export class FollowedThreads {
 
   reconnected() {
     this.#expectsReplay = true;
-    // Another device may have marked any thread as unread.
-    if (this.#state.features.has("habits") || this.#isShown || this.open || this.followed.some(({ unread }) => unread > 0))
-      this.reloadSoon();
+    if (this.#isShown || this.open || this.followed.some(({ unread }) => unread > 0)) this.reloadSoon();
   }
 
   /** @param {Thread | undefined} thread @param {number} id @param {ChatMessage | null} message */

@@ -97,7 +97,7 @@ export class SavedMessages {
     if (this.hasEntries) this.reload();
   }
 
-  // Requests whatever is due. Each render calls this.
+  // Requests whatever is due.
   async update() {
     const state = this.#state,
       limit = this.#wanted;
@@ -116,6 +116,7 @@ export class SavedMessages {
     /** @type {number | null} */
     let next = null;
     do {
+      /** @type {Awaited<ReturnType<ChatState["pages"]["request"]>>} */
       const page = await this.#state.pages.request(`saved=true&limit=${limit}${next ? `&before=${next}` : ""}`);
       for (const { message } of page.messages) found.add(message.id);
       next = page.next;

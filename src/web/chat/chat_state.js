@@ -83,6 +83,8 @@ export class ChatState {
   #lastAtStart = 0;
   #startedAt = Date.now();
   #wasOffline = false;
+  // Whether another device may have marked a thread or saved a message while the subscription was interrupted.
+  #doubtsHabits = false;
   // The number of `missedRooms` events that wait for their reload.
   #losses = 0;
   #closed = new AbortController();
@@ -509,12 +511,19 @@ export class ChatState {
     if (!gap) this.refresh();
     if (!gap && !isFirst) {
       this.threads.reconnected();
-      this.saved.reload();
+      this.#doubtsHabits = this.features.has("habits");
       this.#list.rememberPast();
     }
     herald.recover(gap);
     if (!isFirst || this.#wasOffline) this.#catchUp("all", false);
     if (gap || (session && (session.login !== herald.me?.login || session.admin !== herald.me?.admin))) this.#accountChanged();
+  }
+
+  // Requests the marks of threads and the saved messages if they are due. Each render of a visible tab calls this.
+  updateHabits() {
+    if (this.#doubtsHabits) this.delays.spread("habits", 1, () => (this.threads.reload(), this.saved.reload()));
+    this.#doubtsHabits = false;
+    this.saved.update();
   }
 
   /** @param {boolean} gap */

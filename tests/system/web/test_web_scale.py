@@ -117,7 +117,7 @@ def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
     # The room list is read again once the subscription has started, because read markers and memberships are not replayed.
     allowed = {
         "load": {"GET /about": 2, "GET /features": 3, "GET /sessions/self": 3, "GET /identities": 1, "GET /identities/apps": 1,
-                 "GET /read": 2, "GET /activities": 1, "GET /threads": 1, "GET /messages": 2, "GET /groups/members": 2,
+                 "GET /read": 2, "GET /activities": 1, "GET /threads": 1, "GET /messages": 3, "GET /groups/members": 2,
                  "GET /identities/status": 1},
         "mention": {"GET /groups/members": 1},
         "changes": {},
@@ -125,7 +125,7 @@ def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
         "changes elsewhere": {},
         "poll": {"GET /groups/members": 1},
         "reconnect": {"GET /sessions/self": 1, "GET /activities": 1, "GET /read": 1, "GET /groups/members": 2, "GET /": 1,
-                      "GET /identities/status": 1},
+                      "GET /identities/status": 1, "GET /threads": 1, "GET /messages": 1},
         "new conversation": {"GET /read": 1, "GET /messages": 1, "GET /groups/members": 1},
         "switch": {"GET /messages": 1, "GET /groups/members": 1},
     }
@@ -307,7 +307,7 @@ def test_nothing_is_lost_between_the_history_and_the_subscription(team, chat):
     chat.shows("kept", "new")
     chat.reads("choir")
     chat.find(".sidebar .urgent")
-    assert len([one for one in traffic(chat)[0] if one.startswith("GET /messages") and "&mentions=" not in one]) == 1
+    assert len([one for one in traffic(chat)[0] if one.startswith("GET /messages?to=") and "&mentions=" not in one]) == 1
     chat.enter("public")
     chat.receives("public")
 
