@@ -95,7 +95,7 @@ def test_the_message_commands_are_listed_under_messaging(home):
     ("group rename a b c", "c: unexpected argument; use: herald group rename GROUP NAME"),
     ("admin token revoke", "admin token revoke: missing argument; use: herald admin token revoke ID"),
     ("admin token", "admin: missing subcommand; use one of token add, token list, token revoke; see herald admin --help"),
-    ("message", "message: missing subcommand; use one of edit, delete, purge; see herald message --help"),
+    ("message", "message: missing subcommand; use one of edit, delete, purge, import; see herald message --help"),
     ("cluster stauts", "cluster: unknown subcommand; did you mean herald cluster status?"),
     ("settings xyzzy", "settings: unknown subcommand; use one of get, set, delete, list, watch; see herald settings --help"),
     ("group mute a b --past all", "--past: is not an option of group mute; see herald group mute --help"),

@@ -127,7 +127,8 @@ def test_every_administrative_command_runs_without_credentials_and_leaves_no_tok
     watch = shell.background("settings watch")
     eventually(lambda: shell("settings set motto again") and watch.out, "the watch prints a change")
 
-    as_a_user = {"user": {"token"}, "mail": {"verify"}, "credential": {"add", "totp", "recovery-codes"}, "message": {"edit"},
+    as_a_user = {"user": {"token"}, "mail": {"verify"}, "credential": {"add", "totp", "recovery-codes"},
+                 "message": {"edit", "import"},  # An import needs a stopped server instead.
                  "file": {"get", "list", "delete"}, "room": {"create", "join", "leave"},
                  "group": set(), "settings": set(), "signup": set(), "webhook": set()}
     assert {command: shell.unused(command) for command in as_a_user} == as_a_user
