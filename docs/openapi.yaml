@@ -4843,7 +4843,7 @@ paths:
     put:
       operationId: updateThread
       tags: [activities]
-      summary: Follow a thread or mark it as read or unread
+      summary: Follow a thread, or mark it
       description: >-
         Needs a room, `thread` and the feature `following`. A marker can take a second, never moves back, and is ignored unless the user follows the thread. `unread` needs the feature `habits`, and follows the thread.
       security: [{account: []}, {session: []}, {accessToken: []}]
@@ -7964,8 +7964,8 @@ paths:
         required: true
         content:
           application/json:
-            schema: {$ref: '#/components/schemas/UserStatus'}
-            example: {text: Away until Monday, paused_until: '2027-01-11T08:00:00Z'}
+            schema: {$ref: '#/components/schemas/UserStatusUpdate'}
+            example: {text: At lunch}
       responses:
         "204":
           description: No Content.
@@ -9894,6 +9894,15 @@ components:
       properties:
         enabled: {type: boolean}
     UserStatus:
+      type: object
+      properties:
+        text: {type: string, maxLength: 100, description: One line of plain text.}
+        text_until: {type: string, format: date-time, description: The text ends at this time.}
+        paused_until:
+          type: string
+          format: date-time
+          description: Until this time, the user gets no push and no e-mail about missed messages.
+    UserStatusUpdate:
       type: object
       additionalProperties: false
       properties:

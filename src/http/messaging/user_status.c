@@ -149,25 +149,29 @@ static const struct route routes[] = {
      .gives = "200 UserStatus,404"},
     {METHOD_PUT, PATH, WHO_OWNER, TAKES_JSON, JSON_MAX, .prepare = put_status, .steps = write_steps,
      .operation = "setUserStatus", .tag = "activities", .summary = "Set a status or pause notifications",
-     .about = "Replaces the user's own status. It needs the feature `habits`.", .body = "UserStatus",
+     .about = "Replaces the user's own status. It needs the feature `habits`.", .body = "UserStatusUpdate",
      .gives = "204,403,404"},
     {METHOD_DELETE, PATH, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = delete_status, .steps = write_steps,
      .operation = "deleteUserStatus", .tag = "activities", .summary = "Delete a status",
      .about = "Removes the text and ends the pause. It needs the user or an admin.", .gives = "204,403,404"},
 };
 
+#define STATUS_PROPERTIES(type)                                                                              \
+    "      properties:",                                                                                     \
+        ("        text: {type: " type ", maxLength: 100, description: One line of plain text.}"),            \
+        ("        text_until: {type: " type                                                                  \
+         ", format: date-time, description: The text ends at this time.}"),                                  \
+        "        paused_until:", ("          type: " type), "          format: date-time",                   \
+        "          description: Until this time, the user gets no push and no e-mail about missed messages."
+
 static const char *const schemas[] = {
     "    UserStatus:",
     "      type: object",
+    STATUS_PROPERTIES("string"),
+    "    UserStatusUpdate:",
+    "      type: object",
     "      additionalProperties: false",
-    "      properties:",
-    "        text: {type: [string, 'null'], maxLength: 100, description: One line of plain text.}",
-    "        text_until: {type: [string, 'null'], format: date-time, description: The text ends at this "
-    "time.}",
-    "        paused_until:",
-    "          type: [string, 'null']",
-    "          format: date-time",
-    "          description: Until this time, the user gets no push and no e-mail about missed messages.",
+    STATUS_PROPERTIES("[string, 'null']"),
     "    Mark:",
     "      type: object",
     "      description: The user has marked a message as unread. An entry without a mark lacks the field.",
@@ -191,6 +195,7 @@ static const char *const schemas[] = {
 };
 
 static const struct openapi_example examples[] = {
+    {"UserStatusUpdate", NULL, "{text: At lunch}"},
     {"UserStatus", NULL, "{text: Away until Monday, paused_until: '2027-01-11T08:00:00Z'}"},
     {0},
 };
