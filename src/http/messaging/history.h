@@ -31,5 +31,5 @@ bool history_read_thread(struct call *call, uint64_t *id);
 #define UNREAD_PROPERTY                                                                                      \
     "        unread:", "          type: [integer, 'null']", "          format: int64",                       \
         "          minimum: 1",                                                                              \
-        "          description: Marks the conversation as unread from this message on. Only null clears "    \
-        "the mark."
+        ("          description: Marks the conversation as unread from this message on. Only null clears "   \
+         "the mark.")

@@ -178,11 +178,11 @@ static const char *const schemas[] = {
     "      required: [id, count]",
     "      properties:",
     "        id: {type: integer, format: int64, description: The ID of the marked message.}",
-    "        count: {type: integer, minimum: 1, maximum: 100, description: The unread messages from there "
-    "on.}",
+    ("        count: {type: integer, minimum: 1, maximum: 100, description: The unread messages from there "
+     "on.}"),
     "    HabitEvent:",
-    "      description: The user's mark, saved message or status has changed. Sent only with "
-    "`events=habits`.",
+    ("      description: The user's mark, saved message or status has changed. Sent only with "
+     "`events=habits`."),
     "      type: object",
     "      properties:",
     ROOM_PROPERTIES,

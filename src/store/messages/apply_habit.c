@@ -117,7 +117,8 @@ enum outcome apply_save(struct store *store, const struct change *change, struct
     if (outcome != OUTCOME_DONE) return outcome;
     int saved = store_is_saved(store, &user.uuid, message.id, err);
     if (saved < 0 || saved == saves) return saved < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
-    if (saves && (outcome = make_room_to_save(store, &user, answer, err)) != OUTCOME_DONE) return outcome;
+    if (saves) outcome = make_room_to_save(store, &user, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
     int rc = saves ? STORE_RUN(store, STATEMENT_SAVED_ADD, err, AS_ID(&user.uuid), AS_NATURAL(message.id),
                                AS_NUMBER(message.view.number))
                    : STORE_RUN(store, STATEMENT_SAVED_DELETE, err, AS_ID(&user.uuid), AS_NATURAL(message.id));

@@ -125,17 +125,17 @@ struct message_query {
     // at MESSAGE_ID_MAX for the newest rows.
     uint64_t position;
     bool backward;
-    bool pinned;       // The query returns only pinned messages. store_messages_all ignores this.
-    unsigned kinds;    // The MESSAGE_... bits of the rows to return.
-    unsigned scan_max; // The most rows to examine, including those that are skipped.
-    bool finished;     // Set by the query: no rows remain in its direction.
+    bool pinned;                 // The query returns only pinned messages. store_messages_all ignores this.
+    unsigned kinds;              // The MESSAGE_... bits of the rows to return.
+    unsigned scan_max;           // The most rows to examine, including those that are skipped.
+    bool finished;               // Set by the query: no rows remain in its direction.
+    bool seeks_files;            // The query may skip rows without files. The caller must check the others.
+    const struct uuid *saved_by; // The same applies to the rows that this account has not saved.
     // The next three fields are optional, and store_messages_all ignores them. With a probe (signature.h), the
     // query may skip rows that are not messages or cannot match.
     const struct probe *probe;
     const struct uuid *author;      // The query returns only the rows of this author.
     bool (*is_late)(void *context); // It is called after each step, and ends the query by returning true.
-    bool seeks_files;            // The query may skip rows without files. The caller must check the others.
-    const struct uuid *saved_by; // The same applies to the rows that this account has not saved.
     // Only store_messages_in with a single view accepts one of these three fields.
     uint64_t thread; // The query returns only this root and its replies.
     uint64_t fold;   // The query skips the replies up to this ID whose root the view allows.

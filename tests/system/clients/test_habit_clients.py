@@ -17,7 +17,8 @@ def test_python_marks_saves_and_sets_a_status(start, connect):
         ann.save(root)
         ann.set_status(uuid, {"text": "Away"})
         marked, thread, saved, status = (next(habits) for _ in range(4))
-        assert (marked["marked"]["id"], thread["thread"], saved["saved"], status) == (root, root, True, {"status": {"text": "Away"}})
+        assert (marked["marked"]["id"], thread["thread"], saved["saved"]) == (root, root, True)
+        assert status == {"status": {"text": "Away"}}
         assert [one["id"] for one in ann.history(saved=True)["messages"]] == [root] and ann.get_status(uuid) == {"text": "Away"}
         ann.unsave(root)
         ann.mark_unread(None, "7b")

@@ -246,7 +246,8 @@ def test_the_parts_of_a_status_end_at_their_times_without_a_write(start, tmp_pat
     for body in ({"text": "é" * 101}, {"text": "two\nlines"}, {"text_until": "2097-01-01T00:00:00Z"}, {"paused_until": "soon"},
                  {"text": "x", "paused_until": "2097-01-01T08:00"}, {"emoji": "x"}):
         assert forum.set_status("ann", body, 422).json["field"] == list(body)[-1]
-    forum.set_status("ann", {"text": "😀" * 100, "text_until": "2041-01-01T01:00:00+01:00", "paused_until": "2035-01-01T00:00:00Z"})
+    forum.set_status("ann", {"text": "😀" * 100, "text_until": "2041-01-01T01:00:00+01:00",
+                             "paused_until": "2035-01-01T00:00:00Z"})
     text = {"text": "😀" * 100, "text_until": "2041-01-01T00:00:00.000Z"}
     assert forum.get("bob", forum.status_path("ann")) == text | {"paused_until": "2035-01-01T00:00:00.000Z"}
     for years, expected in (10, text), (20, {}):
