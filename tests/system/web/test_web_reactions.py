@@ -464,7 +464,7 @@ def test_reactions_and_pins_work_by_keyboard(team, chat):
     chips(chat, "Keys")
     chat.keys(*["Tab"] * 4)
     chat.find("[title='More actions']:focus")
-    chat.keys("Enter", *["Down"] * 4, "Enter")
+    chat.keys("Enter", *["Down"] * 6, "Enter")
     chat.find(".message:focus .pin-mark")
     chat.run("document.querySelector('[title=\"Pinned messages\"]').focus()")
     chat.keys("Enter")
