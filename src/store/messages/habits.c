@@ -1,7 +1,6 @@
 // Reads unread marks, saved messages and statuses. See habits.h.
 #include "store/messages/habits.h"
 
-#include "base/clock.h"
 #include "store/messages/habits_private.h"
 #include "store/messages/threads.h"
 
@@ -62,17 +61,10 @@ int store_is_paused(struct store *store, const struct uuid *account, int64_t now
     return store_user_status(store, account, now_ms, &status, err) != 0 ? -1 : status.paused_until_ms != 0;
 }
 
-static void put_time(struct json_writer *json, const char *name, int64_t ms) {
-    char text[CLOCK_RFC3339_SIZE];
-    if (ms == 0) return;
-    clock_rfc3339(ms, text);
-    json_put_text(json, name, text);
-}
-
 void user_status_write_fields(struct json_writer *json, const struct user_status *status) {
     if (status->text[0] != '\0') json_put_text(json, "text", status->text);
-    put_time(json, "text_until", status->text_until_ms);
-    put_time(json, "paused_until", status->paused_until_ms);
+    if (status->text_until_ms != 0) json_put_time(json, "text_until", status->text_until_ms);
+    if (status->paused_until_ms != 0) json_put_time(json, "paused_until", status->paused_until_ms);
 }
 
 // --- changes -------------------------------------------------------------------------------------------------
