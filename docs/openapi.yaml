@@ -4794,7 +4794,7 @@ paths:
       tags: [activities]
       summary: List followed threads
       description: >-
-        Returns up to 100 followed threads that have a readable reply or a mark, the most recently active first. With a room and `thread`, it returns only that thread, followed or not. It needs the feature `following`.
+        Returns up to 100 followed threads that have a readable reply or a mark, the most recently active first. The first page ends with up to 100 older threads that have a mark, which later pages repeat. With a room and `thread`, it returns only that thread, followed or not. It needs the feature `following`.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: to

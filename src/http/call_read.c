@@ -312,12 +312,17 @@ static const char *fault_of(const struct field *field, const struct value *value
     return value_kind(value) == VALUE_TEXT ? NULL : "the field must be a string";
 }
 
-bool fields_read(struct call *call, struct field *fields, size_t count) {
+const struct value *fields_read_object(struct call *call) {
     struct err err;
-    const struct value *body = value_read(call->worker->parser, call->request->body, &err), *value;
-    if (body == NULL || value_kind(body) != VALUE_OBJECT)
-        return call_refuse(call, PROBLEM_JSON,
-                           body == NULL ? err.text : "the body must be a single JSON object", NULL);
+    const struct value *body = value_read(call->worker->parser, call->request->body, &err);
+    if (value_kind(body) == VALUE_OBJECT) return body;
+    call_problem(call, PROBLEM_JSON, body == NULL ? err.text : "the body must be a single JSON object", NULL);
+    return NULL;
+}
+
+bool fields_read(struct call *call, struct field *fields, size_t count) {
+    const struct value *body = fields_read_object(call), *value;
+    if (body == NULL) return false;
     struct value_walk walk = value_walk(body);
     while ((value = value_next(&walk)) != NULL) {
         struct field *field = find(fields, count, walk.name);

@@ -15,3 +15,5 @@ struct field {
 
 // False: has answered. The values live until the worker's parser is used again.
 bool fields_read(struct call *call, struct field *fields, size_t count);
+// Returns the body without checking its fields. If it is not a JSON object, this refuses the request and returns NULL.
+const struct value *fields_read_object(struct call *call);

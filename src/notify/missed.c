@@ -146,8 +146,8 @@ static int count_unread(struct counting *counting, const struct missed_candidate
         counting->failed)
         return -1;
     if (counting->following &&
-        (store_followed_threads(counting->store, &candidate->account, ROOMS_ALL, &position, count_thread,
-                                counting, counting->err) != 0 ||
+        (store_followed_threads(counting->store, &candidate->account, ROOMS_ALL, false, &position,
+                                count_thread, counting, counting->err) != 0 ||
          counting->failed))
         return -1;
     // Neither list has the missed message if the user does not follow its thread, or if that is beyond FOLLOWS_SCAN.

@@ -4,6 +4,7 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
+#include "http/fields.h"
 #include "http/json_entries.h"
 #include "http/messaging/history.h"
 #include "http/messaging/history_pool.h"
@@ -252,14 +253,11 @@ bool read_marker_prepare_mark(struct call *call, const struct room_ref *room, ui
 
 static bool prepare_update(struct call *call) {
     struct room_view view;
-    struct err err;
     uint64_t id;
     bool timeline;
     if (!room_name_resolve(call, false, &view) || !history_read_timeline(call, &timeline)) return false;
-    const struct value *body = value_read(call->worker->parser, call->request->body, &err);
-    if (value_kind(body) != VALUE_OBJECT)
-        return call_refuse(call, PROBLEM_JSON,
-                           body == NULL ? err.text : "the body must be a single JSON object", NULL);
+    const struct value *body = fields_read_object(call);
+    if (body == NULL) return false;
     const struct value *read = value_member(body, "id"), *unread = value_member(body, "unread");
     if (value_count(body) == 1 && unread != NULL) return read_marker_prepare_mark(call, &view.ref, 0, unread);
     if (value_count(body) != 1 || value_kind(read) != VALUE_NUMBER || !text_parse_u64(value_text(read), &id))

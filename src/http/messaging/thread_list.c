@@ -79,12 +79,21 @@ static bool take_thread(const struct room_view *view, const struct thread_state 
     return !page->failed && ++page->count < PAGE_THREADS && page->request->job.body.len < PAGE_BYTES;
 }
 
-static int write_list(struct page *page) {
+static int write_threads(struct page *page, bool only_marked, uint64_t *position) {
     const struct room_name *name = &page->request->name;
+    page->count = 0;
+    int rc = store_followed_threads(page->store, &name->reader, name->scope, only_marked, position,
+                                    take_thread, page, page->err);
+    return page->failed ? -1 : rc;
+}
+
+static int write_list(struct page *page) {
     uint64_t next = page->request->before;
     json_begin_array(&page->json, "threads");
-    if (store_followed_threads(page->store, &name->reader, name->scope, &next, take_thread, page,
-                               page->err) != 0)
+    if (write_threads(page, false, &next) != 0) return -1;
+    // A client shows the badges of the first page, and a user can mark a thread of any age.
+    if (next != 0 && page->request->before == MESSAGE_ID_MAX &&
+        write_threads(page, true, &(uint64_t){next}) != 0)
         return -1;
     json_end_array(&page->json);
     if (next != 0)

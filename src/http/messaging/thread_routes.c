@@ -3,6 +3,7 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
+#include "http/fields.h"
 #include "http/messaging/history.h"
 #include "http/messaging/thread_list.h"
 #include "wire/value.h"
@@ -69,14 +70,11 @@ static bool prepare_marker(struct call *call, const struct room_ref *room, uint6
 
 static bool prepare_update(struct call *call) {
     struct room_view view;
-    struct err err;
     uint64_t thread, id;
     if (!room_name_resolve(call, false, &view) || !history_read_thread(call, &thread)) return false;
     if (thread == 0) return call_refuse(call, PROBLEM_PARAMETER, NEEDS_THREAD, "thread");
-    const struct value *body = value_read(call->worker->parser, call->request->body, &err);
-    if (value_kind(body) != VALUE_OBJECT)
-        return call_refuse(call, PROBLEM_JSON,
-                           body == NULL ? err.text : "the body must be a single JSON object", NULL);
+    const struct value *body = fields_read_object(call);
+    if (body == NULL) return false;
     const struct value *read = value_member(body, "read"), *following = value_member(body, "following");
     if (value_count(body) == 1 && value_kind(read) == VALUE_NUMBER && text_parse_u64(value_text(read), &id))
         return prepare_marker(call, &view.ref, thread, id);
@@ -109,7 +107,8 @@ static const struct route routes[] = {
      .summary = "List followed threads",
      .about =
          "Returns up to 100 followed threads that have a readable reply or a mark, the most recently active "
-         "first. With a room and `thread`, it returns only that thread, followed or not. It needs the "
+         "first. The first page ends with up to 100 older threads that have a mark, which later pages "
+         "repeat. With a room and `thread`, it returns only that thread, followed or not. It needs the "
          "feature `following`.",
      .gives = "200 Threads,404"},
     {METHOD_PUT, "/v1/threads", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,

@@ -46,7 +46,8 @@ typedef bool thread_callback(const struct room_view *view, const struct thread_s
 // Lists the followed threads in the rooms that the account can read, the most recently active first. A thread may have no
 // readable message. Start with MESSAGE_ID_MAX in *position, which becomes the start of the next page, or 0 at the end.
 int store_followed_threads(struct store *store, const struct uuid *account, enum room_scope scope,
-                           uint64_t *position, thread_callback *each, void *context, struct err *err);
+                           bool only_marked, uint64_t *position, thread_callback *each, void *context,
+                           struct err *err);
 
 struct changed_follow {
     struct uuid account;

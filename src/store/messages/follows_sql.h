@@ -55,7 +55,8 @@
     X(FOLLOWS_OF_ACCOUNT, true,                                                                              \
       "SELECT room, thread, read, last, coalesce(r.group_uuid, iif(a = ?2, b, a)), marked "                  \
       "FROM follows INDEXED BY follows_account CROSS JOIN rooms r ON r.id = room "                           \
-      "WHERE account = ?1 AND following = 1 AND last < ?3 ORDER BY last DESC")                               \
+      "WHERE account = ?1 AND following = 1 AND last < ?3 AND (NOT ?4 OR marked NOTNULL) "                   \
+      "ORDER BY last DESC")                                                                                  \
     X(FOLLOWS_AFTER, true,                                                                                   \
       "SELECT uuid, coalesce(r.group_uuid, iif(a = uuid, b, a)), r.id < 0, thread, serial FROM follows "     \
       "CROSS JOIN accounts ON created = account CROSS JOIN rooms r ON r.id = room "                          \

@@ -2,13 +2,14 @@
 
 import json
 from contextlib import closing
+from datetime import date
 
 import pytest
 from herald_harness import control
 from herald_harness.backups import restore
 from herald_harness.command import DONE, herald_run, url
 from herald_harness.followers import Forum
-from herald_harness.http import basic
+from herald_harness.http import Http, basic
 from herald_harness.limited_app import Member, Streams
 from herald_harness.openid import Provider
 from herald_harness.places import WallClock
@@ -110,6 +111,20 @@ def test_a_mark_in_a_thread_follows_it(forum):
     forum.mark("cem", first, thread=root)
     forum.delete("bob", first)
     assert "marked" not in forum.state("cem", root)
+
+
+def test_the_first_page_of_threads_has_the_marked_threads_of_later_pages(forum):
+    def page(query=""):
+        found = forum.get("ann", "/v1/threads" + query)
+        return [one["thread"] for one in found["threads"]], found["next"]
+
+    roots = [forum.post("ann", "root") for _ in range(102)]
+    replies = [forum.post("bob", "reply", root) for root in roots]
+    for index in 0, 50:
+        forum.mark("ann", replies[index], thread=roots[index])
+    first, position = page()
+    assert first == [*reversed(roots[2:]), roots[0]]
+    assert page(f"?before={position}") == ([roots[1], roots[0]], None)
 
 
 def test_a_mark_needs_a_message_that_its_conversation_shows(forum):
@@ -231,6 +246,10 @@ def test_only_the_user_sets_a_status_and_an_admin_deletes_it(start, home):
     assert herald_run(home, "admin", "add", "dan", "--data", forum.server.directory).returncode == DONE
     for login, more in ("bob", {}), ("dan", {}), (None, {"token": token}), (None, {"token": forum.token}):
         forum.expect(403, login, "PUT", path, {}, **more)
+    password = forum.expect(201, "ann", "POST", f"/v1/identities/{forum['ann'].uuid}/credentials",
+                            {"kind": "app_password", "label": "bot"}).json["password"]
+    with Http(forum.server) as http:
+        assert http.request("PUT", path, {}, user=("ann", password)).status == 403
     for login, more in ("bob", {}), (None, {"token": token}):
         forum.expect(403, login, "DELETE", path, **more)
     assert forum.get("ann", path) == pause
@@ -241,18 +260,20 @@ def test_only_the_user_sets_a_status_and_an_admin_deletes_it(start, home):
 
 
 def test_the_parts_of_a_status_end_at_their_times_without_a_write(start, tmp_path):
-    clock = WallClock(tmp_path)
+    clock, year = WallClock(tmp_path), date.today().year
     forum = Habits(start(env=clock.env))
     for body in ({"text": "é" * 101}, {"text": "two\nlines"}, {"text_until": "2097-01-01T00:00:00Z"}, {"paused_until": "soon"},
                  {"text": "x", "paused_until": "2097-01-01T08:00"}, {"emoji": "x"}):
         assert forum.set_status("ann", body, 422).json["field"] == list(body)[-1]
-    forum.set_status("ann", {"text": "😀" * 100, "text_until": "2041-01-01T01:00:00+01:00",
-                             "paused_until": "2035-01-01T00:00:00Z"})
-    text = {"text": "😀" * 100, "text_until": "2041-01-01T00:00:00.000Z"}
-    assert forum.get("bob", forum.status_path("ann")) == text | {"paused_until": "2035-01-01T00:00:00.000Z"}
-    for years, expected in (10, text), (20, {}):
-        clock.jump(years * 365 * 86400)
+    forum.set_status("ann", {"text": "😀" * 100, "text_until": f"{year + 4}-01-01T01:00:00+01:00",
+                             "paused_until": f"{year + 2}-01-01T00:00:00Z"})
+    text = {"text": "😀" * 100, "text_until": f"{year + 4}-01-01T00:00:00.000Z"}
+    assert forum.get("bob", forum.status_path("ann")) == text | {"paused_until": f"{year + 2}-01-01T00:00:00.000Z"}
+    stored = tables_of(forum.server)["statuses"]
+    for days, expected in (800, text), (1600, {}):
+        clock.jump(days * 86400)
         assert forum.get("bob", forum.status_path("ann")) == expected
+    assert tables_of(forum.server)["statuses"] == stored
 
 
 # --- all three ---

@@ -51,7 +51,7 @@ static bool keep_first(const struct room_view *view, const struct thread_state *
 
 static int list_first(struct store *store, uint64_t *position, struct thread_state *first) {
     const struct uuid ann = uuid_of(ANN);
-    return store_followed_threads(store, &ann, ROOMS_ALL, position, keep_first, first, NULL);
+    return store_followed_threads(store, &ann, ROOMS_ALL, false, position, keep_first, first, NULL);
 }
 
 static int count_row(const struct changed_follow *follow, void *count, struct err *err) {
