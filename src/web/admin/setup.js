@@ -23,8 +23,9 @@ import { watch } from "./watch.js";
  * @property {(skip: HTMLElement | null) => Content} content `skip` is the Skip button of a step that can still be skipped.
  */
 
-// This step concerns the admin's own account. Visitors may read herald.setup, and must not learn there that the step was skipped.
 const FACTOR = "factor";
+// Visitors may read herald.setup, and must not learn there that an admin lacks a second factor, or the site a backup.
+const SKIPPED_IN_TAB = [FACTOR, SERVICES];
 const LANGUAGE = "herald.language";
 const MISSED = "herald.mail.missed";
 const MISSED_PER_DAY = "200";
@@ -224,12 +225,12 @@ export const open = (root, page) => {
   // The state of e-mail and backups that the guide shows, as JSON.
   let shownServices = "";
 
-  const factorSkipped = tabStorage(herald, "skipped second factor");
+  const skippedInTab = (/** @type {string} */ id) => tabStorage(herald, `skipped ${id}`);
   const stored = async () => (await readText(herald, SETUP)).split(" ").filter(Boolean);
   /** @param {string} word */
   const record = async (word) => {
     const words = await stored();
-    if (word === FACTOR) factorSkipped.set(true);
+    if (SKIPPED_IN_TAB.includes(word)) skippedInTab(word).set(true);
     else if (!words.includes(word)) await writeText(herald, SETUP, [...words, word].join(" "));
     page.refreshBanner(true);
   };
@@ -266,7 +267,7 @@ export const open = (root, page) => {
   };
   const draw = async () => {
     const [steps, words] = await Promise.all([loadSteps(page, next), stored()]);
-    for (const step of steps) item(step, step.id === FACTOR ? Boolean(factorSkipped.get()) : words.includes(step.id));
+    for (const step of steps) item(step, Boolean(skippedInTab(step.id).get()) || words.includes(step.id));
     for (const [id, element] of items) element.hidden = !steps.some((step) => step.id === id);
     shownServices = JSON.stringify(steps.find(({ id }) => id === SERVICES)?.inputs);
     progress.textContent = `${steps.filter(({ done }) => done).length} of ${steps.length} steps are done.`;

@@ -1,5 +1,6 @@
 // The setup guide's step for e-mail and backups. Both are server options, so the step can only show their lines and their state.
 import { inRow, make } from "../dom.js";
+import { keptStorage, tabStorage } from "../session.js";
 import { sendTest } from "./mail_status.js";
 import { seeManual } from "./manual.js";
 import { sentence } from "./problems.js";
@@ -16,17 +17,24 @@ const BACKUP_LINES = ["backup_dir = /var/backups/herald", "backup_files = shared
 /** @typedef {{isOn: boolean, works: boolean, trouble?: string}} Service */
 
 // A service works once it has succeeded, and not as soon as it is configured.
-/** @param {Herald} herald @returns {Promise<{mail: Service, backups: Service}>} */
+/** @param {SessionClient} herald @returns {Promise<{mail: Service, backups: Service}>} */
 export async function readServices(herald) {
   /** @type {[ServerStatus, {enabled: boolean, sent: number, trouble?: string, last_failure?: {error: string}}]} */
   const [{ backup, problems }, mail] = await Promise.all([
     herald.request("GET", "/v1/status"),
     herald.request("GET", "/v1/mail"),
   ]);
+  // The server's count starts at 0 after a restart.
+  const hasSent = (herald.kept ? keptStorage : tabStorage)(herald, "has sent e-mail");
+  if (mail.sent > 0) hasSent.set(true);
   const mailTrouble = mail.trouble ?? (mail.sent ? undefined : mail.last_failure?.error),
     backupTrouble = problems.find(({ name, node }) => name === "backup" && !node)?.cause;
   return {
-    mail: { isOn: mail.enabled, works: mail.enabled && mail.sent > 0 && !mailTrouble, trouble: mailTrouble },
+    mail: {
+      isOn: mail.enabled,
+      works: mail.enabled && (mail.sent > 0 || Boolean(hasSent.get())) && !mailTrouble,
+      trouble: mailTrouble,
+    },
     backups: { isOn: Boolean(backup), works: Boolean(backup?.last) && !backupTrouble, trouble: backupTrouble },
   };
 }
@@ -48,7 +56,7 @@ const part = (title, { works, trouble }, text, lines, ...more) =>
     ...(works ? [] : more),
   );
 
-/** @param {Herald} herald @param {Service} mail */
+/** @param {SessionClient} herald @param {Service} mail */
 function mailPart(herald, mail) {
   const todo = mail.isOn
     ? "E-mail is configured. Send a test e-mail to check it."
@@ -75,7 +83,7 @@ function backupPart(backups) {
   );
 }
 
-/** @param {Herald} herald @returns {Promise<import("./setup.js").SetupStep>} */
+/** @param {SessionClient} herald @returns {Promise<import("./setup.js").SetupStep>} */
 export async function servicesStep(herald) {
   const services = await readServices(herald),
     done = services.mail.works && services.backups.works;

@@ -1,4 +1,4 @@
-// Polls the server for the pages Servers and Health.
+// Polls the server for the pages Servers and Health, and for the setup guide.
 
 // Returns a function that calls `look` and repeats it every `each` ms while the tab is visible. The window need not be
 // attended, because admins watch these pages while they work in a terminal.

@@ -204,6 +204,10 @@ def test_the_guide_shows_the_lines_for_e_mail_and_backups_and_notices_when_they_
     window.find("[data-step=services][data-state=done]")
     assert "E-mail works." in window.text() and "herald.conf" not in window.text()
     check_screen(window, "setup-services-done", whole=True)
+    server.stop()
+    start.restart(server, "-c", file, http=f"127.0.0.1:{server.http_port}")
+    window.reload()
+    window.find("[data-step=services][data-state=done]")
 
 
 @pytest.mark.long
@@ -297,14 +301,15 @@ def test_a_first_admin_who_was_promoted_is_led_to_the_guide_until_it_is_finished
     assert not reminds_after_reload(window)
 
 
-@pytest.mark.long
-def test_visitors_cannot_learn_that_the_admin_skipped_the_second_factor(window, start):
+def test_visitors_cannot_learn_that_the_admin_skipped_the_second_factor_or_backups(window, start):
     server = start()
     use_admin_link(window, server)
     window.click("[data-step=factor] button")
     steps(window, "open open open open skipped open")
+    window.click("[data-step=services] button")
+    steps(window, "open open open open skipped skipped")
     window.reload()
-    steps(window, "open open open open skipped open")
+    steps(window, "open open open open skipped skipped")
     with Http(server) as http:
         assert http.get("/v1/settings/herald.setup").body == b"started"
 
