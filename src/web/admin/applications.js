@@ -14,13 +14,9 @@ import { allGroups } from "./users.js";
 /** @param {SessionClient} herald */
 async function approvalNote(herald) {
   if (!(await herald.supports("signups")) || (await herald.request("GET", "/v1/apps")).apps.length !== 1) return "";
-  for (let after = ""; ;) {
-    /** @type {{signups: SignupLink[], next: string | null}} */
-    const { signups, next } = await herald.request("GET", `/v1/signups?limit=1000${after}`);
-    if (signups.some(({ state, approve }) => state === "active" && approve === null)) break;
-    if (!next) return "";
-    after = `&after=${encodeURIComponent(next)}`;
-  }
+  /** @type {{signups: SignupLink[]}} */
+  const { signups } = await herald.request("GET", "/v1/signups?limit=1000");
+  if (!signups.some(({ state, approve }) => state === "active" && approve === null)) return "";
   return make(
     "p",
     "note small",
@@ -35,7 +31,7 @@ async function application({ herald, about }, id, on) {
   const [groups, hasFilters, approval] = await Promise.all([
     allGroups(herald),
     herald.supports("account_history"),
-    approvalNote(herald),
+    approvalNote(herald).catch(() => ""),
     entry.read(),
   ]);
   const app = () => /** @type {App} */ (entry.now);

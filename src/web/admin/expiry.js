@@ -64,10 +64,7 @@ export function expiryField(entry) {
     shown = time;
     whole.hidden = !!admin;
     stored.hidden = !time;
-    if (time)
-      status.textContent = hasExpired(time)
-        ? `Expired on ${expiryText(time)}. Enabling the user removes this date.`
-        : `Expires on ${expiryText(time)}.`;
+    if (time) status.textContent = `${hasExpired(time) ? "Expired" : "Expires"} on ${expiryText(time)}.`;
   };
   const check = () => {
     if (input.validity.badInput) throw new Error("The expiry date is incomplete or invalid. Correct or remove it.");

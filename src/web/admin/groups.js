@@ -59,6 +59,10 @@ function rowMenu(login, uuid) {
       upwards = top > innerHeight / 2;
     menu.element.style.inset = `${scrollY + (upwards ? top : bottom)}px auto auto ${scrollX + right}px`;
     menu.element.style.translate = `-100% ${upwards ? "-100%" : "0"}`;
+    // The list scrolls by itself, which would leave the menu beside another member.
+    const list = /** @type {HTMLElement} */ (opener.closest(".people")),
+      { scrollTop } = list;
+    list.onscroll = () => list.scrollTop !== scrollTop && menu.close();
   });
   return { menu, whole: [opener, menu.element] };
 }

@@ -7,7 +7,7 @@ import { avatarEditor } from "../image_editor.js";
 import { date } from "../list.js";
 import { confirmAction, Edits, Entry, lockDialog, panel } from "../panel.js";
 import { confirmErasure } from "./erasure.js";
-import { expiryField } from "./expiry.js";
+import { expiryField, expiryText, hasExpired } from "./expiry.js";
 import { fold } from "./fold.js";
 import { accessSummary, DISABLE_WARNING, loadAccess } from "./remaining_access.js";
 import { confirmRemoval } from "./room_options.js";
@@ -106,7 +106,8 @@ function tick(entry, label, hint, is, checked, set) {
       });
     },
   });
-  return { input, whole: make("label", "tick", input, make("span", {}, label, make("small", "soft", hint), wrong)) };
+  const note = make("small", "soft", hint);
+  return { input, note, whole: make("label", "tick", input, make("span", {}, label, note, wrong)) };
 }
 
 // Summarizes a user's second factors, and offers to reset them. It also lists the user's SSH keys.
@@ -231,6 +232,11 @@ export async function person({ herald, about }, uuid, groups, on) {
   const draw = () => {
     whole.querySelector("h2")?.replaceChildren(avatarOf(record()), called(entry.now.login));
     expiry.draw();
+    const { expires_at: time } = entry.now;
+    disabled.note.textContent =
+      time && hasExpired(time)
+        ? `Expired on ${expiryText(time)}. Enabling the user removes this date.`
+        : "Cannot sign in; account data is kept";
   };
   // Only the avatar is taken over, because the form must notice other changes of the record when it is saved.
   const picture = await avatarEditor(herald, record(), ({ avatar }) => {
@@ -366,9 +372,7 @@ export async function person({ herald, about }, uuid, groups, on) {
   };
   // Enabling removes a past date, so a date that was typed to replace it is saved first.
   const enable = () => expiry.store().then(() => change({ disabled: false }));
-  const disabled = tick(entry, "Disabled", "Cannot sign in; account data is kept", "disabled", !!entry.now.disabled, (wanted) =>
-    wanted ? disable() : enable(),
-  );
+  const disabled = tick(entry, "Disabled", "", "disabled", !!entry.now.disabled, (wanted) => (wanted ? disable() : enable()));
   // Admins cannot demote or disable themselves, which could leave the server without an admin.
   admin.input.disabled = disabled.input.disabled = self;
 

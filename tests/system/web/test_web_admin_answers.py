@@ -236,7 +236,8 @@ def test_the_menu_of_a_member_stays_on_the_screen(window, server):
         }).length === 3""")
         look(window, f"member-menu-{width}")
         assert window.barriers() == []
-        window.keys("Escape")
+        window.run("document.querySelector(arguments[0]).closest('.people').scrollTop -= 40", opener)
+        window.wait("!document.querySelector('.menu:popover-open')")
 
 
 @pytest.mark.long

@@ -184,7 +184,7 @@ def test_enabling_an_expired_user_empties_the_field(site, window):
     window.reads("expired")
     check_screen(window, "expiry-list")
     show(window, f"people?open={expired.uuid}")
-    window.reads("Expired on Jan 31, 2020.")
+    window.reads("Disabled\nExpired on Jan 31, 2020. Enabling the user removes this date.")
     tick(window, "Disabled")
     window.wait("document.querySelector(a[0]).value === ''", DATE)
 
