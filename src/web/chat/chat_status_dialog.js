@@ -86,6 +86,8 @@ export async function editStatus(state) {
     text = make("input", { name: "text", value: own.text ?? "", maxLength: TEXT_MAX, autocomplete: "off", dir: "auto" }),
     textEnd = new EndChoice("text_until", t("Show the status"), t("Until I clear it"), own.text_until),
     pauseEnd = new EndChoice("paused_until", t("Pause notifications"), t("Do not pause"), own.paused_until);
+  // A new text keeps the end that the dialog shows, even if that time passes before the user saves.
+  const textChange = () => text.value !== (own.text ?? "") && { text: text.value.trim(), text_until: own.text_until };
   /** @param {UserStatus} change */
   const save = async (change) => {
     await changeStatus(state, change);
@@ -100,7 +102,7 @@ export async function editStatus(state) {
         make("p", "soft small", t("A pause applies on all your devices, and other users can see it.")),
       ],
       t("Save"),
-      () => save({ ...(text.value !== (own.text ?? "") && { text: text.value.trim() }), ...textEnd.change, ...pauseEnd.change }),
+      () => save({ ...textChange(), ...textEnd.change, ...pauseEnd.change }),
       own.text && button(t("Clear status"), () => save({ text: "" })),
       closer(t("Cancel")),
     ),

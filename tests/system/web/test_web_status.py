@@ -6,6 +6,7 @@ from datetime import UTC, datetime, timedelta, timezone
 import pytest
 from herald_harness import eventually
 from herald_harness.chat_page import RECORD_NOTIFICATIONS
+from herald_harness.habits_page import HabitsChat
 from herald_harness.http import Http
 from herald_harness.page_traffic import observed, set_topic, traffic
 from herald_harness.user_room_page import RoomChat, RoomTeam, chat, driver, team
@@ -25,7 +26,7 @@ SKIP_TIME = """{
         for (const timer of [...long]) if (timer[0] <= Date.now() && long.delete(timer)) timer[1]();
     };
 }"""
-# `due` counts the notifications whose short delay has passed, and `decided` those that were then shown or dropped.
+# `due` counts the notifications whose delay, SEEN_MS in chat_alerts.js, has passed, and `decided` those that were then shown or dropped.
 COUNT_DUE = """{
     const set = setTimeout;
     window.due = 0;
@@ -214,6 +215,18 @@ def test_statuses_expire_by_the_clock(team, chat):
 
 
 @pytest.mark.long
+def test_a_new_text_keeps_an_end_that_passes_while_the_dialog_is_open(team, chat):
+    set_status(team, "ann", text="Lunch", text_until=after(30))
+    end = status_of(team, "ann")["text_until"]
+    prepare(chat, SKIP_TIME)
+    chat.visit("ann", "7b").click(BUTTON)
+    chat.find("dialog [name=text]")
+    chat.run("skip(31); document.querySelector('dialog [name=text]').value = 'Dinner'")
+    chat.confirm()
+    assert status_of(team, "ann") == {"text": "Dinner", "text_until": end}
+
+
+@pytest.mark.long
 def test_a_change_causes_no_request_from_another_users_page_and_is_read_when_shown(driver, team):
     with observed(driver, team) as chat:
         chat.visit("ann", "7b").find(BOB)
@@ -272,9 +285,8 @@ def test_a_user_without_self_service_can_only_pause(start, chat):
 
 @pytest.mark.long
 def test_without_the_feature_the_controls_are_hidden(team, chat):
-    features = [one for one in team.ask("GET", "/v1/features")["features"] if one != "habits"]
-    prepare(chat, RECORD_NOTIFICATIONS, f"""const real = fetch; window.fetch = async (url, how) =>
-        String(url).endsWith("/v1/features") ? Response.json({{ features: {features} }}) : real(url, how);""")
+    HabitsChat.hide_feature(chat)
+    prepare(chat, RECORD_NOTIFICATIONS)
     chat.visit("ann", "7b").click(".member[data-control='user ann']")
     chat.find(".profile")
     team.await_subscriptions(1)
