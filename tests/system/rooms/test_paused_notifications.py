@@ -9,7 +9,6 @@ from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.mail_requests import reset
 from herald_harness.mail_server import MailServer
 from herald_harness.missed_mail import ADDRESS, HOUR, NEXT_DAY, MissedSite
-from herald_harness.openid import Provider
 from herald_harness.places import WallClock
 from herald_harness.push import PushService, settle
 
@@ -95,17 +94,35 @@ def test_a_pause_withdraws_a_queued_email(site):
     assert site.received(*users) == [1, 0]
 
 
+def test_a_pause_withholds_the_reminder_to_sign_in(site, service):
+    users = site.users(2)
+    paused, other = (service.subscribe(site.server, user.basic) for user in users)
+    set_status(site, users[0], PAUSE)
+    site.advance(31 * 24 * HOUR)
+    settle(site.server, say(site, "@all"))
+    assert (paused.texts(), other.texts()) == ([], ["Sign in to see new messages"])
+
+
 @needs_etcd
 @pytest.mark.long
 def test_a_pause_outlasts_the_coordinator(start, service, tmp_path):
-    cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, push_origins=service.origin, **options), tmp_path)
+    clock, smtp = WallClock(tmp_path), start.keep(MailServer(tmp_path))
+    site_options = {"env": clock.env, "address": ADDRESS, "push_origins": service.origin} | smtp.options()
+
+    def jump(ahead):
+        clock.jump(ahead)
+        cluster.await_time(ahead)
+
+    cluster = Cluster.of_three(lambda **options: start(**options | site_options), tmp_path)
     number = cluster.number_of(eventually(lambda: cluster.status()["coordinator"], "a coordinator is elected"))
-    site = Provider(cluster.members[number - 1], ADDRESS)
-    author, *users = (site.add_user() for _ in range(3))
-    paused, other = (service.subscribe(site.server, user.basic) for user in users)
-    set_status(site, users[0], PAUSE)
-    message = site.request("POST", "/v1/activities?to=@general", {"text": "@all"}, user=author.basic).json["id"]
+    site = MissedSite(cluster.members[number - 1], smtp, jump)
+    with_phones, without_phones = site.users(2), site.users(2)
+    paused, other = (service.subscribe(site.server, user.basic) for user in with_phones)
+    for user in with_phones[0], without_phones[0]:
+        set_status(site, user, PAUSE)
+    message = site.post("to=@general")
     cluster.kill(number)
     eventually(other.requests, "the new coordinator sends the push", 90)
     settle(site.server, message)
-    assert paused.requests() == []
+    site.settle()
+    assert paused.requests() == [] and site.received(*without_phones) == [0, 1]

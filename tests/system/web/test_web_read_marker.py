@@ -32,10 +32,11 @@ def reports(chat, text):
 
 
 def saved_unread(team, chat):
-    """Returns the server's count for 7b. The page saves its markers in order, so this reads another room first."""
-    team.post("bob", "10a", "read last")
-    chat.enter("10a")
-    eventually(lambda: team.unread("ann")["10a"] == 0, "the markers to be saved")
+    """Returns the server's count for 7b. A marker of 7b can wait for the previous one, so this saves two of another room first."""
+    for text in "read next", "read last":
+        team.post("bob", "10a", text)
+        chat.enter("10a")
+        eventually(lambda: team.unread("ann")["10a"] == 0, "the markers to be saved")
     return team.unread("ann")["7b"]
 
 
