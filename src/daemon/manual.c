@@ -64,8 +64,8 @@ static const char *const more[OPTION_COUNT] = {
         "from `/v1/about`. `/health/live` and `/health/ready` always stay open for load balancers.",
     [OPTION_self_service] =
         "With `password`, users can set a new password and end their sessions, but only an admin can change "
-        "their username, full name, avatar or e-mail address, remove their password, or delete their "
-        "account.",
+        "their username, full name, avatar, status text or e-mail address, remove their password, or delete "
+        "their account.",
     [OPTION_password_min] =
         "It applies to everybody, including admins, wherever a password is set: over HTTP, by a password "
         "link, in an import and by REGISTER. Existing passwords keep working. Imported hashes and "
