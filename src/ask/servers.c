@@ -236,6 +236,8 @@ static void ask_next(struct ask *ask) {
 // --- result of an attempt --------------------------------------------------------------------------------
 
 static void add_why(struct ask *ask, const char *words) {
+    if (str_starts_with(str_of(words), "cannot connect: "))
+        words += strlen("cannot connect: "); // The caller says that.
     (void)buf_printf(&ask->why, "%s%s: %s", ask->why.len ? "; " : "", ask->servers->list[ask->server].url,
                      words);
 }

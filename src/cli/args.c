@@ -369,7 +369,6 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     case CLI_OPTION_disabled: return take_choice(walk, name, value, &args->disabled);
     case CLI_OPTION_is_admin: return take_choice(walk, name, value, &args->is_admin);
     case CLI_OPTION_token_file: args->token_file = value; return 0;
-    case CLI_OPTION_node_data:
     case CLI_OPTION_data: args->data = value; return 0;
     case CLI_OPTION_save: args->save = true; return 0;
     case CLI_OPTION_with_key: args->with_key = true; return 0;
@@ -470,7 +469,7 @@ static int check_count(struct walk *walk) {
     const char *form = row->words;
     char name[SUBCOMMAND_NAME_SIZE], instead[120] = "";
     subcommand_full_name(args->noun, sub, name);
-    if (!sub && row->most == 0 && cli_accepts(args->command, CLI_OPTION_data)) form = "[--data DIR]";
+    if (!sub && row->most == 0 && !cli_in_stream(args->command)) form = "[--data DIR]";
     if (other && args->word_count > 0)
         (void)snprintf(instead, sizeof instead, "; to %s: herald %s %s %s", other->does,
                        cli_command(args->noun)->name, other->name, other->words);
@@ -527,6 +526,10 @@ static int check_options(struct walk *walk, const char *const *given) {
 // Rejects options that conflict about which server to use or how to verify it.
 static int check_servers(struct walk *walk) {
     const struct args *args = walk->args;
+    // Released versions accept both with `cluster`, whose subcommands warn about the one that they ignore.
+    if (args->data && args->source == SOURCE_OPTION && args->command != CLI_cluster)
+        return wrong(walk, "--data",
+                     "cannot be combined with an option that names a server; use only one of them");
     if (args->fingerprint && args->ca)
         return wrong(walk, "--tls-fingerprint", "cannot be combined with --ca; use only one of them");
     if (args->discover && args->ca)
@@ -575,11 +578,16 @@ int args_parse(struct args *args, int argc, char **argv, const char *servers,
     }
     args->subcommand = subcommand_find(args->noun, walk.words, walk.word_count);
     if (args->help || args->version) return 0;
+    if (args->data != NULL || (servers != NULL && servers[0] == '\0')) servers = NULL;
+    bool is_named = args->server_count > 0 || walk.host || walk.port || walk.numport || args->discover;
+    args->source = is_named     ? SOURCE_OPTION
+                   : args->data ? SOURCE_DATA_OPTION
+                   : servers    ? SOURCE_VARIABLE
+                                : SOURCE_DEFAULT;
     const struct args_addresses addresses = {walk.host, walk.port, walk.numport, servers};
     if (check_options(&walk, given) || check_words(&walk) || check_servers(&walk) ||
         args_settle_identity(args, &addresses, find_token, err))
         return -1;
-    args->servers_given = args->server_count > 0 || walk.host || walk.port || walk.numport || args->discover;
     if (args->discover || args->command == CLI_apply) return 0;
     return args_settle_servers(args, walk.host, walk.port, walk.numport, servers, err);
 }

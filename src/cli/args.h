@@ -7,6 +7,7 @@
 #include "cli/say.h"
 #include "cli/subcommands.h"
 #include "lists/list.h"
+#include "net/http_client.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -31,6 +32,15 @@ enum default_token {
     SAVED_OTHER_TOKEN
 };
 
+// What names the server. The first of these that is present counts.
+enum server_source {
+    SOURCE_OPTION,        // --server, -rh, -rp, --numport or --discover
+    SOURCE_DATA_OPTION,   // --data
+    SOURCE_VARIABLE,      // HERALD_SERVERS
+    SOURCE_DATA_VARIABLE, // HERALD_DATA, which main() checks after args_parse
+    SOURCE_DEFAULT,
+};
+
 // The string fields point into argv.
 struct args {
     // The command as it was typed, and the command whose options apply. For `user modify`, they are CLI_user and
@@ -41,9 +51,10 @@ struct args {
         with_settings, once, both_ways, dry_run, update, disable_missing;
     bool replace_groups, enable_listed, reassign; // import options; each implies `update`
     bool allow_self_registered;
-    bool help_options;  // `herald help options`
-    bool discover;      // find the servers on the local network (discover.h)
-    bool servers_given; // an option named the servers
+    bool help_options; // `herald help options`
+    bool discover;     // find the servers on the local network (discover.h)
+    enum server_source source;
+    bool awaits_server; // The command waits for the stopped server of a data directory, without a time limit.
     bool named_only;    // the command concerns the named server, so do not fail over to another node
     // After args_parse there is a server, except with --discover and for `apply`. For an HTTP command each entry
     // is "http://host:port" or "https://host:port". For a messaging command it is "host:port" or "host", or
@@ -53,6 +64,9 @@ struct args {
     // The HTTP API URLs that locate_streams has replaced with "host:port" in `servers`. The text is
     // comma-separated and NUL-terminated, or empty.
     struct buf api_urls;
+    bool api_responded; // The server of one of these URLs has responded.
+    bool may_use_http;  // `post`, `follow` or `login` may use api_urls if the stream port is unusable,
+    bool falls_back;    // and now does.
     // 1-based index of a server argument that has no dot or port and so may be a password, or 0.
     size_t unsure;
     const char *short_port; // the port if it was given as -n, which users may mistake for a count, or NULL
@@ -61,6 +75,7 @@ struct args {
     // The default token that an anonymous messaging command leaves unused.
     enum default_token unused_token;
     bool has_secret, ask_secret, made_secret;
+    bool secret_is_saved; // No server has accepted the saved password in `secret` yet.
     // The password is the first line of standard input.
     bool secret_on_stdin;
     const char *secret_option; // "--secret" or "--password", as it was typed
@@ -72,6 +87,8 @@ struct args {
     const char *token_file, *ca, *data, *exec, *passwords;
     const char *to, *with, *since, *cursor_file; // NULL if not given
     const char *fingerprint; // the TLS key that every server must have (implies TLS), or NULL
+    char local_key
+        [HTTP_KEY_SIZE]; // If it is not empty, the control socket has supplied `fingerprint`, which is not saved.
     enum list_format format;
     const char *encoding, *columns; // options of import, or NULL if not given
     struct columns_choice chosen;   // the parsed form of `columns`
@@ -106,6 +123,7 @@ void args_fini(struct args *args); // also wipes the passwords
 const char *args_listed(const struct args *args, enum cli_option option);
 size_t args_count(const struct args *args, enum cli_option option); // Counts its values in args->listed.
 bool args_uses_http(const struct args *args); // Returns false for a command that uses the message stream.
+bool args_names_directory(const struct args *args); // Returns true if a data directory names the server.
 bool args_is_anonymous(const struct args *args);
 bool args_is_url(const char *server);
 bool args_is_room_position(const char *text); // Returns true for a message ID or "start". Accepts NULL.

@@ -11,8 +11,9 @@ bool args_is_anonymous(const struct args *args) {
 }
 
 bool args_uses_http(const struct args *args) {
-    return cli_in_http(args->command) || args->with_token || args_listed(args, CLI_OPTION_as) != NULL ||
-           args_listed(args, CLI_OPTION_attach) != NULL || args_listed(args, CLI_OPTION_thread) != NULL;
+    return cli_in_http(args->command) || args->with_token || args->falls_back ||
+           args_listed(args, CLI_OPTION_as) != NULL || args_listed(args, CLI_OPTION_attach) != NULL ||
+           args_listed(args, CLI_OPTION_thread) != NULL;
 }
 
 // To a messaging command, an address that is not a URL is that of the TCP port.

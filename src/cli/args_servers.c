@@ -1,4 +1,5 @@
-// Chooses the servers for a command: those named by options, else those in HERALD_SERVERS, else this machine.
+// Completes the addresses of a command's servers: those of options, else those in HERALD_SERVERS, else the default
+// address. manage/local_admin.c replaces the default address with that of a data directory's server.
 #include "cli/args.h"
 
 #include "base/address.h"
@@ -24,6 +25,10 @@ static const char *after_scheme(const char *server) {
 
 bool args_is_url(const char *server) {
     return after_scheme(server) != NULL;
+}
+
+bool args_names_directory(const struct args *args) {
+    return args->source == SOURCE_DATA_OPTION || args->source == SOURCE_DATA_VARIABLE;
 }
 
 // Splits "[::1]:5" into "[::1]" and "5", and "::1" into "[::1]" and "". Returns false if the host is missing
@@ -152,8 +157,7 @@ int args_settle_servers(struct args *args, const char *host, const char *port, c
     for (size_t i = 0; cli_in_http(args->command) && i < args->server_count; i++)
         if (is_unsure(args->servers[i], numport)) args->unsure = i + 1;
     if (!http && (host || port) && add_course(args, host, port ? port : numport, err)) return -1;
-    if (args->server_count == 0 && servers && servers[0] && add_environment(args, servers, http, err))
-        return -1;
+    if (args->server_count == 0 && servers && add_environment(args, servers, http, err)) return -1;
     if (args->server_count == 0 &&
         add(args, http || numport ? STR("127.0.0.1") : STR("127.0.0.1:" STREAM_PORT), err))
         return -1;

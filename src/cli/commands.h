@@ -81,18 +81,11 @@ CLI_COMMANDS(CLI_COMMAND_DECLARE, CLI_COMMAND_SKIP)
 #define CLI_IN_ROLL    (CLI_IN_HTTP | CLI_IN_OFFLINE | CLI_IN(admin) | CLI_IN(apply))
 #define CLI_IN_STREAM  (CLI_IN_ALL & ~CLI_IN_ROLL)
 #define CLI_IN_SESSION (CLI_IN_STREAM & ~CLI_IN(logout))
-// The HTTP commands that take a password, and those that authenticate with it.
-#define CLI_IN_PASSWORD (CLI_IN_HTTP & ~CLI_IN(backup))
-#define CLI_IN_ASKING   (CLI_IN_PASSWORD & ~CLI_IN(create))
+// The HTTP commands that take --user. The password of `create` is that of the new account.
+#define CLI_IN_ASKING (CLI_IN_HTTP & ~CLI_IN(create))
 
 // The commands that set the fields of an account.
 #define CLI_IN_EDITING (CLI_IN(user) | CLI_IN(create) | CLI_IN(modify))
-
-// The commands that take --yes: those that ask before they erase a message history or files (cli/confirm.h), and
-// `cluster recover`.
-#define CLI_IN_CONFIRMING                                                                                    \
-    (CLI_IN(group) | CLI_IN(settings) | CLI_IN(cluster) | CLI_IN(message) | CLI_IN(file) | CLI_IN(user) |    \
-     CLI_IN(room))
 
 const struct cli_row *cli_command(enum cli_command command);
 bool cli_is_user_subcommand(enum cli_command command); // true for the USER entries of CLI_COMMANDS

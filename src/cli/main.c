@@ -3,6 +3,7 @@
 #include "cli/help.h"
 #include "cli/live/locate.h"
 #include "cli/local/access_token.h"
+#include "cli/local/place.h"
 #include "cli/manage/discover.h"
 
 #include <signal.h>
@@ -50,6 +51,7 @@ static enum exits run(struct args *args) {
         return print(&text, 0);
     }
     if (args->version) return print(&text, buf_append_text(&text, "herald " HERALD_VERSION "\n"));
+    if (args->source == SOURCE_DEFAULT && place_data_is_named()) args->source = SOURCE_DATA_VARIABLE;
     enum exits outcome = args->discover ? discover_servers(args) : locate_streams(args);
     return outcome == EXIT_DONE ? dispatch(args) : outcome;
 }

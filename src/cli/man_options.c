@@ -9,7 +9,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "host. An `https` URL implies --tls, unless the server is on this machine and its stream has no TLS. "
         "If the server is offline or too old to report the port, `herald` assumes 3780 for a URL with port "
         "3781 or without a port, and skips other URLs. Use HOST:PORT if the stream is reachable only at "
-        "another host or through a forwarded port.",
+        "another host or through a forwarded port. If the port lacks TLS or cannot be reached, `post`, "
+        "`follow` and `login` use HTTP.",
     [CLI_OPTION_url] =
         "A URL looks like `https://herald.example:3781`. Behind a reverse proxy the URL can have a path, "
         "such as `https://example.org/herald`. Without a scheme, `herald` uses HTTP for this machine and "
@@ -25,6 +26,9 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "A command that uses the HTTP API then uses HTTPS for every server that is given without a scheme, "
         "even on this machine. A key is unknown if none of the system's CAs has signed its certificate. On "
         "the stream, the same applies to the server that a redirect names.",
+    [CLI_OPTION_asker] = "The command takes the saved password, or prompts. Administrative commands other "
+                         "than `credential`, `app` and `unix` prefer a token, unless a password is given.",
+    [CLI_OPTION_user] = "The command takes the saved password, or prompts.",
     [CLI_OPTION_password] =
         "This is the password to authenticate with. With `create`, and with `user add` without --user, it is "
         "the password of the new account. The value can be omitted at the end or before another option, and "
@@ -56,10 +60,9 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_data] =
         "The default is the same as for heraldd(8), but `data` in the installed herald.conf(5) replaces "
         "root's `/var/lib/herald`. For `restore`, it is the directory to create. Whoever can open "
-        "`control.sock` in this directory needs no credentials for administrative commands, unless an "
-        "option, a variable or the saved token names a server or a credential. `mirror`, and lists and "
-        "lookups for scripts, stay anonymous without this option if the server permits that.",
-    [CLI_OPTION_node_data] = "The default is the same as for `admin`.",
+        "`control.sock` in this directory needs no credentials for administrative commands. This option "
+        "overrides "
+        "`HERALD_SERVERS`, and for those commands also `HERALD_TOKEN` and the saved token.",
     [CLI_OPTION_yes] = "`group delete` and `message purge` erase a message history, so they ask first if "
                        "standard input and standard error are terminals. So do `file purge`, and `group "
                        "options --max-age`, `settings set` and `settings delete` when they lower a retention "

@@ -27,16 +27,16 @@
     X(authority, "--ca", NULL, "FILE", ONE, CLI_IN_STREAM, "use TLS and trust these CA certificates (PEM)")  \
     X(user, "--user", "-u", "USER", ONE, CLI_IN_STREAM, "user to log in as; the default is anonymous")       \
     X(asker, "--user", "-u", "LOGIN", ONE, CLI_IN_ASKING, "user to authenticate as, such as an admin")       \
-    X(password, "--password", "-p", "[PASSWORD]", MAYBE, CLI_IN_PASSWORD,                                    \
+    X(password, "--password", "-p", "[PASSWORD]", MAYBE, CLI_IN_HTTP,                                        \
       "omit the value to be prompted; - reads a line of standard input")                                     \
     X(stream_password, "--password", NULL, "[PASSWORD]", MAYBE, CLI_IN_SESSION,                              \
       "omit the value to be prompted; - reads a line of standard input")                                     \
-    X(password_file, "--password-file", NULL, "FILE", ONE, CLI_IN_PASSWORD | CLI_IN_SESSION,                 \
+    X(password_file, "--password-file", NULL, "FILE", ONE, CLI_IN_HTTP | CLI_IN_SESSION,                     \
       "read the password from FILE, which must have mode 0600")                                              \
     X(secret, "--secret", "-s", "[PASSWORD]", MAYBE, CLI_IN_SESSION,                                         \
       "the same as --password; -s is not the server here")                                                   \
-    X(http_secret, "--secret", NULL, "[PASSWORD]", MAYBE, CLI_IN_PASSWORD, "the same as --password")         \
-    X(secret_file, "--secret-file", NULL, "FILE", ONE, CLI_IN_PASSWORD | CLI_IN_SESSION,                     \
+    X(http_secret, "--secret", NULL, "[PASSWORD]", MAYBE, CLI_IN_HTTP, "the same as --password")             \
+    X(secret_file, "--secret-file", NULL, "FILE", ONE, CLI_IN_HTTP | CLI_IN_SESSION,                         \
       "the same as --password-file")                                                                         \
     X(code, "--code", NULL, "[CODE]", MAYBE, CLI_IN_ASKING,                                                  \
       "code from an authenticator app, or a recovery code; as with --password")                              \
@@ -55,11 +55,9 @@
       "read the new password from FILE, which must have mode 0600")                                          \
     X(token_file, "--token-file", NULL, "FILE", ONE, CLI_IN_HTTP | CLI_IN(post) | CLI_IN(follow),            \
       "read an admin or access token from FILE, which must have mode 0600")                                  \
-    X(data, "--data", NULL, "DIR", ONE,                                                                      \
-      CLI_IN_ROLL & ~(CLI_IN(cluster) | CLI_IN(token) | CLI_IN(rooms) | CLI_IN(history)),                    \
-      "the server's data directory")                                                                         \
-    X(node_data, "--data", NULL, "DIR", ONE, CLI_IN(cluster), "the node's data directory")                   \
-    X(yes, "--yes", NULL, NULL, NONE, CLI_IN_CONFIRMING, "proceed without asking for confirmation")          \
+    X(data, "--data", NULL, "DIR", ONE, CLI_IN_ALL, "the server's data directory")                           \
+    X(yes, "--yes", "-y", NULL, NONE, CLI_IN_ALL & ~CLI_IN(import),                                          \
+      "proceed without asking for confirmation")                                                             \
     X(save, "--save", NULL, NULL, NONE, CLI_IN(register) | CLI_IN(login) | CLI_IN(course),                   \
       "save the password in ~/.config/herald/secrets")                                                       \
     X(timeout, "--timeout", NULL, "TIME", ONE, CLI_IN_SESSION,                                               \
@@ -107,7 +105,7 @@
       "let self-registered accounts gain access")                                                            \
     X(disable_missing, "--disable-missing", NULL, NULL, NONE, CLI_IN(import),                                \
       "list users who are not in the file; with --yes, disable them")                                        \
-    X(sure, "--yes", NULL, NULL, NONE, CLI_IN(import), "confirm --disable-missing")                          \
+    X(sure, "--yes", "-y", NULL, NONE, CLI_IN(import), "confirm --disable-missing")                          \
     X(passwords, "--passwords", NULL, "LIST.csv", ONE, CLI_IN(import),                                       \
       "generate passwords for new accounts and write them to this file")                                     \
     X(with_secrets, "--with-secrets", NULL, NULL, NONE, CLI_IN(export),                                      \

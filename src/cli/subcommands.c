@@ -99,8 +99,8 @@ bool subcommand_uses(enum cli_command command, const struct cli_row *subcommand,
 bool subcommand_accepts(enum cli_command command, const struct cli_row *subcommand, enum cli_option option) {
     if (subcommand_uses(command, subcommand, option)) return true;
     if (!subcommand || !cli_accepts(command, option)) return false;
-    // Released versions accept these options with more subcommands than use them, so scripts may pass them.
-    return (option == CLI_OPTION_yes && command == CLI_cluster) || option == CLI_OPTION_node_data ||
+    // Every command accepts --yes, and released versions accept --file with `settings delete`.
+    return option == CLI_OPTION_yes ||
            (option == CLI_OPTION_value_file && subcommand_is(subcommand, "delete"));
 }
 

@@ -342,6 +342,10 @@ bool stream_address(const struct stream *stream, size_t index, struct address *a
     return door_address(stream->door, index, address);
 }
 
+const struct address *stream_local_address(const struct stream *stream) {
+    return door_local_address(stream->door);
+}
+
 uint16_t stream_port(const struct stream *stream) {
     return stream->port;
 }

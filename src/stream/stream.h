@@ -12,6 +12,8 @@ struct stream;
 struct stream *stream_open(const struct serving *on, const struct stream_settings *settings, struct err *err);
 // Where it listens: 0 is `listen`, then come those of listen_more. False: there are no more.
 bool stream_address(const struct stream *stream, size_t index, struct address *address);
+// Returns the address for a client on this machine, which is a loopback address if the server has one.
+const struct address *stream_local_address(const struct stream *stream);
 uint16_t stream_port(const struct stream *stream);  // of the first address; callable from any thread
 const char *stream_id(const struct stream *stream); // its SERVER_ANNOUNCE id
 // Returns whether the server holds any public message. Any thread may call it.

@@ -96,7 +96,8 @@ static enum exits import_file(struct import *import) {
     struct args *args = import->api.args;
     struct err err = {0};
     struct stat stat;
-    enum importer admin = import->api.is_token && !import->api.local.active ? IMPORTER_TOKEN : IMPORTER_ADMIN;
+    enum importer admin =
+        import->api.is_token && !import->api.local.gives_token ? IMPORTER_TOKEN : IMPORTER_ADMIN;
     import->rules = (struct line_options){.importer = import->api.is_admin ? admin : IMPORTER_ANONYMOUS,
                                           .update = args->update,
                                           .replace_groups = args->replace_groups,

@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/secret.h"
 #include "cli/live/http_session.h"
-#include "cli/live/thread.h"
+#include "cli/live/locate.h"
 #include "cli/local/known.h"
 #include "cli/local/password.h"
 #include "cli/local/place.h"
@@ -27,6 +27,12 @@
 #define LEAVE_MS     1000        // then it ends, if it could not be
 #define MESSAGE_MOST (65u << 20) // whatever a server's max_message is, and its stamp
 
+// These parts of libherald's and the server's texts identify causes that have no code.
+#define KEY_CHANGED    "key has changed"
+#define NO_SERVER      "no server answered: "
+#define WRONG_PASSWORD "wrong password"
+#define NAME_TAKEN     "already registered"
+
 // --- the secret -----------------------------------------------------------------------------------------
 
 static enum exits take_file(struct args *args) {
@@ -48,8 +54,9 @@ static enum exits take_line(struct args *args) {
 // A new secret is asked for twice.
 static enum exits ask(struct args *args, bool twice) {
     struct buf answer = {0}, question = {0};
-    int status = buf_printf(&question, "%s of %s: %c", args->secret_option + strlen("--"), args->user, 0);
-    if (!status) status = password_ask(args->secret_option, question.data, twice, &answer);
+    const char *option = args->secret_option != NULL ? args->secret_option : "--password";
+    int status = buf_printf(&question, "password for %s: %c", args->user, 0);
+    if (!status) status = password_ask(option, question.data, twice, &answer);
     if (!status) status = args_set_secret(args, buf_str(&answer));
     buf_wipe(&answer);
     buf_free(&question);
@@ -84,16 +91,10 @@ static enum exits find_secret(struct args *args, bool registers) {
     if (args->secret_on_stdin) return take_line(args);
     if (args->ask_secret) return ask(args, registers);
     if (registers) return make(args);
-    if (thread_option(args) != NULL) return EXIT_DONE; // message_api_open finds a saved password.
-    int found = saved_find(args, &err);
-    if (found > 0) return EXIT_DONE;
-    if (found < 0)
-        say("%s", err.text);
-    else
-        say("no password of %s is saved here; give it with --password or --password-file, or create an "
-            "account: herald register %s --save",
-            args->user, args->user);
-    return EXIT_USAGE;
+    if (args_uses_http(args)) return EXIT_DONE; // api_identify finds the password.
+    int found = saved_load(args, &err);
+    if (found < 0) say("%s", err.text);
+    return found > 0 ? EXIT_DONE : found == 0 ? ask(args, false) : EXIT_USAGE;
 }
 
 enum exits call_find_password(struct args *args) {
@@ -126,7 +127,7 @@ static bool know(herald *session, const struct args *args) {
 static void keep_key(const struct args *args, const char *server) {
     char key[HTTP_KEY_SIZE];
     struct err err = {0};
-    for (size_t i = 0; i < args->server_count && args->fingerprint; i++)
+    for (size_t i = 0; i < args->server_count && args->fingerprint && !args->local_key[0]; i++)
         if (strcmp(args->servers[i], server) == 0 && known_find(server, key, &err) == 0)
             (void)known_add(server, args->fingerprint, &err);
 }
@@ -197,10 +198,61 @@ static enum exits open_tcp(struct live_call *call, struct args *args, const stru
         say("%s", error);
         return EXIT_USAGE;
     }
-    if (know(call->session, args)) return EXIT_DONE;
+    return know(call->session, args) ? EXIT_DONE : EXIT_REFUSED;
+}
+
+// Waits for the result of the first login, which call_next then returns again. Returns HERALD_PLACE after a signal.
+static enum herald_kind await_login(struct live_call *call) {
+    const struct call_wait wait = {.input = -1, .output = -1, .most_ms = -1};
+    struct herald_event *event = &call->first;
+    do {
+        while (call_next(call, event)) {
+            call->has_first =
+                event->kind == HERALD_LOGGED_IN || event->kind == HERALD_LOST || event->kind == HERALD_ENDED;
+            if (call->has_first) return event->kind;
+        }
+    } while (!(call_wait(call, &wait) & CALL_SIGNAL));
+    return HERALD_PLACE;
+}
+
+static void drop_tcp(struct live_call *call) {
     herald_close(call->session);
-    call->session = NULL;
-    return EXIT_REFUSED;
+    room_watch_fini(&call->room);
+    *call = (struct live_call){
+        .args = call->args, .registers = call->registers, .signals = call->signals, .replays = call->replays};
+}
+
+// A changed key may mean an attack, which the user must hear of.
+static bool is_port_unusable(const struct herald_event *event) {
+    return (event->kind == HERALD_LOST || event->status == HERALD_UNREACHABLE) &&
+           !strstr(event->text, KEY_CHANGED);
+}
+
+// The command continues over HTTP if the stream port is unusable, and prompts if its saved password is refused.
+static enum exits open_session(struct live_call *call, struct args *args, const struct call_plan *plan,
+                               const char *since) {
+    enum exits outcome = EXIT_DONE;
+    while (!args_uses_http(args)) {
+        bool may_prompt = args->secret_is_saved && password_can_prompt();
+        outcome = open_tcp(call, args, plan, since);
+        if (outcome != EXIT_DONE || (!args->may_use_http && !may_prompt)) return outcome;
+        enum herald_kind kind = await_login(call);
+        bool failed = kind == HERALD_LOST || kind == HERALD_ENDED;
+        if (failed && is_port_unusable(&call->first) && locate_fall_back(args)) {
+            args->has_secret &=
+                !args->secret_is_saved; // api_identify decides which saved password the URL may get.
+        } else if (kind == HERALD_ENDED && may_prompt && strstr(call->first.text, WRONG_PASSWORD)) {
+            saved_say_refused(args);
+            args->secret_is_saved = false;
+            outcome = ask(args, false);
+        } else {
+            return kind == HERALD_ENDED ? call_outcome(call, &call->first) : EXIT_DONE;
+        }
+        drop_tcp(call);
+        if (outcome != EXIT_DONE) return outcome;
+    }
+    call->http = http_session_open(args, since, plan->once, &outcome);
+    return outcome;
 }
 
 bool call_open(struct live_call *call, struct args *args, const struct call_plan *plan, enum exits *outcome) {
@@ -210,14 +262,14 @@ bool call_open(struct live_call *call, struct args *args, const struct call_plan
     *outcome = find_secret(args, plan->registers);
     if (*outcome == EXIT_DONE && plan->hears && !find_since(call, &since)) *outcome = EXIT_REFUSED;
     call->replays = since.len > 1;
-    if (*outcome == EXIT_DONE && args_uses_http(args))
-        call->http = http_session_open(args, since.data, plan->once, outcome);
-    else if (*outcome == EXIT_DONE)
-        *outcome = open_tcp(call, args, plan, since.data);
+    if (*outcome == EXIT_DONE) {
+        call->signals = signals_open(signals, plan->terminal ? sizeof signals / sizeof *signals : 3);
+        *outcome = open_session(call, args, plan, since.data);
+    }
     buf_free(&since);
-    if (*outcome != EXIT_DONE) return false;
-    call->signals = signals_open(signals, plan->terminal ? sizeof signals / sizeof *signals : 3);
-    return true;
+    if (*outcome != EXIT_DONE) call_close(call);
+    args->secret_is_saved &= !call->logged_in;
+    return *outcome == EXIT_DONE;
 }
 
 void call_close(struct live_call *call) {
@@ -295,6 +347,11 @@ static bool next(struct live_call *call, struct herald_event *event) {
 }
 
 bool call_next(struct live_call *call, struct herald_event *event) {
+    if (call->has_first) {
+        call->has_first = false;
+        *event = call->first;
+        return true;
+    }
     if (!next(call, event)) {
         if (!call->leave_by_ms || clock_monotonic_ms() < call->leave_by_ms) return false;
         end_late(event);
@@ -410,8 +467,10 @@ static void advise_refused(const struct live_call *call, const char *text) {
     else if (call->logged_in)
         say("messages before the refused line were accepted; see herald %s --help for valid input",
             args->command == CLI_post ? "post" : "chat");
-    else if (call->registers && strstr(text, "try again")) // the name is not what is wrong
+    else if (call->registers && !strstr(text, NAME_TAKEN))
         return;
+    else if (args->secret_is_saved && strstr(text, WRONG_PASSWORD))
+        saved_say_refused(args);
     else if (call->registers)
         say("choose another name; or, if %s is your account: herald login %s --password", args->user,
             args->user);
@@ -423,11 +482,11 @@ static void advise_refused(const struct live_call *call, const char *text) {
 
 static void advise_stranger(const struct live_call *call, const char *why) {
     char path[PLACE_MAX];
-    if (call->args->fingerprint && strstr(why, "key has changed")) {
+    if (call->args->fingerprint && strstr(why, KEY_CHANGED)) {
         say("--tls-fingerprint must match the fingerprint that heraldd prints at startup");
         return;
     }
-    if (call->args->tls && strstr(why, "key has changed") && known_path(path, NULL) == 0)
+    if (call->args->tls && strstr(why, KEY_CHANGED) && known_path(path, NULL) == 0)
         say("the connection may be intercepted; if the server's key was changed on purpose, remove its line "
             "from %s",
             path);
@@ -451,7 +510,10 @@ enum exits call_outcome(const struct live_call *call, const struct herald_event 
         advise_refused(call, ended->text);
         return EXIT_REFUSED;
     case HERALD_UNREACHABLE:
-        say("%s", ended->text);
+        if (str_starts_with(str_of(ended->text), NO_SERVER))
+            say("cannot connect to %s", ended->text + strlen(NO_SERVER));
+        else
+            say("%s", ended->text);
         if ((call->args->to || call->args->with) &&
             (strstr(ended->text, "does not support rooms") || strstr(ended->text, "confirm room support"))) {
             say("%s needs a newer heraldd; name another server with --server HOST:PORT",
@@ -464,7 +526,10 @@ enum exits call_outcome(const struct live_call *call, const struct herald_event 
         }
         advise_stranger(call, ended->text);
         advise_delayed(call);
-        say("%s, or name another server with --server HOST:PORT", place_start_advice());
+        if (call->args->api_responded && !call->logged_in && !strstr(ended->text, KEY_CHANGED))
+            locate_advise(call->args);
+        else
+            say("%s, or name another server with --server HOST:PORT", place_start_advice());
         return EXIT_UNREACHABLE;
     case HERALD_UNKNOWN: say("outcome unknown: %s", ended->text); return EXIT_UNKNOWN;
     case HERALD_NO_MEMORY: break;

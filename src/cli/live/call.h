@@ -1,5 +1,5 @@
 // A session of libherald, and what else a command waits for beside it: input, output, signals. With an access
-// token or --thread, an HTTP session (http_session.h) takes the place of libherald.
+// token, with --thread, or if a URL leads to no usable stream port, an HTTP session (http_session.h) takes its place.
 //
 //   argv ─► args_parse ─► commands[] ─► call_open: the secret, herald_open
 //                                           │
@@ -32,6 +32,8 @@ struct live_call {
     bool replays;       // --since or --cursor-file has chosen where to start
     const struct args *args;
     bool registers;
+    struct herald_event first;        // call_open has taken this event from the session,
+    bool has_first;                   // and call_next has yet to return it.
     struct room_watch room;           // with its `args`: that one alone is heard
     int signals;                      // descriptor
     bool logged_in;                   // at some time

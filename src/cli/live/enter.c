@@ -23,7 +23,7 @@ bool enter_save(const struct args *args) {
 bool enter_registers(struct args *args) {
     struct err err = {0};
     return !args_is_anonymous(args) && !args->has_secret && !args->secret_option && !args->secret_file &&
-           saved_find(args, &err) == 0;
+           saved_load(args, &err) == 0;
 }
 
 // --- what is printed ------------------------------------------------------------------------------------

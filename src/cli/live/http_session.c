@@ -7,6 +7,7 @@
 #include "cli/live/room_messages.h"
 #include "cli/live/thread.h"
 #include "cli/manage/api.h"
+#include "cli/output.h"
 #include "client/events.h"
 
 #include <errno.h>
@@ -270,7 +271,7 @@ enum exits http_session_explain(const struct http_session *session) {
 
 // --- the session ------------------------------------------------------------------------------------------
 
-static bool identify(struct api *api) {
+static bool identify_token(struct api *api) {
     if (!api_identify_token(api)) return false;
     if (api->is_access_token)
         api_warn_plain(api);
@@ -279,22 +280,54 @@ static bool identify(struct api *api) {
     return api->is_access_token;
 }
 
+// As on the stream port, an anonymous user stays anonymous even if a token is at hand.
+static bool open_api(struct api *api, struct args *args, enum exits *outcome) {
+    if (!args->with_token && !(args->falls_back && args_is_anonymous(args)))
+        return message_api_open_for_post(api, args, outcome);
+    if (!api_open(api, args, outcome)) return false;
+    if (!args->with_token || identify_token(api)) return true;
+    api_close(api);
+    *outcome = EXIT_USAGE;
+    return false;
+}
+
+// Implements `herald login`, which sends nothing else.
+static enum exits check_login(struct http_session *session, struct args *args) {
+    struct api *api = &session->api;
+    bool anonymous = args_is_anonymous(args);
+    api_fill(api, &session->ask, "GET",
+             anonymous ? "/v1/about" : "/v1/identities?login=", str_of(anonymous ? "" : args->user));
+    enum exits outcome = api_ask(api, &session->ask);
+    const struct value *response = outcome == EXIT_DONE ? api_value(api, &session->ask) : NULL;
+    if (response == NULL) return outcome == EXIT_DONE ? EXIT_REFUSED : outcome;
+    if (anonymous && !str_equal_text(value_member_text(response, "anonymous"), "accept")) {
+        say("refused: this server accepts no anonymous users; name a user");
+        return EXIT_REFUSED;
+    }
+    if (args->save && api->has_session) {
+        say("the password of an account with a second factor cannot be saved; save an app password: herald "
+            "credential add");
+        return EXIT_REFUSED;
+    }
+    note_accepted(session);
+    return anonymous || args_set_secret(args, str_of(args->password.text.data)) == 0 ? EXIT_DONE
+                                                                                     : output_out_of_memory();
+}
+
 struct http_session *http_session_open(struct args *args, const char *since, bool once, enum exits *outcome) {
     struct http_session *session = calloc(1, sizeof *session);
     *outcome = EXIT_REFUSED;
     if (session == NULL) say("out of memory");
-    if (session == NULL ||
-        !(args->with_token ? api_open : message_api_open_for_post)(&session->api, args, outcome)) {
+    if (session == NULL || !open_api(&session->api, args, outcome)) {
         free(session);
         return NULL;
     }
     session->once = once;
     session->wake = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (session->wake < 0) say("cannot create an event descriptor: %s", strerror(errno));
-    *outcome = session->wake < 0 ? EXIT_REFUSED
-               : args->with_token && !identify(&session->api)
-                   ? EXIT_USAGE
-                   : thread_prepare_reply(&session->api, &session->reply_fields);
+    *outcome = session->wake < 0            ? EXIT_REFUSED
+               : args->command == CLI_login ? check_login(session, args)
+                                            : thread_prepare_reply(&session->api, &session->reply_fields);
     if (*outcome != EXIT_DONE) {
         http_session_close(session);
         return NULL;

@@ -1,4 +1,5 @@
-// Posts or follows over HTTP, because the TCP protocol does not accept access tokens and libherald has no threads.
+// Posts or follows over HTTP, because the TCP protocol does not accept access tokens, libherald has no threads, and a
+// reverse proxy does not forward the stream port.
 // It reports libherald's events, so that `post` and `follow` work the same with either transport (call.h).
 //
 //   http_session_publish ──► POST /v1/activities, with a key ──► HERALD_STORED or HERALD_LEFT_OUT

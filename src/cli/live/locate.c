@@ -7,8 +7,10 @@
 
 #include "base/address.h"
 #include "base/clock.h"
+#include "base/secret.h"
 #include "cli/local/known.h"
 #include "cli/manage/api.h"
+#include "cli/output.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +26,7 @@ struct lookup {
     char streams[ARGS_SERVERS][ARGS_SERVER_MAX + 1];
     size_t count;
     bool last_round;
+    unsigned plain_port; // a stream port that was skipped because it lacks TLS, or 0
     struct buf failures; // errors of this pass over the servers, shown to the user
 };
 
@@ -58,7 +61,7 @@ static unsigned read_port(const struct value *about) {
     return text_parse_u64(digits, &port) && port <= UINT16_MAX ? (unsigned)port : 0;
 }
 
-static enum exits take_response(struct lookup *lookup, struct api *api, const struct ask *ask) {
+static void take_response(struct lookup *lookup, struct api *api, const struct ask *ask) {
     struct err err = {0};
     struct str http_port;
     const char *url = api->urls[0];
@@ -67,11 +70,11 @@ static enum exits take_response(struct lookup *lookup, struct api *api, const st
     unsigned port = read_port(about);
     bool https = strncmp(url, "https://", 8) == 0;
     bool lacks_tls = port > 0 && !value_is_true(value_member(about, "stream_tls"));
+    lookup->args->api_responded |= ask->end == ASK_ANSWERED;
     if (https && lacks_tls && !known_nodes_is_here(url)) {
-        say("%s has no TLS on its stream port %u; start heraldd with --tls auto, or give --server HOST:PORT "
-            "to connect unencrypted",
-            url, port);
-        return EXIT_REFUSED;
+        lookup->plain_port = port;
+        lookup->last_round = true;
+        return;
     }
     if (https && !lacks_tls) lookup->args->tls = true;
     (void)host_of(url, &http_port);
@@ -82,9 +85,8 @@ static enum exits take_response(struct lookup *lookup, struct api *api, const st
     } else if (ask->end != ASK_ANSWERED && ask->why.len > 0) {
         (void)buf_printf(&lookup->failures, "%s; ", ask->why.data);
     } else {
-        (void)buf_printf(&lookup->failures, "%s does not report the port; ", url);
+        (void)buf_printf(&lookup->failures, "%s: it does not report its stream port; ", url);
     }
-    return EXIT_DONE;
 }
 
 static enum exits ask_server(struct lookup *lookup, const char *url) {
@@ -95,7 +97,7 @@ static enum exits ask_server(struct lookup *lookup, const char *url) {
     enum exits outcome;
     bool https = strncmp(url, "https://", 8) == 0;
     *request = (struct args){.command = CLI_top,
-                             .servers_given = true,
+                             .source = SOURCE_OPTION,
                              .named_only = true,
                              .server_count = 1,
                              .ca = https ? args->ca : NULL,
@@ -106,7 +108,8 @@ static enum exits ask_server(struct lookup *lookup, const char *url) {
     api_fill(&api, &ask, "GET", "/v1/about", (struct str){0});
     ask.timeout_ms = args->timeout_ms > 0 && args->timeout_ms < ASK_MS ? (unsigned)args->timeout_ms : ASK_MS;
     bool usable = api_wait(&api, &ask) && ask.end != ASK_DISTRUSTED;
-    outcome = usable ? take_response(lookup, &api, &ask) : refusal_say(&api, &ask);
+    if (usable) take_response(lookup, &api, &ask);
+    outcome = usable ? EXIT_DONE : refusal_say(&api, &ask);
     if (outcome == EXIT_DONE && lookup->count == 0 && !lookup->last_round && api_rest(&api, PAUSE_MS)) {
         say("interrupted");
         outcome = EXIT_REFUSED;
@@ -129,42 +132,99 @@ static enum exits ask_all(struct lookup *lookup) {
     return outcome;
 }
 
+// The password must not travel over plain HTTP if the stream would have had TLS.
+static bool can_use_http(const struct args *args) {
+    enum cli_command command = args->command;
+    return (CLI_IN(post) | CLI_IN(follow) | CLI_IN(login) | CLI_IN(logout)) && args->api_urls.len > 0 &&
+           (!(args->tls || args->ca) || strstr(args->api_urls.data, "http://") == NULL);
+}
+
+bool locate_fall_back(struct args *args) {
+    struct err err;
+    if (!args->may_use_http) return false;
+    args->may_use_http = false;
+    args->falls_back = true;
+    args->server_count = 0;
+    // locate_streams has taken these URLs from a valid list.
+    (void)args_settle_servers(args, NULL, NULL, NULL, args->api_urls.data, &err);
+    buf_free(&args->api_urls);
+    return true;
+}
+
+void locate_advise(const struct args *args) {
+    say("%s needs the server's stream port, which a reverse proxy does not forward; an admin can open it "
+        "with "
+        "listen = 0.0.0.0:3780 and tls = auto in herald.conf, and in the firewall",
+        args->command == CLI_course ? "herald without a command" : cli_command(args->command)->name);
+    say("herald post and herald follow work without that port");
+}
+
+static enum exits report_no_port(const struct lookup *lookup) {
+    if (lookup->plain_port != 0) {
+        say("the server has no TLS on its stream port %u", lookup->plain_port);
+        locate_advise(lookup->args);
+        return EXIT_REFUSED;
+    }
+    say("cannot connect to %.*scheck the URL, or give the stream's address as --server HOST:PORT",
+        (int)lookup->failures.len, lookup->failures.len > 0 ? lookup->failures.data : "");
+    return EXIT_UNREACHABLE;
+}
+
 static enum exits locate(struct lookup *lookup) {
     struct args *args = lookup->args;
     const uint64_t deadline_ms = clock_monotonic_ms() + args->timeout_ms;
     enum exits outcome;
     do {
-        lookup->last_round = !args->servers_given || clock_monotonic_ms() >= deadline_ms;
+        lookup->last_round = args->source != SOURCE_OPTION || clock_monotonic_ms() >= deadline_ms;
         outcome = ask_all(lookup);
     } while (outcome == EXIT_DONE && lookup->count == 0 && !lookup->last_round);
     if (outcome != EXIT_DONE) return outcome;
+    // If only the stream port may come up within --timeout, the command keeps trying that port.
+    args->may_use_http = can_use_http(args) && (args->api_responded || args->timeout_ms == 0);
+    if (lookup->count == 0 && lookup->plain_port != 0 && locate_fall_back(args)) return EXIT_DONE;
     // Existing scripts rely on the default port of the hosts in HERALD_SERVERS.
-    bool use_default = lookup->count == 0 && !args->servers_given;
+    bool use_default = lookup->count == 0 && lookup->plain_port == 0 && args->source != SOURCE_OPTION;
     for (size_t i = 0; use_default && i < args->server_count; i++)
         (void)add_stream(lookup, args->servers[i], STREAM_PORT);
-    if (lookup->count == 0) {
-        say("cannot find the stream port: %.*scheck the URL, or give the stream's address as --server "
-            "HOST:PORT",
-            (int)lookup->failures.len, lookup->failures.len > 0 ? lookup->failures.data : "");
-        return EXIT_UNREACHABLE;
-    }
+    if (lookup->count == 0) return report_no_port(lookup);
     memcpy(args->servers, lookup->streams, sizeof args->servers);
     args->server_count = lookup->count;
     return EXIT_DONE;
 }
 
-enum exits locate_streams(struct args *args) {
-    int status = 0;
-    if (!cli_in_stream(args->command) || args_uses_http(args)) return EXIT_DONE;
+// Copies the URLs among the servers to args->api_urls. Returns false if memory runs out.
+static bool keep_urls(struct args *args) {
     for (size_t i = 0; i < args->server_count; i++)
-        if (args_is_url(args->servers[i])) status |= buf_printf(&args->api_urls, "%s,", args->servers[i]);
-    if (status == 0 && args->api_urls.len == 0) return EXIT_DONE;
-    struct lookup *lookup = status == 0 ? calloc(1, sizeof *lookup) : NULL;
-    if (!lookup) {
-        say("out of memory");
-        return EXIT_REFUSED;
+        if (args_is_url(args->servers[i]) && buf_printf(&args->api_urls, "%s,", args->servers[i]) != 0)
+            return false;
+    if (args->api_urls.len > 0) args->api_urls.data[args->api_urls.len - 1] = '\0';
+    return true;
+}
+
+static enum exits locate_in_directory(struct args *args) {
+    struct local_admin local;
+    enum exits outcome = local_admin_open(&local, args);
+    if (local.active) {
+        if (!keep_urls(args)) outcome = output_out_of_memory();
+        memcpy(args->servers[0], local.stream, sizeof local.stream);
+        args->server_count = 1;
+        if (local.key[0] != '\0' && args->ca == NULL && args->fingerprint == NULL) {
+            args->fingerprint = memcpy(args->local_key, local.key, sizeof local.key);
+            args->tls = true;
+        }
+        args->may_use_http = can_use_http(args);
     }
-    args->api_urls.data[args->api_urls.len - 1] = '\0';
+    secret_wipe(&local, sizeof local);
+    return outcome;
+}
+
+enum exits locate_streams(struct args *args) {
+    if (!cli_in_stream(args->command) || args_uses_http(args)) return EXIT_DONE;
+    if (args_names_directory(args)) return locate_in_directory(args);
+    if (!keep_urls(args)) return output_out_of_memory();
+    if (args->api_urls.len == 0) return EXIT_DONE;
+    struct lookup *lookup = calloc(1, sizeof *lookup);
+    if (lookup == NULL) return output_out_of_memory();
     lookup->args = args;
     enum exits outcome = locate(lookup);
     buf_free(&lookup->failures);

@@ -10,7 +10,7 @@
 #include <string.h>
 
 const char *note_actor(const struct args *args) {
-    return args->user || args_uses_http(args) ? args->user : LOGIN_ANONYMOUS;
+    return args->user || (args_uses_http(args) && !args->falls_back) ? args->user : LOGIN_ANONYMOUS;
 }
 
 bool note_is_posted(const struct args *args) {

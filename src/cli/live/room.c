@@ -49,8 +49,13 @@ void room_watch_fini(struct room_watch *room) {
 static bool find_roll(const struct args *args, struct args *asker) {
     struct err err;
     bool located = args->api_urls.len > 0;
-    const char *servers = located ? args->api_urls.data : getenv("HERALD_SERVERS");
-    if (!located && (args->servers_given || (servers && servers[0] && !strstr(servers, "://")))) return false;
+    const char *servers = located                           ? args->api_urls.data
+                          : args->source == SOURCE_VARIABLE ? getenv("HERALD_SERVERS")
+                                                            : NULL;
+    if (!located &&
+        (args->source == SOURCE_OPTION || args->named_only || (servers && !strstr(servers, "://"))))
+        return false;
+    memcpy(asker->local_key, args->local_key, sizeof asker->local_key);
     if (args_settle_servers(asker, NULL, NULL, NULL, servers, &err)) return false;
     for (size_t i = 0; i < asker->server_count; i++)
         if (strncmp(asker->servers[i], "https://", 8) != 0 &&

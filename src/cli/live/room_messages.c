@@ -4,10 +4,8 @@
 #include "base/secret.h"
 #include "cli/confirm.h"
 #include "cli/history/history.h"
-#include "cli/live/locate.h"
 #include "cli/live/note.h"
 #include "cli/live/thread.h"
-#include "cli/local/saved.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
 #include "lists/decode.h"
@@ -21,30 +19,7 @@
 #define ROOM_LOG   "/v1/activities/log.rooms/"
 #define UNREAD_MAX "100" // The server stops counting here.
 
-// Passwords are saved by the address of the message stream. They are used only for the default servers, so
-// that a password never goes to a server that was named just for this command.
-static void use_saved_password(struct args *args) {
-    struct err err;
-    struct args *stream = args->servers_given ? NULL : calloc(1, sizeof *stream);
-    if (stream == NULL) return;
-    stream->command = CLI_login;
-    stream->user = args->user;
-    stream->ca = args->ca;
-    stream->fingerprint = args->fingerprint;
-    if (args_settle_servers(stream, NULL, NULL, NULL, getenv("HERALD_SERVERS"), &err) == 0 &&
-        locate_streams(stream) == EXIT_DONE && saved_find(stream, &err) > 0)
-        (void)args_set_password(&args->password, str_of(stream->secret.data));
-    args_fini(stream);
-    free(stream);
-}
-
 bool message_api_open(struct api *api, struct args *args, enum exits *outcome) {
-    struct args_password *password = &args->password;
-    if (args->user != NULL && !password->given && !password->ask && !password->line &&
-        password->file == NULL) {
-        use_saved_password(args);
-        password->ask = !password->given; // A token in the environment must not replace the named user.
-    }
     if (!api_open(api, args, outcome)) return false;
     bool identified = api_identify(api, args->user, false);
     if (identified && api_authorization(api) != NULL) return true;
@@ -296,6 +271,6 @@ const struct cli_row rooms_command = {
     .run = rooms_run,
     .more =
         "The list has your groups, user rooms, General (@general) and direct conversations. It needs --user.",
-    .manual = "Unread counts stop at 100. This command, `room`, `history`, `message` and `file` use a saved "
-              "password unless an option names the server. They also accept an access token.",
+    .manual = "Unread counts stop at 100. This command, `room`, `history`, `message` and `file` also accept "
+              "an access token.",
 };

@@ -5,8 +5,7 @@
 
 #define MESSAGE_KEY_MAX 255
 
-// Opens the API with the user's password, which may be a saved one. Without --user, it uses the token from the
-// environment. Prints the cause, sets *outcome and returns false on failure.
+// Opens the API with the credentials of a user or with a token. Prints the cause, sets *outcome and returns false on failure.
 bool message_api_open(struct api *api, struct args *args, enum exits *outcome);
 // Does the same for `herald post`, whose password the parser has stored for the message stream.
 bool message_api_open_for_post(struct api *api, struct args *args, enum exits *outcome);

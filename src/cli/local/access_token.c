@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define FILE_MAX_BYTES 8192
 
@@ -23,9 +24,10 @@ enum default_token access_token_find_default(void) {
     struct err err;
     if (given != NULL && given[0] != '\0')
         return access_token_is(str_of(given)) ? GIVEN_ACCESS_TOKEN : GIVEN_OTHER_TOKEN;
-    enum default_token found = NO_DEFAULT_TOKEN;
-    if (place_config("token", 0, path, NULL) == 0 && place_read(path, FILE_MAX_BYTES, 0, &saved, &err) == 0)
-        found = access_token_is(buf_str(&saved)) ? SAVED_ACCESS_TOKEN : SAVED_OTHER_TOKEN;
+    if (place_config("token", 0, path, NULL) != 0 || access(path, F_OK) != 0) return NO_DEFAULT_TOKEN;
+    (void)place_read(path, FILE_MAX_BYTES, 0, &saved,
+                     &err); // A command that uses the token reports a failure.
+    enum default_token found = access_token_is(buf_str(&saved)) ? SAVED_ACCESS_TOKEN : SAVED_OTHER_TOKEN;
     buf_wipe(&saved);
     return found;
 }

@@ -54,6 +54,13 @@ static int read_answer(int terminal, int signals, struct buf *answer) {
     }
 }
 
+bool password_can_prompt(void) {
+    int terminal = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
+    bool can = terminal >= 0 && tcgetpgrp(terminal) == getpgrp();
+    if (terminal >= 0) close(terminal);
+    return can;
+}
+
 int prompt_secret(const char *question, const char *instead, struct buf *answer, struct err *err) {
     static const int ends[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP};
     struct termios before, quiet;

@@ -12,6 +12,8 @@ int password_ask(const char *option, const char *question, bool twice, struct bu
 // A file that holds one line, which nobody else can read; `what` names it. -1: it was said what is wrong.
 int password_file(const char *path, const char *what, struct buf *line);
 
+// Returns true if the process runs in the foreground of a terminal, where a prompt does not stop it.
+bool password_can_prompt(void);
 // Asks at the process's terminal, whatever its standard input is, without echo. The answer has no newline.
 // -1: there is no terminal (then `instead` is what to use), or the user gave up. It is then as it was.
 int prompt_secret(const char *question, const char *instead, struct buf *answer, struct err *err);

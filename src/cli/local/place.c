@@ -100,6 +100,12 @@ int place_data(int make, char path[PLACE_MAX], struct err *err) {
     return 0;
 }
 
+bool place_data_is_named(void) {
+    const char *given = getenv("HERALD_DATA");
+    struct stat found;
+    return given != NULL && stat(given, &found) == 0 && S_ISDIR(found.st_mode) && access(given, X_OK) == 0;
+}
+
 bool place_has_service(void) {
     return access("/usr/lib/systemd/system/herald.service", F_OK) == 0 || access(LOCAL_UNIT, F_OK) == 0 ||
            access("/etc/systemd/system/herald.service", F_OK) == 0;

@@ -18,6 +18,7 @@ int place_state(const char *name, int make, char path[PLACE_MAX], struct err *er
 // Finds the data directory without --data: HERALD_DATA, then for root the option `data` of the installed herald.conf, and
 // then heraldd's default.
 int place_data(int make, char path[PLACE_MAX], struct err *err);
+bool place_data_is_named(void); // Returns true if HERALD_DATA names a directory that this user can enter.
 // Returns true if the systemd service is installed. Starting heraldd by hand would then skip its configuration.
 bool place_has_service(void);
 // Returns true if the service is installed, and `directory` is its data directory under any name.

@@ -9,7 +9,8 @@
 #include <strings.h>
 #include <unistd.h>
 
-#define FILE_NAME "secrets"
+#define FILE_NAME    "secrets"
+#define ADDRESS_SIZE (ARGS_SERVER_MAX + 8)
 
 struct line {
     struct str whole, user, server, secret;
@@ -28,10 +29,19 @@ static bool next_line(struct str *left, struct line *line) {
     return true;
 }
 
-static void full_name(const char *server, char full[ARGS_SERVER_MAX + 8]) {
+// Writes the address with this index. Those of args->api_urls follow those of args->servers. Returns false at the end.
+static bool address_at(const struct args *args, size_t index, char address[ADDRESS_SIZE]) {
     struct str host, port;
-    address_cut(str_of(server), &host, &port);
-    snprintf(full, ARGS_SERVER_MAX + 8, "%s%s", server, port.len > 0 ? "" : ":3780");
+    if (index < args->server_count) {
+        const char *server = args->servers[index];
+        address_cut(str_of(server), &host, &port);
+        snprintf(address, ADDRESS_SIZE, "%s%s", server, port.len > 0 || args_is_url(server) ? "" : ":3780");
+        return true;
+    }
+    const char *url = args->api_urls.len > 0 ? args->api_urls.data : NULL;
+    for (index -= args->server_count; url != NULL && index > 0; index--)
+        if ((url = strchr(url, ',')) != NULL) url++;
+    return url != NULL && str_copy((struct str){url, strcspn(url, ",")}, address, ADDRESS_SIZE);
 }
 
 static bool same_user(struct str one, const char *other) {
@@ -40,26 +50,76 @@ static bool same_user(struct str one, const char *other) {
     return strcmp(a.fold, b.fold) == 0;
 }
 
+static bool is_of_user(const struct line *line, const struct args *args) {
+    return line->user.ptr != NULL && same_user(line->user, args->user);
+}
+
 static bool is_for(const struct line *line, const struct args *args) {
-    if (!line->user.ptr || !same_user(line->user, args->user)) return false;
-    for (size_t i = 0; i < args->server_count; i++) {
-        char full[ARGS_SERVER_MAX + 8];
-        full_name(args->servers[i], full);
-        if (line->server.len == strlen(full) && strncasecmp(line->server.ptr, full, line->server.len) == 0)
+    char address[ADDRESS_SIZE];
+    for (size_t i = 0; is_of_user(line, args) && address_at(args, i, address); i++)
+        if (line->server.len == strlen(address) &&
+            strncasecmp(line->server.ptr, address, line->server.len) == 0)
             return true;
-    }
     return false;
 }
 
-int saved_find(struct args *args, struct err *err) {
+static int find(const struct args *args, bool (*matches)(const struct line *, const struct args *),
+                struct buf *password, struct err *err) {
     struct buf all = {0};
     struct line line;
     if (args_is_anonymous(args)) return 0;
     int found = place_load(PLACE_CONFIG, FILE_NAME, &all, err);
     for (struct str left = buf_str(&all); found == 0 && next_line(&left, &line);)
-        if (is_for(&line, args)) found = args_set_secret(args, line.secret) ? -1 : 1;
+        if (matches(&line, args))
+            found = password && buf_append_str(password, line.secret)
+                        ? err_set(err, ERR_MEMORY, "out of memory")
+                        : 1;
     buf_wipe(&all);
     return found;
+}
+
+int saved_find(const struct args *args, struct buf *password, struct err *err) {
+    return find(args, is_for, password, err);
+}
+
+bool saved_has_user(const struct args *args) {
+    return find(args, is_of_user, NULL, NULL) > 0;
+}
+
+int saved_load(struct args *args, struct err *err) {
+    struct buf password = {0};
+    int found = saved_find(args, &password, err);
+    if (found > 0 && args_set_secret(args, buf_str(&password)) != 0)
+        found = err_set(err, ERR_MEMORY, "out of memory");
+    args->secret_is_saved = found > 0;
+    buf_wipe(&password);
+    return found;
+}
+
+void saved_say_refused(const struct args *args) {
+    say("the server has refused the saved password of %s; replace it with herald login --password --save",
+        args->user);
+}
+
+static struct str host_of(struct str address) {
+    char text[ADDRESS_SIZE];
+    struct str host, port;
+    if (!str_copy(address, text, sizeof text)) return address;
+    size_t start = args_is_url(text) ? strcspn(text, ":") + strlen("://") : 0;
+    address_cut((struct str){address.ptr + start, strcspn(text + start, "/")}, &host, &port);
+    return host;
+}
+
+// A password that was saved for a URL and its stream port goes from both lines, whichever of them the command names.
+static bool is_replaced(const struct line *line, const struct args *args, struct str all) {
+    struct line other;
+    if (is_for(line, args)) return true;
+    if (!is_of_user(line, args) || !memchr(line->server.ptr, '/', line->server.len)) return false;
+    while (next_line(&all, &other))
+        if (is_for(&other, args) && str_equal(other.secret, line->secret) &&
+            str_equal(host_of(other.server), host_of(line->server)))
+            return true;
+    return false;
 }
 
 struct renewal {
@@ -71,20 +131,18 @@ struct renewal {
 static int renew(void *context, struct str old, struct buf *fresh) {
     struct renewal *renewal = context;
     const struct args *args = renewal->args;
-    char full[ARGS_SERVER_MAX + 8];
+    char address[ADDRESS_SIZE];
     struct line line;
     int status = 0;
-    while (status == 0 && next_line(&old, &line)) {
-        if (is_for(&line, args))
+    for (struct str left = old; status == 0 && next_line(&left, &line);) {
+        if (is_replaced(&line, args, old))
             renewal->gone++;
         else
             status = buf_append_str(fresh, line.whole) || buf_append_text(fresh, "\n");
     }
-    for (size_t i = 0; status == 0 && renewal->secret.len > 0 && i < args->server_count; i++) {
-        full_name(args->servers[i], full);
-        status = buf_printf(fresh, "%s@%s %.*s\n", args->user, full, (int)renewal->secret.len,
+    for (size_t i = 0; status == 0 && renewal->secret.len > 0 && address_at(args, i, address); i++)
+        status = buf_printf(fresh, "%s@%s %.*s\n", args->user, address, (int)renewal->secret.len,
                             renewal->secret.ptr);
-    }
     return status;
 }
 

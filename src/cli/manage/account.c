@@ -166,7 +166,7 @@ static void say_link_command(const struct api *api, const struct ask *ask) {
     bool anonymous = api_authorization(api) == NULL, like_option = login[0] == '-';
     struct buf line = {0};
     if (!((!like_option && output_shell_word(&line, login)) ||
-          add_option(&line, "--server", args->servers_given ? api->urls[ask->server] : NULL) ||
+          add_option(&line, "--server", args->source == SOURCE_OPTION ? api->urls[ask->server] : NULL) ||
           add_option(&line, "--ca", args->ca) || add_option(&line, "--token-file", args->token_file) ||
           add_option(&line, "--data", args->data) ||
           add_option(&line, "--user", anonymous ? "ADMIN" : args->user) ||

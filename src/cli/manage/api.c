@@ -1,13 +1,10 @@
 // One command's talk with the servers of a roll.
 #include "cli/manage/api.h"
 
-#include "ask/basic.h"
 #include "base/clock.h"
 #include "base/secret.h"
-#include "cli/local/access_token.h"
 #include "cli/local/known.h"
 #include "cli/local/password.h"
-#include "cli/local/place.h"
 #include "cli/manage/known_nodes.h"
 #include "cli/manage/sign_in.h"
 #include "cli/signals.h"
@@ -46,7 +43,7 @@ static bool is_sealed(const char *url) {
 static void keep_keys(const struct api *api) {
     char key[HTTP_KEY_SIZE];
     struct err err = {0};
-    for (size_t i = 0; i < api->args->server_count && api->args->fingerprint; i++)
+    for (size_t i = 0; i < api->args->server_count && api->args->fingerprint && !api->args->local_key[0]; i++)
         if (is_sealed(api->urls[i]) && api->servers.list[i].reached &&
             known_find(api->urls[i], key, &err) == 0)
             (void)known_add(api->urls[i], api->args->fingerprint, &err);
@@ -175,103 +172,6 @@ void api_close(struct api *api) {
     if (api->parser) parser_close(api->parser);
     if (api->signals >= 0) close(api->signals);
     *api = (struct api){.signals = -1};
-}
-
-// --- who asks -------------------------------------------------------------------------------------------
-
-void api_warn_plain(const struct api *api) {
-    if (api->local.active) return; // The connection does not leave this machine.
-    for (size_t i = 0; i < api->args->server_count; i++)
-        if (!is_sealed(api->urls[i]) && !known_nodes_is_here(api->urls[i]))
-            say("%s is not encrypted: anyone on the network path can read passwords and tokens",
-                api->urls[i]);
-}
-
-static bool set_token(struct api *api, struct str token) {
-    buf_wipe(&api->authorization);
-    if (buf_reserve(&api->authorization, token.len + 64) ||
-        buf_append_text(&api->authorization, "Authorization: Bearer ") ||
-        buf_append_str(&api->authorization, token) || buf_append(&api->authorization, "", 1)) {
-        say("out of memory");
-        return false;
-    }
-    api->is_token = api->is_admin = true;
-    api->is_access_token = access_token_is(token);
-    return true;
-}
-
-// --token-file, else HERALD_TOKEN, else ~/.config/herald/token.
-bool api_identify_token(struct api *api) {
-    char path[PLACE_MAX];
-    struct buf line = {0};
-    const char *from = api->args->token_file, *given = getenv("HERALD_TOKEN");
-    bool done = true;
-    if (api->local.active) {
-        api->is_token = api->is_admin = !api->local.anonymous;
-        return true;
-    }
-    if (!from && given && given[0]) {
-        if (strpbrk(given, "\r\n")) {
-            say("HERALD_TOKEN must be one line");
-            return false;
-        }
-        return set_token(api, str_of(given));
-    }
-    if (!from && (place_config("token", 0, path, NULL) || access(path, F_OK) != 0)) return true;
-    if (password_file(from ? from : path, from ? "--token-file" : "the saved admin token", &line))
-        done = false;
-    else
-        done = set_token(api, buf_str(&line));
-    buf_wipe(&line);
-    return done;
-}
-
-// These commands ask for a password only if an admin token cannot take its place.
-static bool needs_password(const struct args *args) {
-    return args->password.ask &&
-           (args->command == CLI_credential || args->command == CLI_app || args->command == CLI_unix);
-}
-
-static bool identify_password(struct api *api, const char *login) {
-    struct args_password *password = &api->args->password;
-    struct buf question = {0};
-    bool done = false, prompts = !password->given && !password->file && !password->line;
-    if (!login) {
-        say("the password needs a user; add --user LOGIN");
-    } else if (strchr(login, ':')) {
-        say("%s: a login with a colon cannot be used with a password over HTTP; use an admin token", login);
-    } else if (buf_printf(&question, "password for %s: %c", login, 0) == 0) {
-        done = password_settle(password, "--password", question.data, false);
-        if (!done && !password->file && !password->line && !needs_password(api->args))
-            say("if the account has no password, use an admin token (--token-file, HERALD_TOKEN)");
-        done = done && basic_header(&api->authorization, str_of(login), str_of(password->text.data)) == 0;
-    }
-    buf_free(&question);
-    if (done && api->args->token_file) say("warning: --token-file is ignored, because a password is used");
-    if (done) api_warn_plain(api);
-    return done && sign_in_with_code(api, login, prompts);
-}
-
-bool api_identify(struct api *api, const char *login, bool must) {
-    const struct args_password *password = &api->args->password;
-    const struct args_password *code = &api->args->code;
-    if (password->given || password->ask || password->line || password->file || code->given || code->ask ||
-        code->line)
-        return identify_password(api, login);
-    if (!api_identify_token(api)) return false;
-    if (api->is_token) api_warn_plain(api);
-    if (api->is_token || !must) return true;
-    if (login && identify_password(api, login)) return true;
-    if (!login)
-        say("this command needs credentials; add --user LOGIN, or pass an admin token with --token-file or "
-            "HERALD_TOKEN");
-    local_admin_explain(&api->local, api->args);
-    return false;
-}
-
-const char *api_authorization(const struct api *api) {
-    if (api->local.active && api->is_token) return api->local.authorization;
-    return api->authorization.len > 0 ? api->authorization.data : NULL;
 }
 
 // --- asking ---------------------------------------------------------------------------------------------

@@ -36,6 +36,7 @@ struct api {
     bool is_token;            // of an admin
     bool is_access_token;     // The token is a user's access token instead.
     bool is_admin;            // by a token, or as api_find_admin has found
+    bool has_saved_password;  // `authorization` holds the saved password of --user.
     bool has_session;         // `authorization` holds a session cookie (sign_in.h).
     // A failed sign-in, which api_wait reports as the result of the command's first request. `method` is NULL
     // if there is none.
@@ -47,8 +48,8 @@ struct api {
 bool api_open(struct api *api, struct args *args, enum exits *outcome);
 void api_close(struct api *api);
 
-// Who asks. `login` has a password, given or, when `must`, asked for; or there is an admin token; or nobody
-// does. False: it was said what is wrong.
+// Chooses the credentials (identify.c). `login` is --user, or the account whose own password the command may take. Unless
+// `must` is set, the command can continue without credentials. Returns false after it has printed the cause.
 bool api_identify(struct api *api, const char *login, bool must);
 bool api_identify_token(struct api *api); // an admin, or nobody
 // Asks whether `login`, whose password was given, is an admin's. Not DONE: it was said why, such as that the password is wrong.

@@ -361,7 +361,7 @@ static bool check_usage(const struct args *args, const struct action *action) {
             "keep an application's client secret, use --client-secret-file FILE");
         return false;
     }
-    return control_check_choice(args);
+    return true;
 }
 
 static int write_body(const struct args *args, const struct action *action, struct str secret,
@@ -474,12 +474,8 @@ static void check_openness(struct api *api, const struct action *action) {
 }
 
 static enum exits run_over_http(struct args *args, const struct action *action, struct str body) {
-    struct args_password *password = &args->password;
     struct api api;
     enum exits outcome;
-    // A saved admin token must not take the place of --user, because it cannot change applications.
-    if (args->user != NULL && !password->given && !password->line && password->file == NULL)
-        password->ask = true;
     if (!api_open(&api, args, &outcome)) return outcome;
     bool removes_hosts = false;
     outcome = api_identify(&api, args->user, false) ? app_hosts_check_removal(args, &api, &removes_hosts)

@@ -193,7 +193,7 @@ static enum exits backup_run(struct args *args) {
         return EXIT_USAGE;
     }
     if (!api_open(&api, args, &outcome)) return outcome;
-    outcome = api_identify(&api, NULL, false) ? place_output(&out, args->words[0]) : EXIT_USAGE;
+    outcome = api_identify(&api, args->user, false) ? place_output(&out, args->words[0]) : EXIT_USAGE;
     if (outcome == EXIT_DONE) {
         outcome = place_deliver(&out, true, save(&saving, &files));
         if (outcome == EXIT_DONE) report_saved(&saving, &files);

@@ -227,7 +227,7 @@ static enum exits token(struct api *api) {
     struct ask ask;
     const struct value *answer;
     // The socket also works without an HTTP port, and where a saved admin token may not create join tokens.
-    if (!api->local.active && control_is_chosen(api->args) && getenv("HERALD_TOKEN") == NULL &&
+    if (!api->local.gives_token && control_is_chosen(api->args) && getenv("HERALD_TOKEN") == NULL &&
         control_is_reachable(api->args))
         return token_here(api->args);
     api_fill(api, &ask, "POST", CLUSTER "/tokens", (struct str){0});
@@ -362,7 +362,7 @@ static enum exits recover_conflicts(struct args *args) {
 
 static enum exits run_action(struct api *api) {
     const struct args *args = api->args;
-    if (args->data != NULL && !api->local.active) // Released versions accept the option, so it is no error.
+    if (args->data != NULL && !api->local.active)
         say("warning: herald cluster %s ignores --data; name the node with --server or HERALD_SERVERS",
             args->subcommand->name);
     return args->subcommand->action(api);
@@ -383,7 +383,7 @@ static const struct cli_row subcommands[] = {
      .manual = "The events are nodes joining, leaving, going offline, coming back, or becoming a voter or a "
                "standby; a new coordinator or election rule; and the loss or return of quorum. Without "
                "--json, the command also says why a node was elected, and when a node is unfit."},
-    {"token", "", 0, 0, "print a token that lets one node join", .action = token, .options = "--data",
+    {"token", "", 0, 0, "print a token that lets one node join", .action = token,
      .more = "Pass the token to heraldd --join-file within an hour. Run the command on a node's machine, or "
              "use an admin's --user. An admin token works only while no application exists."},
     {"remove", "NODE", 1, 1, "remove a node from the cluster", .action = take_away,
@@ -399,7 +399,6 @@ static const struct cli_row subcommands[] = {
      .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN,
      .manual = "When the last node leaves, the cluster ends, and that node restarts as a standalone server."},
     {"reset", "", 0, 0, "set a stopped server's data aside, to join or restore", .run = cluster_reset_run,
-     .options = "--data",
      .more =
          "It moves the database and the cluster membership into the folder reset-TIME of the data directory, "
          "and deletes nothing. The server then starts only with a join token or a restored backup.",
@@ -411,14 +410,14 @@ static const struct cli_row subcommands[] = {
          "`was_reset`. To undo the reset, also move the folder's contents back; after a failed join, reset "
          "again first."},
     {"recover", "", 0, 0, "restart the cluster after quorum is lost for good", .run = recover_run,
-     .options = "--data --yes",
+     .options = "--yes",
      .more = "Run it on a surviving node. Without --yes, it only shows which changes may be lost.\n"
              "With --yes, it restarts the cluster from this node's data.",
      .manual = "The command shows the revision of the node on this machine and the last known revisions of "
                "the others. It uses `control.sock`, like `admin`. Recovery is refused while a reachable node "
                "has quorum or has more changes."},
     {"conflicts", "", 0, 0, "list a node's changes that the cluster lacks", .run = recover_conflicts,
-     .options = "--data", .more = "Run it on a node that rejoined after the cluster continued without it.",
+     .more = "Run it on a node that rejoined after the cluster continued without it.",
      .manual = "For each change it shows the node's version and the cluster's version."},
     {0},
 };

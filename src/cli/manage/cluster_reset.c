@@ -28,7 +28,7 @@ enum exits cluster_reset_run(struct args *args) {
     const char *directory = args->data != NULL ? args->data : usual;
     struct err err = {0};
     // Ignoring these options would reset another server than the one that the admin named.
-    if (args->servers_given || args->user != NULL || args->token_file != NULL) {
+    if (args->source == SOURCE_OPTION || args->user != NULL || args->token_file != NULL) {
         say("herald cluster reset changes a data directory on this machine, and takes no server or "
             "credentials; run it on the node's machine");
         return EXIT_USAGE;

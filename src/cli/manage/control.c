@@ -2,6 +2,7 @@
 #include "cli/manage/control.h"
 
 #include "base/clock.h"
+#include "cli/local/access_token.h"
 #include "cli/local/place.h"
 #include "cli/manage/api.h"
 #include "cli/output.h"
@@ -61,16 +62,24 @@ static void say_sudo(const struct args *args, const char *why) {
     buf_free(&line);
 }
 
+bool control_is_stopped(int number) {
+    return number == ENOENT || number == ECONNREFUSED;
+}
+
 enum exits control_say_unreachable(const struct args *args, int number) {
     char path[PLACE_MAX] = "";
+    const char *directory = args->source == SOURCE_DATA_VARIABLE ? getenv("HERALD_DATA") : args->data;
     (void)socket_path(args, path, NULL);
-    say("cannot reach a server at %s: %s", path, strerror(number));
+    say("cannot connect to %s: %s", path,
+        control_is_stopped(number) ? "the server is not running" : strerror(number));
     if (number == EACCES)
         say_sudo(args, "only the server's user and root have access");
-    else if (!args->data && control_needs_sudo())
+    else if (!args->data && !place_data_is_named() && control_needs_sudo())
         say_sudo(args, "the installed service needs root");
-    else if (args->data ? place_is_of_service(args->data) : place_has_service())
+    else if (directory != NULL ? place_is_of_service(directory) : place_has_service())
         say("%s, or name another server's data directory with --data DIR", place_start_advice());
+    else if (args->source == SOURCE_DATA_VARIABLE)
+        say("start the server of HERALD_DATA, or name another server");
     else
         say("run this command on the machine of a running server, and name its data directory with --data "
             "DIR");
@@ -145,7 +154,7 @@ void control_exchange(const struct args *args, int fd, struct str line, struct c
 }
 
 // The server closes a connection at once while it has too many, so this function tries again.
-int control_try(const struct args *args, const char *command, struct control_response *response,
+int control_try(const struct args *args, const char *line, struct control_response *response,
                 int *unreachable, struct err *err) {
     char path[PLACE_MAX];
     *unreachable = 0;
@@ -157,8 +166,7 @@ int control_try(const struct args *args, const char *command, struct control_res
             return err_system(err, errno, "cannot open %s", path);
         }
         buf_truncate(&response->text, 0);
-        bool answered =
-            dprintf(fd, "{\"command\":\"%s\"}\n", command) > 0 && await(fd, until, &response->text);
+        bool answered = dprintf(fd, "%s\n", line) > 0 && await(fd, until, &response->text);
         close(fd);
         if (!answered) continue;
         response->parser = parser_open(CONTROL_LINE_MOST, 16);
@@ -179,7 +187,7 @@ static void warn_of_unused_options(const struct args *args) {
                    {args_has_password(&args->password), "the password"},
                    {args_has_password(&args->code), "--code"},
                    {args->token_file != NULL, "--token-file"},
-                   {args->servers_given, "the named server"},
+                   {args->source == SOURCE_OPTION, "the named server"},
                    {args->tls || args->ca != NULL, "the options for TLS"}};
     for (size_t i = 0; i < sizeof options / sizeof *options && !warned; i++)
         if (options[i].given)
@@ -206,14 +214,10 @@ enum exits control_ask(const struct args *args, struct buf *line, struct buf *an
 }
 
 bool control_is_chosen(const struct args *args) {
-    return args->data != NULL || (args->user == NULL && !args->servers_given && args->token_file == NULL &&
-                                  getenv("HERALD_SERVERS") == NULL);
-}
-
-bool control_check_choice(const struct args *args) {
-    if (args->data == NULL || (args->user == NULL && !args->servers_given)) return true;
-    say("--data uses the control socket on this machine; it cannot be combined with --user or --server");
-    return false;
+    if (args->user != NULL || args->source == SOURCE_OPTION || args->source == SOURCE_VARIABLE) return false;
+    if (args->source == SOURCE_DATA_OPTION) return true;
+    return args->token_file == NULL &&
+           (access_token_find_default() == NO_DEFAULT_TOKEN || control_is_reachable(args));
 }
 
 void control_say_refusal(struct str why) {

@@ -16,6 +16,8 @@
 
 // Returns true if this machine has the installed service, whose socket this user cannot open.
 bool control_needs_sudo(void);
+bool control_is_stopped(
+    int number); // Returns true if this errno of a failed connection means that no server runs.
 // Prints the cause and the remedy for the errno of a failed connection, and returns the exit status.
 enum exits control_say_unreachable(const struct args *args, int number);
 
@@ -25,10 +27,9 @@ const char *control_token(bool here);
 // Returns true if this user can connect to the control socket of a running server. Prints nothing.
 bool control_is_reachable(const struct args *args);
 
-// These are for commands that use either the control socket or HTTP. The socket is chosen by --data, or if nothing
-// points to a remote server. control_check_choice prints the cause and returns false if the options ask for both.
+// This is for commands that use either the control socket or HTTP. They prefer a working socket to HERALD_TOKEN and to
+// the saved token, because an admin token may do less.
 bool control_is_chosen(const struct args *args);
-bool control_check_choice(const struct args *args);
 
 // "WHY: herald WORDS", for the same server as this command's, and for root if that is who typed this one.
 void control_hint(const struct args *args, const char *why, const char *words);
@@ -49,9 +50,9 @@ struct control_response {
 enum exits control_request(const struct args *args, struct buf *line, struct control_response *response);
 // Like control_request, for a command without parameters.
 enum exits control_command(const struct args *args, const char *command, struct control_response *response);
-// Sends a command that has no effect and a short response, and prints nothing. Returns 0 also for a refusal. Otherwise it
+// Sends a JSON command that has no effect and a short response, and prints nothing. Returns 0 also for a refusal. Otherwise it
 // returns -1 with `err`, and sets *unreachable to the errno of a failed connection, or to 0.
-int control_try(const struct args *args, const char *command, struct control_response *response,
+int control_try(const struct args *args, const char *line, struct control_response *response,
                 int *unreachable, struct err *err);
 void control_response_fini(struct control_response *response);
 

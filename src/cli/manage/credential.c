@@ -218,8 +218,6 @@ static enum exits credential_run(struct args *args) {
         say("the login and the label must be UTF-8");
         return EXIT_USAGE;
     }
-    // A saved admin token must not take the place of the named user.
-    if (args->user != NULL && !args_has_password(&args->password)) args->password.ask = true;
     return exchange_run(args, args->user != NULL ? args->user : args->words[0], CREDENTIALS_REQUIRED,
                         args->subcommand->action);
 }

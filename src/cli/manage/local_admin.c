@@ -1,4 +1,4 @@
-// Fetches and renews the control socket's token. See local_admin.h.
+// Asks the control socket for its server's addresses and for a token. See local_admin.h.
 #include "cli/manage/local_admin.h"
 
 #include "base/clock.h"
@@ -6,16 +6,13 @@
 #include "net/sock.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
 // An import sends thousands of requests a second. They share a token for less time than a restart takes.
 #define REUSE_MS 10u
-
-struct offer {
-    char url[ARGS_SERVER_MAX + 1];
-    unsigned permitted; // the LOCAL_... needs that the server grants to anonymous clients
-};
+#define RETRY_MS 50
 
 // A host can open the socket in a container's volume, but may have another program at the container's address.
 static bool is_in_other_network(const struct value *result) {
@@ -24,36 +21,79 @@ static bool is_in_other_network(const struct value *result) {
            theirs != ours;
 }
 
-static int read_offer(struct local_admin *local, const struct value *response, struct offer *offer,
+static bool take_field(const struct value *result, const char *name, char *text, size_t size) {
+    return str_copy(value_member_text(result, name), text, size);
+}
+
+// ERR_VERSION means that the server gives no address that this command can use.
+static int read_offer(struct local_admin *local, const struct value *response, bool uses_http,
                       struct err *err) {
     const struct value *result = value_member(response, "result"),
                        *anonymous = value_member(result, "anonymous");
     struct str why = value_member_text(response, "error"), token = value_member_text(result, "token");
-    if (str_equal_text(why, CONTROL_UNKNOWN_COMMAND)) return err_set(err, ERR_VERSION, CONTROL_IS_OLDER);
+    if (str_equal_text(why, CONTROL_UNKNOWN_COMMAND) ||
+        (!uses_http && value_member(result, "stream") == NULL))
+        return err_set(err, ERR_VERSION, CONTROL_IS_OLDER);
     if (why.len > 0) return err_set(err, ERR_INVALID, "%.*s", (int)why.len, why.ptr);
     if (is_in_other_network(result))
-        return err_set(err, ERR_INVALID,
+        return err_set(err, ERR_VERSION,
                        "the server runs in another network namespace; run the command in its container");
-    if (token.len == 0 || !str_copy(value_member_text(result, "address"), offer->url, sizeof offer->url) ||
-        !args_is_url(offer->url) ||
-        !str_copy(value_member_text(result, "fingerprint"), local->key, sizeof local->key))
+    if (!take_field(result, "address", local->url, sizeof local->url) ||
+        !take_field(result, "fingerprint", local->key, sizeof local->key) ||
+        !take_field(result, "stream", local->stream, sizeof local->stream) ||
+        (uses_http && (token.len == 0 || !args_is_url(local->url))))
         return err_set(err, ERR_INVALID, "its response is invalid; use the herald of the server's version");
     (void)snprintf(local->authorization, sizeof local->authorization, "Authorization: Bearer %.*s",
                    (int)token.len, token.ptr);
     local->proxy_header = value_is_true(value_member(result, "proxy_protocol"));
-    offer->permitted = (value_is_true(value_member(anonymous, "directory")) ? LOCAL_DIRECTORY : 0u) |
+    local->permitted = (value_is_true(value_member(anonymous, "directory")) ? LOCAL_DIRECTORY : 0u) |
                        (value_is_true(value_member(anonymous, "metrics")) ? LOCAL_METRICS : 0u);
     return 0;
 }
 
-// Returns -1 after it has set local->unreachable or `err`.
-static int fetch(struct local_admin *local, const struct args *args, struct offer *offer, struct err *err) {
+// Returns -1 after it has set `err`, and local->unreachable if it could not connect.
+static int fetch(struct local_admin *local, const struct args *args, struct err *err) {
     struct control_response response = {0};
-    int rc = control_try(args, "local_token", &response, &local->unreachable, err);
-    if (rc == 0) rc = read_offer(local, response.value, offer, err);
+    bool uses_http = args_uses_http(args);
+    const char *line =
+        uses_http ? "{\"command\":\"local_token\"}" : "{\"command\":\"local_token\",\"stream\":true}";
+    int rc = control_try(args, line, &response, &local->unreachable, err);
+    if (rc == 0) rc = read_offer(local, response.value, uses_http, err);
     if (rc == 0) local->fetched_ms = clock_monotonic_ms();
     control_response_fini(&response);
     return rc;
+}
+
+// With --timeout, a command waits for the server of a named directory as it waits for any other server.
+static int await_offer(struct local_admin *local, const struct args *args) {
+    uint64_t until_ms = clock_monotonic_ms() + args->timeout_ms;
+    for (bool is_first = true; fetch(local, args, &local->refusal) != 0; is_first = false) {
+        if (!args_names_directory(args) || !control_is_stopped(local->unreachable) ||
+            (!args->awaits_server && clock_monotonic_ms() >= until_ms))
+            return -1;
+        if (is_first && args->awaits_server) say("waiting for the server: %s", local->refusal.text);
+        (void)poll(NULL, 0, RETRY_MS);
+    }
+    return 0;
+}
+
+// Released versions accept --data with `cluster` also from a user who cannot open the socket.
+static bool insists(const struct args *args) {
+    return args->source == SOURCE_DATA_OPTION && args->command != CLI_cluster;
+}
+
+// Cases 1 and 3 of local_admin.h. `logout` contacts no server, so it also works while the server is stopped.
+static bool may_use_default(const struct local_admin *local, const struct args *args) {
+    if (args->source == SOURCE_DEFAULT) return true;
+    if (insists(args)) return false;
+    if (control_is_stopped(local->unreachable)) return args->command == CLI_logout;
+    return local->unreachable != 0 || local->refusal.code == ERR_VERSION;
+}
+
+static enum exits report_failure(const struct local_admin *local, const struct args *args) {
+    if (local->unreachable != 0) return control_say_unreachable(args, local->unreachable);
+    local_admin_explain(local, args);
+    return local->refusal.code == ERR_BUSY ? EXIT_UNREACHABLE : EXIT_REFUSED;
 }
 
 static bool responds(const char *address) {
@@ -74,57 +114,47 @@ static bool responds(const char *address) {
     return responded;
 }
 
-static enum exits check_data_option(const struct args *args, unsigned need) {
-    if (need == 0)
-        say("--data is for administrative commands, but this command acts as a user; use --server URL");
-    else if (local_is_overridden(args))
-        say("--data uses the control socket on this machine; it cannot be combined with a server or "
-            "credentials, whether from options, HERALD_SERVERS, HERALD_TOKEN or ~/.config/herald/token");
-    else
-        return EXIT_DONE;
-    return EXIT_USAGE;
+// The socket's URL has http for a loopback address, although the server may offer TLS there too.
+static void take_address(const struct local_admin *local, struct args *args) {
+    const char *rest = args->tls || local->key[0] != '\0' ? strstr(local->url, "://") : NULL;
+    args->server_count = local->url[0] != '\0';
+    (void)snprintf(args->servers[0], sizeof args->servers[0], "%s%.270s", rest ? "https" : "",
+                   rest ? rest : local->url);
 }
 
 enum exits local_admin_open(struct local_admin *local, struct args *args) {
-    struct offer offer = {0};
-    unsigned need = local_need(args);
-    // Released versions accept --data with `cluster` next to any server, so there it only locates the socket.
-    bool required = args->data != NULL && args->command != CLI_cluster;
     *local = (struct local_admin){0};
-    if (required && check_data_option(args, need) != EXIT_DONE) return EXIT_USAGE;
-    if (need == 0 || local_is_overridden(args)) return EXIT_DONE;
-    if (fetch(local, args, &offer, &local->refusal) != 0) {
-        if (!required) return EXIT_DONE;
-        if (local->unreachable != 0) return control_say_unreachable(args, local->unreachable);
-        local_admin_explain(local, args);
-        return EXIT_REFUSED;
-    }
-    if (!required && need != LOCAL_ADMIN) {
-        bool is_default = strcmp(offer.url, args->servers[0]) == 0;
-        // A command that may work anonymously at the default address must not move to another server.
+    if (args->source == SOURCE_OPTION || args->source == SOURCE_VARIABLE) return EXIT_DONE;
+    unsigned need = local_need(args);
+    if (args->source == SOURCE_DEFAULT && need == 0) return EXIT_DONE;
+    if (await_offer(local, args) != 0)
+        return may_use_default(local, args) ? EXIT_DONE : report_failure(local, args);
+    // Scripts keep getting what an anonymous client sees, unless they have --data.
+    local->gives_token = need != 0 && (insists(args) || (need & ~local->permitted) != 0);
+    if (args->source == SOURCE_DEFAULT && need != LOCAL_ADMIN) {
+        bool is_default = strcmp(local->url, args->servers[0]) == 0;
+        if (is_default && !local->gives_token && !local->proxy_header) return EXIT_DONE;
         if (!is_default && responds(args->servers[0])) {
             say("warning: this command uses the server at %s, but admin commands use the server at %s; "
                 "choose one with --server URL or --data DIR",
-                args->servers[0], offer.url);
+                args->servers[0], local->url);
+            local->gives_token = false;
             return EXIT_DONE;
         }
-        local->anonymous = (need & ~offer.permitted) == 0;
-        if (is_default && local->anonymous && !local->proxy_header) return EXIT_DONE;
     }
     local->active = args->named_only = true;
-    args->server_count = 1;
-    memcpy(args->servers[0], offer.url, sizeof offer.url);
+    take_address(local, args);
     return EXIT_DONE;
 }
 
 bool local_admin_refresh(struct local_admin *local, struct args *args, struct server_known *server,
                          struct err *err) {
-    struct offer offer = {0};
     if (clock_monotonic_ms() - local->fetched_ms >= REUSE_MS) {
-        if (fetch(local, args, &offer, err) != 0) return false;
-        memcpy(args->servers[0], offer.url, sizeof offer.url);
+        if (fetch(local, args, err) != 0) return false;
+        take_address(local, args);
     }
-    memcpy(server->key, local->key, sizeof server->key);
+    if (local->key[0] != '\0' && args->ca == NULL && args->fingerprint == NULL)
+        memcpy(server->key, local->key, sizeof server->key);
     server->proxy_header = local->proxy_header;
     return true;
 }

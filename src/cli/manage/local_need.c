@@ -1,10 +1,9 @@
 // Decides from its arguments whether a command may use the control socket's token. See local_admin.h.
 #include "cli/manage/local_admin.h"
 
-#include "cli/local/place.h"
+#include "cli/local/access_token.h"
 #include "lists/row.h"
 
-#include <stdlib.h>
 #include <unistd.h>
 
 static bool is_among(const struct args *args, const char *subcommands) {
@@ -44,7 +43,7 @@ static unsigned need_to_copy(const struct args *args) {
     return args->command == CLI_export ? LOCAL_PREFERS_ADMIN : LOCAL_DIRECTORY;
 }
 
-unsigned local_need(const struct args *args) {
+static unsigned need_of_command(const struct args *args) {
     switch (args->command) {
     case CLI_user: return need_of_user(args);
     case CLI_create: return need_to_create(args);
@@ -73,21 +72,15 @@ unsigned local_need(const struct args *args) {
     }
 }
 
-static bool has_overriding_option(const struct args *args) {
+// The options for TLS show that the user means to connect as a remote client does.
+static bool brings_credentials(const struct args *args) {
     // For a new account, --password without --user is not a credential.
     bool creates = args->command == CLI_create || (args->command == CLI_user && is_among(args, "add"));
-    return args->servers_given || args->tls || args->ca || args->fingerprint || args->user ||
-           args->token_file || args_has_password(&args->code) ||
-           (args_has_password(&args->password) && !creates);
+    return args->tls || args->ca || args->user || args->token_file || args_has_password(&args->code) ||
+           (args_has_password(&args->password) && !creates) ||
+           (args->source != SOURCE_DATA_OPTION && access_token_find_default() != NO_DEFAULT_TOKEN);
 }
 
-static bool is_set(const char *variable) {
-    const char *value = getenv(variable);
-    return value != NULL && value[0] != '\0';
-}
-
-bool local_is_overridden(const struct args *args) {
-    char saved[PLACE_MAX];
-    return has_overriding_option(args) || is_set("HERALD_SERVERS") || is_set("HERALD_TOKEN") ||
-           (place_config("token", 0, saved, NULL) == 0 && access(saved, F_OK) == 0);
+unsigned local_need(const struct args *args) {
+    return brings_credentials(args) ? 0 : need_of_command(args);
 }

@@ -3,6 +3,7 @@
 
 #include "cli/local/known.h"
 #include "cli/local/place.h"
+#include "cli/local/saved.h"
 #include "cli/manage/control.h"
 #include "cli/manage/lookup.h"
 
@@ -25,11 +26,11 @@ static const char wrong_password[] = "check the login and the password; an admin
 static const char no_password[] =
     "use --user LOGIN --password, or an admin token with --token-file or HERALD_TOKEN";
 
-// Cuts the server's text before the first clause that names a header or a route, which only programs need.
+// Cuts the server's text before the first clause that names a header, a route or a parameter, which only programs need.
 static struct str for_people(struct str text) {
-    static const char *const words[] = {"(Basic)",       "(Bearer)",        "Basic with",
-                                        "GET /",         "Herald-Clock",    "If-Match",
-                                        "If-None-Match", "Idempotency-Key", "Retry-After"};
+    static const char *const words[] = {"(Basic)",      "(Bearer)",   "Basic with",    "GET /",
+                                        "Herald-Clock", "If-Match",   "If-None-Match", "Idempotency-Key",
+                                        "Retry-After",  "this route", "this parameter"};
     size_t len = text.len;
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
         const char *at = text.len > 0 ? memmem(text.ptr, len, words[i], strlen(words[i])) : NULL;
@@ -83,6 +84,58 @@ static bool needs_factor(const struct ask *ask, const struct value *problem) {
                        contains(value_member_text(problem, "detail"), "requires a second factor for admins"));
 }
 
+static void advise_token(const struct api *api, const struct ask *ask) {
+    enum cli_command command = api->args->command;
+    say("create an admin token on the server's machine: %s",
+        control_token(known_nodes_is_here(api->urls[ask->server])));
+    if (command == CLI_backup) say("for this command, add --scope backup");
+    if (command == CLI_token) say("for this command, add --scope act-as --act-for GROUP");
+}
+
+static void advise_missing(const struct api *api, const struct ask *ask) {
+    enum cli_command command = api->args->command;
+    if (CLI_IN(app) | CLI_IN(unix)) {
+        say("use an admin's --user LOGIN, or --data DIR on the server's machine");
+    } else if (api->args->falls_back) {
+        say("this needs a user, because the server's stream port is not open; add --user LOGIN");
+    } else if (strcmp(ask->method, "GET") == 0 && command != CLI_backup) {
+        say("%s", no_password);
+    } else {
+        say("pass an admin token with --token-file or HERALD_TOKEN");
+        advise_token(api, ask);
+    }
+}
+
+static void advise_wrong(const struct api *api, const struct ask *ask, const struct value *problem) {
+    if (api->is_access_token || str_equal_text(value_member_text(problem, "field"), "code")) return;
+    if (api->is_token) {
+        advise_token(api, ask);
+    } else if (api->has_saved_password) {
+        saved_say_refused(api->args);
+    } else {
+        say("%s", wrong_password);
+        if (!api->args->code.given && strcmp(ask->path, "/v1/sessions") != 0)
+            say("if the account has an authenticator app, %s",
+                cli_in_stream(api->args->command) ? "use an app password" : "add --code");
+    }
+}
+
+// The server's own explanation needs no advice, except where the remedy is an option or a command.
+static void advise_forbidden(const struct api *api, const struct ask *ask, const struct value *problem) {
+    struct str detail = value_member_text(problem, "detail");
+    bool has_admin_token = api->is_token && !api->is_access_token;
+    if (has_admin_token && str_starts_with(str_of(ask->path), "/v1/files"))
+        say("an admin token has no files; use --user LOGIN, or an access token from herald user token LOGIN");
+    else if (has_admin_token && contains(detail, "an admin token cannot"))
+        say("use an admin's --user LOGIN --password instead of the token");
+    else if (api->args->command == CLI_group && !api->is_admin)
+        say("for user rooms, see herald room --help");
+    else if (api->args->command == CLI_token || (has_admin_token && for_people(detail).len == 0))
+        advise_token(api, ask);
+    else if (for_people(detail).len == 0)
+        say("this command needs an admin");
+}
+
 static void say_next(const struct api *api, const struct ask *ask) {
     struct err err = {0};
     const struct value *problem = value_read(api->parser, buf_str(&ask->answer), &err);
@@ -94,56 +147,19 @@ static void say_next(const struct api *api, const struct ask *ask) {
         return;
     }
     if (ask->retry_after_s > 0) say("retry in %u s", ask->retry_after_s);
-    if (api->local.active && api->is_token && ask->status == 403) return; // No token has more rights.
+    if (api->local.gives_token && ask->status == 403) return; // No token has more rights.
     if (str_equal_text(code, "credentials_missing")) local_admin_explain(&api->local, api->args);
-    if (needs_factor(ask, problem)) {
+    if (needs_factor(ask, problem))
         say("use an admin's --user LOGIN --password; if admins need a second factor, set it up with herald "
             "credential totp LOGIN, and then add --code");
-        return;
-    }
-    enum cli_command command = api->args->command;
-    if ((CLI_IN(app) | CLI_IN(unix)) && str_equal_text(code, "credentials_missing"))
-        say("use an admin's --user LOGIN, or --data DIR on the server's machine");
-    // An admin token does not help with these refusals.
-    bool needs_person = CLI_IN(app) || CLI_IN(unix) || (CLI_IN(cluster) && api->is_token);
-    if (CLI_IN(room) | CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message) | CLI_IN(post) | CLI_IN(follow))
-        needs_person = ask->status == 403;
-    bool is_about_files = strncmp(ask->path, "/v1/files", strlen("/v1/files")) == 0;
-    if (is_about_files && ask->status == 403 && api->is_token && !api->is_access_token)
-        say("an admin token has no files; use --user LOGIN, or an access token from herald user token LOGIN");
-    if (command == CLI_file && str_equal_text(code, "identity_absent"))
+    else if (str_equal_text(code, "credentials_missing"))
+        advise_missing(api, ask);
+    else if (str_equal_text(code, "credentials_wrong"))
+        advise_wrong(api, ask, problem);
+    else if (str_equal_text(code, "forbidden"))
+        advise_forbidden(api, ask, problem);
+    else if (api->args->command == CLI_file && str_equal_text(code, "identity_absent"))
         say("for a deleted user, give the UUID from herald file usage");
-    needs_person |= is_about_files || (strstr(ask->path, "/avatar") != NULL && ask->status == 403);
-    needs_person |= command == CLI_webhook && str_equal_text(value_member_text(problem, "field"), "as");
-    if (api->is_access_token && ask->status == 401) return;
-    if (command == CLI_group && !api->is_admin && str_equal_text(code, "forbidden")) {
-        say("for user rooms, see herald room --help");
-        return;
-    }
-    if (needs_person && !str_equal_text(code, "credentials_wrong") &&
-        (ask->status == 401 || ask->status == 403))
-        return;
-    if (ask->status == 403 && contains(value_member_text(problem, "detail"), " private"))
-        return; // The refusal to make a private server open names its own remedy.
-    if (ask->status == 403 && contains(value_member_text(problem, "detail"), "an admin token cannot")) {
-        say("use an admin's --user LOGIN --password instead of the token");
-        return;
-    }
-    bool admin = strcmp(ask->method, "GET") != 0 || api->args->command == CLI_backup;
-    bool missing = str_equal_text(code, "credentials_missing"),
-         wrong = str_equal_text(code, "credentials_wrong");
-    if (missing && !admin) say("%s", no_password);
-    if (str_equal_text(value_member_text(problem, "field"), "code")) return;
-    if (wrong && !api->is_token) say("%s", wrong_password);
-    if (wrong && !api->is_token && !api->args->code.given && strcmp(ask->path, "/v1/sessions") != 0)
-        say("if the account has an authenticator app, add --code");
-    if (missing && admin) say("pass an admin token with --token-file or HERALD_TOKEN");
-    if ((missing && admin) || (wrong && api->is_token) || str_equal_text(code, "forbidden")) {
-        say("create an admin token on the server's machine: %s",
-            control_token(known_nodes_is_here(api->urls[ask->server])));
-        if (command == CLI_backup) say("for this command, add --scope backup");
-        if (command == CLI_token) say("for this command, add --scope act-as --act-for GROUP");
-    }
     for (size_t i = 0; i < sizeof advice / sizeof *advice; i++)
         if (str_equal_text(code, advice[i].code)) say("%s", advice[i].next);
 }
@@ -193,7 +209,7 @@ enum exits refusal_say(const struct api *api, const struct ask *ask) {
         say("interrupted");
         return EXIT_REFUSED;
     }
-    say("no server reached: %s", why[0] ? why : "timed out");
+    say("cannot connect to %s%s", why[0] ? why : api->urls[0], why[0] ? "" : ": timed out");
     if (ask->held) say_held(ask);
     if (api->local.unreachable == 0) local_admin_explain(&api->local, api->args);
     if (api->args->short_port && api->args->command != CLI_history)

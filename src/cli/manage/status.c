@@ -139,8 +139,7 @@ static enum exits print_health(const struct api *api, const struct value *health
 }
 
 static bool names_server(const struct args *args) {
-    return args->user != NULL || args->servers_given || args->token_file != NULL ||
-           getenv("HERALD_SERVERS") != NULL;
+    return args->user != NULL || args->token_file != NULL || args->source != SOURCE_DEFAULT;
 }
 
 // Says how to get more than the public health check. Root on the server's machine should have got everything, so
@@ -209,12 +208,8 @@ static enum exits ask_route(struct api *api) {
 static enum exits status_run(struct args *args) {
     struct api api;
     enum exits outcome;
-    if (args->data != NULL && (args->user != NULL || args->servers_given || args->token_file != NULL)) {
-        say("--data uses the control socket on this machine; it cannot be combined with --user, --server or "
-            "a token");
-        return EXIT_USAGE;
-    }
-    if (args->data != NULL || (!names_server(args) && control_is_reachable(args))) return ask_socket(args);
+    if (control_is_chosen(args) && (args->data != NULL || control_is_reachable(args)))
+        return ask_socket(args);
     args->named_only = true;
     if (!api_open(&api, args, &outcome)) return outcome;
     if (!api_identify(&api, args->user, args->user != NULL))

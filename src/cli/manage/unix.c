@@ -281,7 +281,7 @@ static bool check_usage(const struct args *args) {
     else if (args->user == NULL && args_has_password(&args->password))
         say("a password needs an admin's --user LOGIN");
     else
-        return control_check_choice(args);
+        return true;
     return false;
 }
 
@@ -306,8 +306,6 @@ static enum exits run_over_http(struct api *api) {
 static enum exits unix_run(struct args *args) {
     if (!check_usage(args)) return EXIT_USAGE;
     if (control_is_chosen(args)) return run_action(args, NULL);
-    // A saved admin token must not take the place of --user, because it can only read.
-    if (args->user != NULL && !args_has_password(&args->password)) args->password.ask = true;
     return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, run_over_http);
 }
 

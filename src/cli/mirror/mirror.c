@@ -385,6 +385,8 @@ static enum exits mirror_run(struct args *args) {
     static struct mirror mirror;
     enum exits outcome;
     mirror = (struct mirror){.lock = -1, .timer = -1, .ears = -1};
+    args->awaits_server =
+        !args->once && mirror_state_exists(args->words[0]); // It may start before its server.
     if (!api_open(&mirror.api, args, &outcome)) return outcome;
     mirror.changes =
         (struct changes){.api = &mirror.api, .heard = hear, .take = take_change, .context = &mirror};

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define STATE_MOST (64u << 20)
 
@@ -24,6 +25,11 @@ void mirror_sum(struct str value, char sum[MIRROR_SUM_SIZE]) {
     struct secret_digest digest;
     secret_digest(&key, value, &digest);
     hex_write(digest.bytes, MIRROR_SUM_SIZE / 2, sum);
+}
+
+bool mirror_state_exists(const char *directory) {
+    char path[PLACE_MAX];
+    return state_path(directory, path) && access(path, F_OK) == 0;
 }
 
 struct mirror_setting *mirror_setting(struct mirror_state *state, struct str key, bool make) {

@@ -46,6 +46,7 @@ struct mirror_state {
 
 void mirror_state_fini(struct mirror_state *state); // accepts a zeroed struct
 
+bool mirror_state_exists(const char *directory);
 // Reads the state file. `urls` are the current servers. Returns -1 and sets `err` if the file cannot be read.
 int mirror_state_read(const char *directory, const char *const *urls, size_t count,
                       struct mirror_state *state, struct err *err);

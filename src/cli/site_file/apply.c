@@ -216,8 +216,8 @@ static enum exits attempt(struct run *run) {
     run->fd = control_connect(run->args);
     run->unreachable = run->fd < 0 ? errno : 0;
     if (run->fd < 0) {
-        bool may_start = (run->unreachable == ENOENT || run->unreachable == ECONNREFUSED) &&
-                         (run->args->data != NULL || !control_needs_sudo());
+        bool may_start = control_is_stopped(run->unreachable) &&
+                         (args_names_directory(run->args) || !control_needs_sudo());
         return may_start ? meet_obstacle(run, STR("no server is running in the data directory"))
                          : EXIT_REFUSED;
     }

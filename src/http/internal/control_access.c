@@ -1,4 +1,4 @@
-// The control socket's command `local_token`, which tells `herald` how to administer this server over HTTP.
+// The control socket's command `local_token`, which tells `herald` how to reach and administer this server.
 #include "http/internal/control_private.h"
 
 #include "base/clock.h"
@@ -6,8 +6,7 @@
 #include "http/server_private.h"
 #include "http/signin/local_token.h"
 #include "net/tls_certificate.h"
-
-#include <string.h>
+#include "stream/stream.h"
 
 // A local connection comes from the address that it goes to, except that all of 127.0.0.0/8 is reached from 127.0.0.1.
 static bool expects_proxy_header(const struct http_server *server) {
@@ -26,27 +25,36 @@ static void put_anonymous_rights(struct json_writer *json, const struct http_set
     json_end_object(json);
 }
 
+static void put_http(struct json_writer *json, const struct http_server *server) {
+    char token[LOCAL_TOKEN_SIZE];
+    local_token_make(&server->local_key, clock_monotonic_ms(), token);
+    json_put_text(json, "address", server->listener_url);
+    json_put_text(json, "token", token);
+    json_put_bool(json, "proxy_protocol", expects_proxy_header(server));
+    put_anonymous_rights(json, privacy_settings(server));
+    secret_wipe(token, sizeof token);
+}
+
 void control_local_token(struct talk *talk, const struct value *line) {
     const struct http_server *server = talk->control->server;
-    char token[LOCAL_TOKEN_SIZE], fingerprint[TLS_FINGERPRINT_SIZE];
-    (void)line;
-    if (server->listener == NULL) {
+    const struct address *stream = stream_local_address(server->stream);
+    char fingerprint[TLS_FINGERPRINT_SIZE], address[ADDRESS_TEXT_SIZE];
+    bool with_stream = value_is_true(value_member(line, "stream"));
+    if (server->listener == NULL && !with_stream) {
         talk_refuse(talk, "refused", "this server has no HTTP API; set the option http in herald.conf");
         return;
     }
-    bool https = strncmp(server->listener_url, "https:", strlen("https:")) == 0;
-    if (https && tls_context_fingerprint(server->settings.tls, fingerprint) != 0) {
+    bool needs_tls = str_starts_with(str_of(server->listener_url), "https:") ||
+                     (with_stream && server->settings.tls != NULL && !address_is_loopback(stream));
+    if (needs_tls && tls_context_fingerprint(server->settings.tls, fingerprint) != 0) {
         talk_refuse(talk, "memory", "out of memory");
         return;
     }
-    local_token_make(&server->local_key, clock_monotonic_ms(), token);
+    address_format(stream, address);
     struct json_writer json = talk_begin_result(talk);
-    json_put_text(&json, "address", server->listener_url);
-    json_put_text(&json, "fingerprint", https ? fingerprint : NULL);
-    json_put_text(&json, "token", token);
+    if (server->listener != NULL) put_http(&json, server);
+    if (with_stream) json_put_text(&json, "stream", address);
+    json_put_text(&json, "fingerprint", needs_tls ? fingerprint : NULL);
     json_put_int(&json, "network", (int64_t)sock_network_namespace());
-    json_put_bool(&json, "proxy_protocol", expects_proxy_header(server));
-    put_anonymous_rights(&json, privacy_settings(server));
     talk_end_result(talk, &json);
-    secret_wipe(token, sizeof token);
 }

@@ -18,6 +18,7 @@ struct door {
     const struct stream_settings *settings;
     struct listener *listeners[SETTINGS_MAX_LISTEN]; // settings->listen_count of them; NULL: shut
     struct address addresses[SETTINGS_MAX_LISTEN];
+    struct address local;
     size_t count;
     unsigned next_shard;
     uint64_t turned_away;
@@ -77,6 +78,7 @@ static const struct address *listen_at(const struct stream_settings *settings, s
 // IPv4 first: [::] takes what is left of its port.
 static int door_listen(struct door *door, struct loop *loop, struct err *err) {
     const sa_family_t families[] = {AF_INET, AF_INET6};
+    bool has_local = false;
     for (size_t pass = 0; pass < 2; pass++) {
         for (size_t i = 0; i < door->count; i++) {
             const struct address *address = listen_at(door->settings, i);
@@ -87,6 +89,8 @@ static int door_listen(struct door *door, struct loop *loop, struct err *err) {
                                door->settings->first_message_timeout_ms, err) != 0)
                 return -1;
             listener_address(door->listeners[i], &door->addresses[i]);
+            if (!has_local) listener_local_address(door->listeners[i], &door->local);
+            has_local = address_is_loopback(&door->local);
         }
     }
     return 0;
@@ -118,6 +122,10 @@ void door_close(struct door *door) {
     if (door == NULL) return;
     door_shut(door);
     free(door);
+}
+
+const struct address *door_local_address(const struct door *door) {
+    return &door->local;
 }
 
 bool door_address(const struct door *door, size_t index, struct address *address) {

@@ -15,6 +15,7 @@ struct door *door_open(struct loop *loop, struct hub *hub, struct shard *shards,
 void door_shut(struct door *door);                                                 // stops listening
 void door_close(struct door *door);                                                // NULL is fine
 bool door_address(const struct door *door, size_t index, struct address *address); // as stream_address
+const struct address *door_local_address(const struct door *door);                 // as stream_local_address
 
 void door_client_gone(struct mail *mail, void *stream);             // hub->client_gone
 void door_link_gone(struct door *door, const struct address *from); // the same for a link that was accepted

@@ -40,7 +40,7 @@ def test_an_offline_url_is_skipped_and_its_port_is_not_guessed(start, home):
     server, offline = start(), f"http://127.0.0.1:{reserve_port()}"
     assert server.address in succeeds(home, "login", "--server", f"{offline},{url(server)}").stdout
     done = herald_run(home, "login", "--server", offline, "--timeout", "300ms")
-    assert done.returncode == UNREACHABLE and "cannot find the stream port" in done.stderr and offline in done.stderr
+    assert done.returncode == UNREACHABLE and f"cannot connect to {offline}: nothing is listening" in done.stderr
 
 
 def test_the_default_port_is_used_if_the_api_is_unreachable(start, home, tmp_path):

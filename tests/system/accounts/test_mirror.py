@@ -791,4 +791,4 @@ def test_who_may_not_look_is_told_so(start, home, tmp_path):
 
 def test_without_a_server_it_is_not_begun(home, tmp_path):
     done = herald_run(home, "mirror", tmp_path / "mirror", HERALD_SERVERS=f"http://127.0.0.1:{reserve_port()}")
-    assert done.returncode == UNREACHABLE and "no server reached" in done.stderr
+    assert done.returncode == UNREACHABLE and "cannot connect to" in done.stderr

@@ -154,7 +154,7 @@ def test_it_waits_for_the_server_and_ignores_other_servers_and_tokens(start, hom
     site, file = Site(start(), home), {"users": {"ida": None}}
     site.server.kill()
     done = site.attempt(file, "--timeout", "200ms")
-    assert done.returncode == UNREACHABLE and "cannot reach a server" in done.stderr
+    assert done.returncode == UNREACHABLE and "the server is not running" in done.stderr
     command = begin(start, home, site.server.directory, file, HERALD_SERVERS="ftp://[", HERALD_TOKEN="herald_wrong")
     command.wait_err("waiting: no server is running")
     start.restart(site.server)

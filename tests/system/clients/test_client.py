@@ -1,15 +1,11 @@
 """The `herald` command without a terminal: every command, every exit status."""
 
-import fcntl
 import json
 import os
-import pty
 import re
-import select
 import signal
 import stat
 import subprocess
-import termios
 import threading
 from pathlib import Path
 
@@ -17,6 +13,7 @@ import pytest
 from herald_harness import Deadline, eventually, new_name, new_secret, reserve_port
 from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Command, command_environment, herald, herald_run
 from herald_harness.connection import Client
+from herald_harness.prompts import at_a_terminal
 
 COMMANDS = ["create", "lookup", "reverse-lookup", "modify", "delete", "list", "import", "export", "settings", "admin", "register",
             "login", "post", "follow", "chat", "logout"]
@@ -97,7 +94,7 @@ WRONG = [
     (["post", "--raw", "text"], "--raw"), (["login", "--timeout", "soon"], "--timeout"), (["-rp", "0"], "-rp"),
     (["follow", "--server", "a:b:c:1"], "a:b:c:1"), (["follow", "--server", "h:99999"], "h:99999"),
     (["register"], "herald register alice"), (["register", "anonymous"], "herald register alice"), (["logout"], "herald logout"),
-    (["login", "nobody"], "herald register nobody"), (["login", "alice", "--secret-file", "/no/such"], "/no/such"),
+    (["login", "nobody"], "--password-file"), (["login", "alice", "--secret-file", "/no/such"], "/no/such"),
     (["login", "alice", "-s"], "--secret-file"), (["login", "alice", "--secret="], "--secret"), (["-x"], "-x"),
     (["post", "-u", "anonymous", "-s", "x", "text"], "-u"),
 ]
@@ -687,26 +684,6 @@ def test_a_user_alone_whose_name_is_taken_is_refused(run, shared):
 # --- asking for a secret at the terminal ------------------------------------------------------------------------
 
 
-def at_a_terminal(home, words, answers, **changes):
-    """Runs herald with a terminal of its own; answers its questions. (status, what was seen)"""
-    terminal, theirs = pty.openpty()
-    process = subprocess.Popen([herald(), *map(str, words)], stdin=theirs, stdout=theirs, stderr=theirs,
-                               env=command_environment(home, **changes), start_new_session=True,
-                               preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
-    os.close(theirs)
-    seen, answers = "", list(answers)
-    while select.select([terminal], [], [], 10)[0]:
-        try:
-            data = os.read(terminal, 4096)
-        except OSError:
-            break
-        seen += data.decode()
-        if answers and seen.endswith(answers[0][0]):
-            os.write(terminal, answers.pop(0)[1].encode())
-    os.close(terminal)
-    return process.wait(10), seen
-
-
 def test_a_server_that_may_be_a_password_is_asked_about_before_anybody_else_is(home):
     """`-s` is the secret of some commands and the server of others."""
     status, seen = at_a_terminal(home, ["create", "scrooge", "-s", "invalid"], [("y or n: ", "n\r")])
@@ -715,14 +692,14 @@ def test_a_server_that_may_be_a_password_is_asked_about_before_anybody_else_is(h
 
 def test_a_secret_is_asked_for_without_echo(home, shared):
     name, secret = shared.register()
-    ask = f"secret of {name}: "
+    ask = f"password for {name}: "
     status, seen = at_a_terminal(home, ["login", name, "-s"], [(ask, f"x\x15{secret}ü\x7f\r")], HERALD_SERVERS=shared.address)
     assert status == DONE and secret not in seen and f"logged in as {name}" in seen
 
 
 def test_a_new_secret_is_asked_for_twice(home, shared):
     name, secret = new_name(), new_secret()
-    ask = f"secret of {name}: "
+    ask = f"password for {name}: "
     status, seen = at_a_terminal(home, ["register", name, "-s"], [(ask, secret + "\r"), ("again: ", "another\r")],
                                  HERALD_SERVERS=shared.address)
     assert status == USAGE and "do not match" in seen
@@ -733,5 +710,5 @@ def test_a_new_secret_is_asked_for_twice(home, shared):
 
 @pytest.mark.parametrize("key", ["\x03", "\x04", "\r"], ids=["Ctrl-C", "Ctrl-D", "Enter"])
 def test_who_gives_no_secret_gives_up(home, shared, key):
-    status, seen = at_a_terminal(home, ["login", "alice", "-s"], [("secret of alice: ", key)], HERALD_SERVERS=shared.address)
+    status, seen = at_a_terminal(home, ["login", "alice", "-s"], [("password for alice: ", key)], HERALD_SERVERS=shared.address)
     assert status == USAGE and "no password was given" in seen

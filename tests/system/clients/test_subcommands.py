@@ -99,7 +99,7 @@ def test_the_message_commands_are_listed_under_messaging(home):
     ("cluster stauts", "cluster: unknown subcommand; did you mean herald cluster status?"),
     ("settings xyzzy", "settings: unknown subcommand; use one of get, set, delete, list, watch; see herald settings --help"),
     ("group mute a b --past all", "--past: is not an option of group mute; see herald group mute --help"),
-    ("message delete 1 --yes", "--yes: is not an option of message delete; see herald message delete --help"),
+    ("message delete 1 --by ann", "--by: is not an option of message delete; see herald message delete --help"),
     ("message delete x", "an ID must be a number from herald history; use: herald message delete ID..."),
 ])
 def test_a_usage_error_shows_the_form_that_was_meant(site, line, error):
@@ -115,7 +115,7 @@ def test_a_command_without_credentials_names_both_kinds(home, line):
 
 
 def test_options_that_earlier_releases_ignored_are_still_accepted(site):
-    done = site.run("cluster", "status", "--yes", "--data", site.server.directory)
+    done = site.run("cluster", "status", "--yes", "--data", site.server.directory, "--server", url(site.server))
     assert done.returncode == REFUSED and "not part of a cluster" in done.stderr
     assert "herald cluster status ignores --data; name the node with --server" in done.stderr
 

@@ -29,6 +29,7 @@ from herald_harness.veil import make_certificate
 
 DEFAULT = {"listen": "127.0.0.1:3780"}
 PREFIX = "herald_local_"
+AS_A_USER = ("unshare", "--map-user=1000")  # The default data directory of root is that of the installed service.
 
 
 def isolated(test):
@@ -184,36 +185,42 @@ def test_adding_importing_and_exporting_act_as_the_admin_of_an_open_server_unles
 
 
 @isolated
-def test_a_named_server_or_credential_turns_the_socket_off(shell):
+def test_a_named_server_or_credential_turns_the_socket_off_and_data_overrides_the_environment(shell):
     server = shell.start(**DEFAULT)
     write, data = "settings set motto hello", f"--data {server.directory}"
-    for option in f"--server {url(server)}", "-n 3781", "--user ann", "--user ann --password wrong":
+    for option in f"--server {url(server)}", "-n 3781":
         shell(f"{write} {option}", REFUSED)
         assert "cannot be combined" in shell(f"{write} {option} {data}", USAGE).stderr
+    (shell.home / "token").touch(0o600)
+    (shell.home / "token").write_text("wrong\n")
+    for option in "--user ann", "--user ann --password wrong", "--token-file /mnt/token":
+        shell(f"{write} {option}", REFUSED)
+        shell(f"{write} {option} {data}", REFUSED)
     for variable in {"HERALD_SERVERS": url(server)}, {"HERALD_TOKEN": "wrong"}:
         shell(write, REFUSED, **variable)
-        assert "cannot be combined" in shell(f"{write} {data}", USAGE, **variable).stderr
-    assert "acts as a user" in shell(f"file list {data}", USAGE).stderr
+        shell(f"{write} {data}", **variable)
+    assert "--user LOGIN" in shell(f"file list {data}", USAGE).stderr
     shell(write, HERALD_TOKEN="", HERALD_SERVERS="")
     saved = shell.home / ".config/herald/token"
     saved.parent.mkdir(parents=True, exist_ok=True)
-    saved.touch(0o600)
-    saved.write_text("wrong\n")
+    (shell.home / "token").rename(saved)
     assert "unknown or was revoked" in shell(write, REFUSED).stderr
+    shell(f"{write} {data}")
 
 
 @isolated
-def test_an_anonymous_command_stays_with_another_server_at_the_default_address(shell, start):
-    shell.start()
-    shell("user add ann --email ann@example.org")
-    assert "email" not in json.loads(shell("user list --json").stdout)
+def test_an_anonymous_command_stays_with_another_server_at_the_default_address_unless_its_server_is_named(shell, start):
+    shell.start(data=shell.home / "herald")
+    unnamed = {"HERALD_DATA": None, "XDG_STATE_HOME": str(shell.home), "under": AS_A_USER}
+    shell("user add ann --email ann@example.org", **unnamed)
+    assert "email" not in json.loads(shell("user list --json", **unnamed).stdout)
     other = Site(start("--directory", "authenticated", **DEFAULT))
-    assert f"admin commands use the server at {url(shell.server)}" in shell("user add bob").stderr
+    assert f"admin commands use the server at {url(shell.server)}" in shell("user add bob", **unnamed).stderr
     other.manage("GET", "/v1/identities?login=bob")
     other.server.stop()
     Site(start(**DEFAULT)).add_user("cleo")
-    assert shell("list users").stdout == "cleo\n"
-    assert shell(f"list users --data {shell.server.directory}").stdout == "ann\n"
+    assert shell("list users", **unnamed).stdout == "cleo\n"
+    assert shell("list users").stdout == shell(f"list users --data {shell.server.directory}").stdout == "ann\n"
 
 
 @isolated
@@ -258,12 +265,12 @@ def test_another_program_on_the_same_ipv4_port_gets_no_request(shell):
 @isolated
 def test_a_command_explains_why_it_cannot_use_the_socket(shell):
     data = shell.start(http="off").directory
-    for line, status in ("group list", USAGE), ("user list", UNREACHABLE), (f"group list --data {data}", REFUSED):
-        assert "set the option http" in shell(line, status).stderr
+    for line in "group list", "user list", f"group list --data {data}":
+        assert "set the option http" in shell(line, REFUSED).stderr
     data = shell.start(private="yes", **DEFAULT).directory
     assert "run the command in its container" in apart(shell.home, lambda: shell("group list", USAGE)).stderr
-    assert "--data DIR" in shell("user add ann", REFUSED, HERALD_DATA="/mnt").stderr
-    assert "cannot reach a server at /mnt/control.sock" in shell("user add ann --data /mnt", UNREACHABLE).stderr
+    assert "--data DIR" in shell("user add ann", REFUSED, HERALD_DATA="/mnt/absent").stderr
+    assert "cannot connect to /mnt/control.sock" in shell("user add ann --data /mnt", UNREACHABLE).stderr
     (data / "control.sock").chmod(0)
     for line, status in ("group list", USAGE), ("user add ann", REFUSED), ("user delete ann", USAGE), ("file usage", USAGE):
         assert "with sudo" in shell(line, status, under=("setpriv", "--bounding-set=-dac_override")).stderr
@@ -294,7 +301,7 @@ def test_a_command_waits_while_the_socket_has_too_many_connections(shell):
         for _ in range(16):
             held.enter_context(socket.socket(socket.AF_UNIX)).connect(str(server.directory / "control.sock"))
         waiting = shell.background("group add staff --timeout 1m")
-        assert "does not respond" in shell("group list --timeout 300ms", USAGE).stderr
+        assert "does not respond" in shell("group list --timeout 300ms", UNREACHABLE).stderr
     waiting.expect_exit(DONE)
 
 
@@ -371,7 +378,7 @@ def test_a_command_stays_with_its_own_node(shell, start, tmp_path):
     eventually(lambda: shell("settings set motto hello") and watch.out, "the watch prints a change")
     cluster.kill(1)
     events.wait_err("no node is responding")
-    assert url(first) not in watch.wait_err("no server reached")
+    assert url(first) not in watch.wait_err("cannot connect to")
     assert first.count_log("token_refused") == 1
 
 

@@ -29,8 +29,8 @@ def save(path, text):
 def searched(host, *words, user=0, **variables):
     """Returns the directory in which `herald` finds no server."""
     done = herald_run("/absent", "admin", "link", *words, under=[*host.under, f"--setuid={user}"], **variables)
-    assert "cannot reach" in done.stderr, done.stderr
-    return re.search(r"cannot reach a server at (.*)/control.sock", done.stderr)[1]
+    assert "cannot connect" in done.stderr, done.stderr
+    return re.search(r"cannot connect to (.*)/control.sock", done.stderr)[1]
 
 
 def test_the_commands_use_the_configured_directory(host, start, home, tmp_path):

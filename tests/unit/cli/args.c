@@ -161,9 +161,9 @@ static void a_room_has_a_name_and_somebody_who_is_in_it(void **state) {
     (void)state;
     parse("herald chat -u ann --to 7b");
     assert_string_equal(args.to, "7b");
-    assert_false(args.servers_given);
+    assert_int_equal(args.source, SOURCE_DEFAULT);
     parse("herald post -u ann -rp 1 --to 0190a1b2-0000-7000-8000-000000000001 hello");
-    assert_true(args.servers_given);
+    assert_int_equal(args.source, SOURCE_OPTION);
     assert_wrong("herald follow -u ann --to 0190a1b2-0000-7000-8000-000000000001",
                  "--to: needs the group's name here, not its UUID");
     assert_wrong("herald post -u ann --to '' hello", "--to: needs a group's name, such as 7b");

@@ -36,7 +36,7 @@ static void assert_found(const char *user, const char *servers, const char *secr
     static struct args args;
     struct err err = {0};
     args_for(&args, user, servers);
-    assert_int_equal(saved_find(&args, &err), secret ? 1 : 0);
+    assert_int_equal(saved_load(&args, &err), secret ? 1 : 0);
     if (secret) assert_string_equal(args.secret.data, secret);
     args_fini(&args);
 }
@@ -105,7 +105,7 @@ static void a_file_that_others_can_read_is_not_believed(void **state) {
     struct err err = {0};
     assert_int_equal(chmod(file, 0640), 0);
     args_for(&args, "alice", "a:1");
-    assert_int_equal(saved_find(&args, &err), -1);
+    assert_int_equal(saved_load(&args, &err), -1);
     assert_non_null(strstr(err.text, "chmod 600"));
     args_fini(&args);
     assert_int_equal(chmod(file, 0600), 0);

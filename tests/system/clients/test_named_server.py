@@ -1,0 +1,178 @@
+"""How `herald` finds the server of a data directory, and the password of --user. test_command_table.py covers each command."""
+
+import json
+import socket
+import subprocess
+
+import pytest
+from herald_harness import eventually, needs
+from herald_harness.apart import apart
+from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, herald_run, url
+from herald_harness.earlier import LEVEL_28, earlier
+from herald_harness.factors import Site
+from herald_harness.http import admin, control
+from herald_harness.prompts import at_a_terminal
+
+PASSWORD = "a long password"
+ANN = ("-u", "ann", "--password", PASSWORD)
+PROMPT = [("password for ann: ", PASSWORD + "\r")]
+
+
+def succeeds(home, *words, **more):
+    done = herald_run(home, *words, **more)
+    assert done.returncode == DONE, done
+    return done
+
+
+def with_ann(server, home):
+    """Registers ann, who is an admin, and returns the variable that names the server."""
+    named = {"HERALD_DATA": str(server.directory)}
+    succeeds(home, "register", "ann", "--password", PASSWORD, **named)
+    succeeds(home, "admin", "add", "ann", **named)
+    return named
+
+
+# --- the server ---
+
+@pytest.mark.parametrize("options", [
+    {"listen": "0.0.0.0:4000", "tls": "auto"}, {"listen": "10.9.8.7:4000", "tls": "auto"}, {"listen": "[::1]:4000"},
+    {"listen": "10.9.8.7:4000", "http": "127.0.0.1:4001", "tls": "auto"}, {"listen": "127.0.0.1:4000", "http": "off"},
+    {"listen": "127.0.0.1:4000", "http": "10.9.8.7:443", "tls": "auto"}, {"listen": "10.9.8.7:4000", "plaintext": "yes"},
+], ids=lambda options: "-".join(options.values()))
+def test_a_data_directory_leads_to_any_stream_address(start, home, options):
+    def check():
+        subprocess.run([needs.program("ip"), "address", "add", "10.9.8.7/32", "dev", "lo"], check=True)
+        named = with_ann(start(**options), home)
+        assert succeeds(home, "post", *ANN, "--to", "@general", "hello", **named).stderr == ""
+        followed = succeeds(home, "follow", *ANN, "--to", "@general", "--since", "1h", "-n", "1", **named)
+        assert followed.stdout.endswith(" ann: hello\n") and ":4000" in followed.stderr
+        assert not (home / ".config").exists(), "no key is saved as trusted"
+    apart(home, check)
+
+
+def test_the_socket_names_the_stream_only_on_request(start):
+    server = start()
+    assert "stream" not in control(server, command="local_token")["result"]
+    assert control(server, command="local_token", stream=True)["result"]["stream"] == server.address
+
+
+def test_a_directory_that_gives_no_address_leads_to_the_default_address(start, home):
+    def check():
+        server = start(listen="127.0.0.1:3780")
+        named = with_ann(server, home)
+        (server.directory / "control.sock").chmod(0)
+        for more in ({"HERALD_DATA": "/mnt/absent"}, {"HERALD_DATA": str(container.directory)},
+                     named | {"under": ("setpriv", "--bounding-set=-dac_override")}):
+            assert succeeds(home, "login", *ANN, **more).stdout == "logged in as ann at 127.0.0.1:3780\n"
+            succeeds(home, "rooms", *ANN, **more)
+        assert "in its container" in herald_run(home, "login", *ANN, "--data", container.directory).stderr
+    container = start()
+    apart(home, check)
+
+
+@pytest.mark.long
+def test_a_running_server_of_the_last_release_is_found_as_before(start, home):
+    def check():
+        named = with_ann(start(listen="127.0.0.1:3780", program=earlier(LEVEL_28)), home)
+        succeeds(home, "post", *ANN, "--to", "@general", "hello", **named)
+        assert "hello" in succeeds(home, "history", *ANN, "--to", "@general", **named).stdout
+    apart(home, check)
+
+
+def test_a_command_with_a_time_limit_and_a_resumed_mirror_wait_for_a_stopped_server(start, home):
+    def check():
+        server = start(listen="127.0.0.1:4000")
+        named = with_ann(server, home)
+        succeeds(home, "mirror", home / "mirror", "--once", **named)
+        server.stop()
+        with socket.create_server(("127.0.0.1", 3780)), socket.create_server(("127.0.0.1", 3781)):
+            assert herald_run(home, "user", "list", "--timeout", "100ms", **named).returncode == UNREACHABLE
+            post = start.keep(Command(home, "post", *ANN, "hello", "--timeout", "1m", **named))
+            add = start.keep(Command(home, "user", "add", "bob", "--timeout", "1m", **named))
+            start.keep(Command(home, "mirror", home / "mirror", **named)).wait_err("waiting for the server")
+            start.restart(server, listen="127.0.0.1:4000")
+            post.expect_exit(DONE)
+            add.expect_exit(DONE)
+            eventually(lambda: "bob" in (home / "mirror/accounts.csv").read_text(), "the mirror has the new user")
+    apart(home, check)
+
+
+# --- the password ---
+
+def test_a_refused_saved_password_leads_to_a_prompt_or_names_the_remedy(start, home):
+    server = start()
+    named = with_ann(server, home)
+    succeeds(home, "user", "modify", "ann", "--new-password", "old password", **named)
+    succeeds(home, "login", "ann", "--password", "old password", "--save", **named)
+    succeeds(home, "user", "modify", "ann", "--new-password", PASSWORD, **named)
+    for words in ["post", "hello"], ["login"], ["group", "list"], ["rooms"], ["lookup", "ann"]:
+        status, seen = at_a_terminal(home, [*words, "-u", "ann"], PROMPT, **named)
+        assert status == DONE and "refused the saved password of ann" in seen and "password for ann: " in seen, seen
+        done = herald_run(home, *words, "-u", "ann", **named)
+        assert done.returncode == (DONE if words[0] == "lookup" else REFUSED) and "refused the saved password" in done.stderr
+
+
+def test_another_refusal_does_not_blame_the_saved_password(start, home):
+    named = with_ann(start(), home)
+    succeeds(home, "login", *ANN, "--save", **named)
+    status, seen = at_a_terminal(home, ["follow", "-u", "ann", "--with", "nobody"], **named)
+    assert status == REFUSED and "password" not in seen, seen
+
+
+def test_a_terminal_prompts_for_an_admin_command_if_an_app_password_is_saved(start, home):
+    site = Site(start())
+    user, named = site.add_user("ann"), {"HERALD_DATA": str(site.server.directory)}
+    succeeds(home, "admin", "add", "ann", **named)
+    password = site.add(user, site.sign_in(user), "app_password", label="chat")["password"]
+    succeeds(home, "login", "ann", "--password", password, "--save", **named)
+    assert at_a_terminal(home, ["rooms", "-u", "ann"], **named)[0] == DONE
+    assert at_a_terminal(home, ["group", "add", "staff", "-u", "ann"], [("ann: ", user.password + "\r")], **named)[0] == DONE
+
+
+def test_a_saved_password_needs_user_and_goes_only_to_its_own_server(start, home):
+    server, other = start(), start()
+    named = with_ann(server, home)
+    with_ann(other, home)
+    succeeds(home, "login", *ANN, "--save", "--server", server.address)
+    succeeds(home, "group", "list", "-u", "ann", **named)
+    succeeds(home, "group", "list", "-u", "ann", HERALD_SERVERS=url(server))
+    for words in ["group", "list", "-u", "ann", "--server", url(other)], ["delete", "ann"]:
+        assert herald_run(home, *words, **named).returncode == USAGE
+    succeeds(home, "login", "ann", "--save", "--server", url(server))
+    succeeds(home, "group", "list", "-u", "ann", "--server", url(server))
+    succeeds(home, "logout", "ann", "--server", server.address)
+    assert (home / ".config/herald/secrets").read_text() == ""
+
+
+def test_a_token_wins_over_user_only_where_it_did(start, home):
+    server = start()
+    named = with_ann(server, home) | {"HERALD_TOKEN": admin(server)}
+    succeeds(home, "login", *ANN, "--save", **named)
+    status, seen = at_a_terminal(home, ["group", "add", "staff", "-u", "ann"], **named)
+    assert status == DONE and "uses your token" in seen and " token=" in server.wait_log("group_made").text
+    assert succeeds(home, "group", "add", "ops", "-u", "nobody", **named).stderr == ""
+    succeeds(home, "app", "add", "wiki", "--redirect", "https://wiki.example.org/", "--everyone", "-u", "ann", **named)
+    assert json.loads(succeeds(home, "rooms", "-u", "ann", "--json", **named).stdout)["to"] == "@general"
+
+
+def test_without_a_terminal_a_command_that_needs_no_credentials_warns_and_continues(start, home):
+    named = with_ann(start(), home)
+    done = succeeds(home, "lookup", "ann", "-u", "ann", **named)
+    assert "--user is ignored" in done.stderr and done.stdout == succeeds(home, "lookup", "ann", **named).stdout
+    assert succeeds(home, "lookup", "ann", "-u", "anonymous", **named).stderr == ""
+
+
+# --- advice ---
+
+def test_a_refused_user_is_not_told_to_create_an_admin_token(start, home):
+    server = start(private="yes")
+    named = {"HERALD_DATA": str(server.directory)}
+    succeeds(home, "user", "add", "ann", "--password", PASSWORD, **named)
+    succeeds(home, "user", "add", "bob", **named)
+    for line in "top", "signup list", "webhook list", "settings set a b", "user export --with-secrets", "backup -":
+        done = herald_run(home, *line.split(), *ANN, **named)
+        assert done.returncode == REFUSED and "admin" in done.stderr, done
+        assert not {"create", "route", "parameter"} & set(done.stderr.split()), done
+    done = herald_run(home, "credential", "recovery-codes", "ann", *ANN, **named)
+    assert done.returncode == REFUSED and "token" not in done.stderr, done
+    assert "another name" not in herald_run(home, "register", "cleo", **named).stderr
