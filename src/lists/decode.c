@@ -1,6 +1,8 @@
 // Converts a text file to UTF-8. See decode.h.
 #include "lists/decode.h"
 
+#include "lists/converters.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -8,6 +10,11 @@
 #include <unistd.h>
 
 #define READ_SIZE (64u * 1024)
+
+// Runs before main in every program that can decode a file.
+__attribute__((constructor)) static void prepare_iconv(void) {
+    converters_locate();
+}
 
 static int set_encoding(struct decode *decode, const char *encoding, struct err *err) {
     if (decode->encoding) iconv_close(decode->converter);

@@ -174,10 +174,9 @@ static void write_pin(const char *key, char pin[PIN_SIZE]) {
 // Returns the system's file of CAs, or NULL if it has none. With a missing file, libcurl would fail before it
 // sees the server's certificate, so the caller could not trust that certificate on first use.
 static const char *readable_ca_file(CURL *handle) {
-    char *file = NULL;
-    if (system_ca_file()) return system_ca_file();
-    curl_easy_getinfo(handle, CURLINFO_CAINFO, &file);
-    return file && access(file, R_OK) == 0 ? file : NULL;
+    char *built_in = NULL;
+    curl_easy_getinfo(handle, CURLINFO_CAINFO, &built_in);
+    return system_ca_file(built_in);
 }
 
 static CURLcode note_handshake(CURL *handle, void *tls, void *context) {

@@ -52,7 +52,11 @@ static const char *cause_of(CURLcode code) {
     case CURLE_SEND_ERROR:
     case CURLE_RECV_ERROR: return "the receiver closed the connection without a response";
     case CURLE_PEER_FAILED_VERIFICATION:
+        if (system_lacks_cas(curl_version_info(CURLVERSION_NOW)->cainfo))
+            return "this server has no file of trusted CAs; install ca-certificates, or set SSL_CERT_FILE";
         return "the receiver's certificate is not trusted, has expired, or is for another host name";
+    case CURLE_SSL_CACERT_BADFILE:
+        return "this server's file of trusted CAs is invalid; set SSL_CERT_FILE to a PEM file";
     case CURLE_SSL_CONNECT_ERROR: return "the receiver does not speak TLS 1.2 or later";
     case CURLE_WEIRD_SERVER_REPLY:
     case CURLE_UNSUPPORTED_PROTOCOL: return "the receiver does not speak HTTP";
@@ -255,10 +259,10 @@ static int set_options(struct http_post *post) {
     SET(WRITEDATA, post);
     SET(TCP_KEEPALIVE, 1L);
     // libcurl parses the file of CAs for every connection, unless no directory of CAs is set.
-    const char *file = system_ca_file(), *directory = system_ca_directory();
-    if (file != NULL) SET(CAINFO, file);
-    if (directory != NULL || file != NULL || curl_version_info(CURLVERSION_NOW)->cainfo != NULL)
-        SET(CAPATH, directory);
+    const char *file = system_ca_file(curl_version_info(CURLVERSION_NOW)->cainfo);
+    const char *directory = system_ca_directory();
+    SET(CAINFO, file);
+    if (directory != NULL || file != NULL) SET(CAPATH, directory);
     SET(CA_CACHE_TIMEOUT, CA_CACHE_SECONDS);
 #undef SET
     return failed ? -1 : 0;

@@ -220,8 +220,9 @@ static bool set_cas(CURL *handle, const char *ca) {
     if (ca[0] != '\0')
         return !(curl_easy_setopt(handle, CURLOPT_CAINFO, ca) ||
                  curl_easy_setopt(handle, CURLOPT_CAPATH, NULL));
-    const char *file = system_ca_file(), *directory = system_ca_directory();
-    return !((file != NULL && curl_easy_setopt(handle, CURLOPT_CAINFO, file)) ||
+    const char *file = system_ca_file(curl_version_info(CURLVERSION_NOW)->cainfo);
+    const char *directory = system_ca_directory();
+    return !(curl_easy_setopt(handle, CURLOPT_CAINFO, file) ||
              (directory != NULL && curl_easy_setopt(handle, CURLOPT_CAPATH, directory)));
 }
 
@@ -259,7 +260,10 @@ static const char *remedy(CURLcode code) {
     case CURLE_SSL_CONNECT_ERROR:
         return "; check that smtp has smtps:// for port 465, and smtp:// for 587 or 25";
     case CURLE_USE_SSL_FAILED: return "; the mail server must offer TLS";
-    case CURLE_PEER_FAILED_VERIFICATION: return "; check the host name, or set smtp_ca for a private CA";
+    case CURLE_PEER_FAILED_VERIFICATION:
+        return system_lacks_cas(curl_version_info(CURLVERSION_NOW)->cainfo)
+                   ? "; check the host name, and install ca-certificates or set smtp_ca"
+                   : "; check the host name, or set smtp_ca for a private CA";
     case CURLE_SSL_CACERT_BADFILE: return "; install ca-certificates, or set smtp_ca to a PEM file";
     case CURLE_LOGIN_DENIED: return "; check the user in the option smtp, and smtp_password_file";
     default: return "";

@@ -4,6 +4,8 @@
 // they would save a returning client one signature of ours, and cost keys that must be kept and changed.
 #include "net/tls_private.h"
 
+#include "net/system_cas.h"
+
 #include <openssl/err.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,6 +53,16 @@ static SSL_CTX *server_with(const struct tls_certificate *certificate, const str
     return NULL;
 }
 
+// OpenSSL's own paths exist only on the distribution that built it. Like OpenSSL, this ignores an invalid file.
+static bool trust_system_cas(SSL_CTX *made) {
+    if (access(X509_get_default_cert_file(), F_OK) == 0 || access(X509_get_default_cert_dir(), F_OK) == 0)
+        return SSL_CTX_set_default_verify_paths(made) == 1;
+    const char *file = system_ca_file(NULL), *directory = system_ca_directory();
+    if (file != NULL && SSL_CTX_load_verify_file(made, file) != 1) ERR_clear_error();
+    if (file == NULL && directory == NULL) directory = "/etc/ssl/certs"; // libcurl's default
+    return directory == NULL || SSL_CTX_load_verify_dir(made, directory) == 1;
+}
+
 static SSL_CTX *client_with(const struct tls_authorities *authorities, struct err *err) {
     const struct tls_certificate *shown = authorities->shown;
     SSL_CTX *made = common(TLS_client_method());
@@ -61,7 +73,7 @@ static SSL_CTX *client_with(const struct tls_authorities *authorities, struct er
     SSL_CTX_set_verify(made, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(made, tls_judge, NULL);
     ERR_clear_error();
-    if (authorities->system && SSL_CTX_set_default_verify_paths(made) != 1) {
+    if (authorities->system && !trust_system_cas(made)) {
         tls_error(err, "cannot read the system's trusted CA certificates");
     } else if (authorities->file != NULL && SSL_CTX_load_verify_file(made, authorities->file) != 1) {
         ERR_clear_error();

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "cli/signals.h"
+#include "lists/converters.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -25,9 +26,11 @@ static char **environment(char *const ours[OURS]) {
     char **all = (char **)calloc(count + OURS + 1, sizeof *all);
     if (!all) return NULL;
     for (size_t i = 0; i < OURS; i++) all[kept++] = ours[i];
-    for (size_t i = 0; i < count; i++)
-        if (strncmp(environ[i], "HERALD_MIRROR=", 14) != 0 && strncmp(environ[i], "HERALD_CHANGED=", 15) != 0)
-            all[kept++] = environ[i];
+    for (size_t i = 0; i < count; i++) {
+        char *entry = converters_inherited(environ[i]);
+        if (entry && strncmp(entry, "HERALD_MIRROR=", 14) != 0 && strncmp(entry, "HERALD_CHANGED=", 15) != 0)
+            all[kept++] = entry;
+    }
     return all;
 }
 
