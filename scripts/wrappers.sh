@@ -4,7 +4,8 @@
 #   PATH ──► ROOT/usr/wrappers/gcc ──► the root's ld.so --library-path ... ──► ROOT/usr/bin/gcc --sysroot=ROOT
 #
 # No variable such as LD_LIBRARY_PATH is set, so the machine's own programs keep their own libraries. gcc and Python find
-# their files relative to argv[0], which is why the wrappers are next to usr/bin.
+# their files relative to argv[0], which is why the wrappers are next to usr/bin. OpenSSL needs OPENSSL_MODULES, because
+# it would look for its providers in the machine's /usr/lib.
 
 # Each of these programs gets a wrapper if the root has it. The second line is for the demonstrations and the tests.
 wrapped_programs=(as ar gcc-ar ld nm objcopy objdump ranlib readelf strip esbuild ninja python3
@@ -18,6 +19,7 @@ write_wrapper() {
 #!/bin/sh
 root='${root//$quote/"$escaped_quote"}'
 lib=\$root/usr/lib/$triplet
+export OPENSSL_MODULES="\$lib/ossl-modules"
 run() { exec "\$root/usr/wrappers/loaders/$1" --library-path "\$lib" --argv0 "\$root/usr/wrappers/$1" "\$@"; }
 $2
 END

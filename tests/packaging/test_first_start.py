@@ -186,6 +186,8 @@ def test_scripts_run_serves_from_a_fresh_clone(clone, tmp_path, release, change,
             change(system)
         shell('cp -a "$1" "$2"', clone, system.home)
         system.run(ROOT_USER, f"chown -R {user}:{user} .")
+        if release == 12:  # Other distributions lack these folders, so the downloaded root must bring its own.
+            system.run(ROOT_USER, "rm -rf /usr/lib/*/gconv /usr/lib/*/ossl-modules")
         packages_before = system.run(user, "dpkg-query --show")
 
         address, url = system.serve(user, "cd herald; ./scripts/run", ready="Press Ctrl-C")
@@ -203,6 +205,9 @@ def test_scripts_run_serves_from_a_fresh_clone(clone, tmp_path, release, change,
         assert inside == [outer_pid, str(user), "/home/user"]
         if change is forbid_namespaces:
             assert system.run(user, "herald/scripts/demo play causal").endswith(" 0 failed\n")
+        if change is forbid_namespaces and not installs_packages:  # This module loads OpenSSL's legacy provider.
+            system.run(user, "cd herald/tests; HERALD_PACKAGES=packages ../scripts/env --partial python3 -Bc "
+                             "'import herald_harness.push'")
         system.run(user, "rm -rf .cache /var/cache/herald; herald/build/heraldd --version; herald/build/herald --version")
 
 

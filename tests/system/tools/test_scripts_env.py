@@ -130,6 +130,17 @@ def test_a_command_outside_the_root_gets_its_tools_and_keeps_the_process(clone, 
     assert (done.returncode, done.stdout, done.stderr) == (7, f"{os.getpid()} {root}/usr None\n", "")
 
 
+def test_python_outside_the_root_loads_the_providers_of_the_roots_openssl(clone):
+    root = imitate_root(clone)
+    (root / "usr/lib").unlink()  # A bind mount replaces the link, so that the root keeps the providers that the machine loses.
+    (root / "usr/lib").mkdir()
+    modules = needs.file("/usr/lib/*/ossl-modules", "openssl-provider-legacy")
+    load = "import ctypes; print(ctypes.CDLL('libcrypto.so.3').OSSL_PROVIDER_load(None, b'legacy') != 0)"
+    script = 'mount --rbind /usr/lib "$1/usr/lib"; mount -t tmpfs tmpfs "$2"; exec scripts/env --outside python3 -c "$3"'
+    done = clone.run("unshare", "--map-root-user", "--mount", "sh", "-ec", script, "sh", root, modules, load)
+    assert (done.stdout, done.stderr) == ("True\n", "")
+
+
 def test_a_restricted_user_who_has_installed_every_package_gets_them_all(clone):
     imitate_root(clone)
     clone.install("2.0")
