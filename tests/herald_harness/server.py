@@ -21,7 +21,7 @@ from pathlib import Path
 
 import pytest
 
-from . import needs
+from . import data_names, needs
 from .clock import Deadline, eventually
 from .connection import Client
 from .freezer import halt
@@ -222,6 +222,8 @@ class Server:
             {"data": self.directory, "listen": listen, "secret": self.secret, **RELAXED,
              **({"tls": "auto"} if VEILED else {}), **(membership() if MEMBER else {}), **options}
         self.command = [*map(str, under), *EMULATOR, str(program or binary()), *map(str, words), *arguments(merged)]
+        self._entries = None if plain or program else data_names.entries(self.directory)
+        self._created = set()  # the names that appeared in the data directory while the server ran
         self.log = []
         self.port = None
         self._changed = threading.Condition()
@@ -278,6 +280,8 @@ class Server:
             with self._changed:
                 goes_on = self._take()
         self.process.wait()
+        if self._entries is not None:
+            self._created = data_names.entries(self.directory) - self._entries
         with self._changed:
             self._ended = True
             self._changed.notify_all()
@@ -508,6 +512,7 @@ class Server:
             self.process.stderr.close()
         self.check_log()
         assert problem is None, self._story(problem)
+        data_names.check(self._created, binary())
 
     def check_log(self):
         """No sanitizer's report and no secret may be in the log."""

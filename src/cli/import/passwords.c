@@ -7,6 +7,7 @@
 // the same passwords.
 #include "cli/import/work.h"
 
+#include "cli/local/place.h"
 #include "lists/row.h"
 
 #include <errno.h>
@@ -92,6 +93,7 @@ static void say_unusable(const char *path, int error) {
 void handout_check(const char *path) {
     struct stat existing;
     char copy[PATH_MAX];
+    if (!place_is_permitted(path)) return;
     if (lstat(path, &existing) == 0)
         say_unusable(path, EEXIST);
     else if (errno != ENOENT || !str_copy(str_of(path), copy, sizeof copy) ||
@@ -101,6 +103,7 @@ void handout_check(const char *path) {
 
 bool handout_open(struct handout *handout, const char *path, bool goes_on) {
     *handout = (struct handout){.fd = -1, .separator = separator_here()};
+    if (!place_is_permitted(path)) return false;
     handout->fd =
         open(path, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | (goes_on ? 0 : O_CREAT | O_EXCL), 0600);
     if (handout->fd < 0 && goes_on && errno == ENOENT) return handout_open(handout, path, false);

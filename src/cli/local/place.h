@@ -51,7 +51,7 @@ int place_edit(enum place place, const char *name,
 // --- files that others read, too ----------------------------------------------------------------------------
 
 // As atomic_file_begin, but that a link is followed to its end, where there may be no file yet; `fresh` is then beside that. -1: `err`; also
-// when the link is of somebody else, or as root leads to where others could make it lead elsewhere.
+// when the link is of somebody else, or as root leads to where others could make it lead elsewhere, and for one of a server's own files.
 int place_begin(struct atomic_file *whole, const char *path, const char *fresh, struct err *err);
 // As atomic_file_commit, with owner, group, mode and access list of the file that was there, as far as we may give them, unless they are
 // the same: that one stays. *changed: it was another one, or none.
@@ -59,6 +59,9 @@ int place_commit(struct atomic_file *whole, bool *changed, struct err *err);
 // The same where others write, too: what lay in its place is then at whole->fresh, to be looked at and removed, if *displaced.
 int place_swap(struct atomic_file *whole, bool *changed, bool *displaced, struct err *err);
 
+// For a command that creates a file or folder without place_begin. Prints the cause and returns false if the path is one
+// of a server's own files (store/backup/server_files.h).
+bool place_is_permitted(const char *path);
 // What a command writes: a file that is there when it is whole, or standard output (`path` NULL or "-"); then whole->path is empty.
 // Not DONE: it was said why.
 enum exits place_output(struct atomic_file *whole, const char *path);

@@ -5,6 +5,7 @@
 #include "cli/manage/user.h"
 
 #include "base/media_type.h"
+#include "cli/local/place.h"
 #include "cli/manage/backup_download.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/user_data_text.h"
@@ -178,6 +179,7 @@ static enum exits export_data(struct api *api) {
     struct data_export export = {.api = api, .user = api->args->words[0], .directory = api->args->words[1]};
     enum exits outcome = check_login(api, export.user);
     if (outcome != EXIT_DONE) return outcome;
+    if (!place_is_permitted(export.directory)) return EXIT_REFUSED;
     if (mkdir(export.directory, 0700) != 0) {
         say("cannot create %s: %s; name a new folder in a directory that you can write to", export.directory,
             strerror(errno));

@@ -88,6 +88,7 @@ static enum exits open_directory(struct mirror *mirror) {
         say("%s: the path is too long", mirror->directory);
         return EXIT_USAGE;
     }
+    if (!place_is_permitted(mirror->directory)) return EXIT_REFUSED;
     if (atomic_file_directory(mirror->directory, &err) != 0) {
         say("%s", err.text);
         return EXIT_REFUSED;

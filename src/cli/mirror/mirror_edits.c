@@ -5,6 +5,7 @@
 #include "cli/local/place.h"
 #include "cli/manage/setting.h"
 #include "cli/mirror/mirror_settings.h"
+#include "store/backup/server_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -218,7 +219,8 @@ int aside_replace(const struct setting_files *settings, const struct mirror_sett
     bool displaced;
     if (!settings_path(settings, name, path) || !settings_path(settings, SETTING_BESIDE, beside))
         return err_set(err, ERR_INVALID, "%s: the path is too long", settings->directory);
-    if (value.ptr && place_begin(&whole, path, beside, err) != 0) return -1;
+    if ((value.ptr ? place_begin(&whole, path, beside, err) : server_files_protect(path, err)) != 0)
+        return -1;
     if (value.ptr) mirror_sum(value, aside.coming);
     // For a symlink, the target is replaced.
     const char *place = value.ptr ? whole.path : path, *old = value.ptr ? whole.fresh : beside;
