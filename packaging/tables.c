@@ -185,6 +185,8 @@ static void print_transition(const struct program *program, const struct state *
     printf("            '%s'", state->name);
     if (state->sub && subcommand_synonym(state->command, state->sub, synonym))
         printf("|'%s %s'", cli_command(state->command)->name, synonym);
+    if (state->sub && subcommand_abbreviation(state->command, state->sub, synonym))
+        printf("|'%s %s'", cli_command(state->command)->name, synonym);
     printf(") command='%s' ;;\n", state->name);
 }
 

@@ -47,8 +47,8 @@
 // The same for subcommands: the command, the words that users try after it, and the line to type.
 #define SUBCOMMAND_HABITS(X)                                                                                 \
     X(user, "new register", "herald user add LOGIN")                                                         \
-    X(user, "ls search find", "herald user list")                                                            \
-    X(user, "get info lookup", "herald user show LOGIN")                                                     \
+    X(user, "search find", "herald user list")                                                               \
+    X(user, "info lookup", "herald user show LOGIN")                                                         \
     X(user, "edit update set change", "herald user modify LOGIN --name NAME")                                \
     X(user, "rename mv", "herald user modify LOGIN --login NEW")                                             \
     X(user, "deactivate lock suspend block ban", "herald user disable LOGIN")                                \
@@ -59,14 +59,14 @@
     X(user, "demote", "herald user modify LOGIN --admin no")                                                 \
     X(user, "invite", "herald user link LOGIN --mail")                                                       \
     X(user, "log logs events audit activity last", "herald user history LOGIN")                              \
-    X(user, "rm del", "herald user delete LOGIN")                                                            \
-    X(group, "show members", "herald group list GROUP")                                                      \
+    X(user, "del", "herald user delete LOGIN")                                                               \
+    X(group, "show get members", "herald group list GROUP")                                                  \
+    X(group, "rm", "herald help group")                                                                      \
     X(room, "invite", "herald room add NAME LOGIN")                                                          \
-    X(room, "remove kick", "herald help room")                                                               \
+    X(room, "remove rm kick", "herald help room")                                                            \
     X(settings, "add create put", "herald settings set KEY VALUE")                                           \
-    X(settings, "show", "herald settings get KEY")                                                           \
     X(settings, "unset reset", "herald settings delete KEY")                                                 \
-    X(admin, "delete remove", "herald admin token revoke ID")                                                \
+    X(admin, "delete remove rm", "herald admin token revoke ID")                                             \
     X(cluster, "add create join", "herald cluster token")                                                    \
     X(file, "add create upload put", "herald post -u USER --to GROUP --attach PATH")
 

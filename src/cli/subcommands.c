@@ -1,7 +1,6 @@
 // Finds subcommands, their synonyms and their options. See subcommands.h.
 #include "cli/subcommands.h"
 
-#include "base/nearest.h"
 #include "cli/habits.h"
 
 #include <stdio.h>
@@ -26,16 +25,21 @@ void subcommand_full_name(enum cli_command command, const struct cli_row *subcom
                    subcommand ? subcommand->name : "");
 }
 
+// Writes the subcommand's name with another verb. Returns false unless its verb is `from`.
+static bool replace_verb(const struct cli_row *subcommand, const char *from, const char *to,
+                         char name[SUBCOMMAND_NAME_SIZE]) {
+    const char *space = strchr(subcommand->name, ' '), *verb = space ? space + 1 : subcommand->name;
+    if (strcmp(verb, from) != 0) return false;
+    (void)snprintf(name, SUBCOMMAND_NAME_SIZE, "%.*s%s", (int)(verb - subcommand->name), subcommand->name,
+                   to);
+    return true;
+}
+
 // Writes the subcommand's name with the other verb of its pair. Returns false if its verb is in no pair.
 static bool swap_verb(const struct cli_row *subcommand, char name[SUBCOMMAND_NAME_SIZE]) {
-    static const char *const pairs[] = {"add", "create", "delete", "remove"};
-    const char *space = strchr(subcommand->name, ' '), *verb = space ? space + 1 : subcommand->name;
-    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
-        if (strcmp(verb, pairs[i]) != 0) continue;
-        (void)snprintf(name, SUBCOMMAND_NAME_SIZE, "%.*s%s", (int)(verb - subcommand->name), subcommand->name,
-                       pairs[i ^ 1]);
-        return true;
-    }
+    static const char *const pairs[] = {"add", "create", "delete", "remove", "get", "show"};
+    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
+        if (replace_verb(subcommand, pairs[i], pairs[i ^ 1], name)) return true;
     return false;
 }
 
@@ -51,7 +55,16 @@ bool subcommand_synonym(enum cli_command command, const struct cli_row *subcomma
                         char name[SUBCOMMAND_NAME_SIZE]) {
     // `room add` adds a member, so `room remove` must not delete the room.
     if (command == CLI_room && subcommand_is(subcommand, "delete")) return false;
+    // `file get` writes a file, which nobody expects from `show`.
+    if (command == CLI_file && subcommand_is(subcommand, "get")) return false;
     return swap_verb(subcommand, name) && subcommand_counterpart(command, subcommand) == NULL;
+}
+
+bool subcommand_abbreviation(enum cli_command command, const struct cli_row *subcommand,
+                             char name[SUBCOMMAND_NAME_SIZE]) {
+    if (replace_verb(subcommand, "list", "ls", name)) return true;
+    return subcommand_synonym(command, subcommand, name) &&
+           (replace_verb(subcommand, "delete", "rm", name) || replace_verb(subcommand, "remove", "rm", name));
 }
 
 // Returns the second word of a two-word name that starts with `first`, or NULL.
@@ -71,6 +84,8 @@ const struct cli_row *subcommand_find(enum cli_command command, char *const *wor
     for (const struct cli_row *row = NULL; count > 0 && (row = subcommand_next(command, row));) {
         if (starts_with_name(words, count, row->name)) return row;
         if (subcommand_synonym(command, row, synonym) && starts_with_name(words, count, synonym)) return row;
+        if (subcommand_abbreviation(command, row, synonym) && starts_with_name(words, count, synonym))
+            return row;
     }
     return NULL;
 }
@@ -118,6 +133,15 @@ static const char *habit_after(enum cli_command command, const char *word) {
     return NULL;
 }
 
+// Returns true if one letter is missing, extra or wrong, or two neighbours are swapped. A looser match could turn a
+// harmless word into a destructive one, such as "set" into "reset".
+static bool is_misspelling(const char *typed, const char *name) {
+    while (*typed != '\0' && *typed == *name) typed++, name++;
+    if (*typed == '\0' || *name == '\0') return strlen(typed) + strlen(name) <= 1;
+    return strcmp(typed + 1, name) == 0 || strcmp(typed, name + 1) == 0 || strcmp(typed + 1, name + 1) == 0 ||
+           (typed[0] == name[1] && typed[1] == name[0] && strcmp(typed + 2, name + 2) == 0);
+}
+
 int subcommand_refuse(enum cli_command command, char *const *words, size_t count, struct err *err) {
     const struct cli_row *row = NULL, *meant = NULL;
     const char *name = cli_command(command)->name;
@@ -125,18 +149,19 @@ int subcommand_refuse(enum cli_command command, char *const *words, size_t count
     char names[160] = "";
     while (count > 0 && (row = subcommand_next(command, row)))
         if (name_after(row->name, words[0])) first = words[0];
-    size_t correct = first ? 1 : 0, len = 0;
+    size_t correct = first ? 1 : 0, len = 0, matches = 0;
     const char *typed = count > correct ? words[correct] : NULL;
     const char *line = typed ? habit_after(command, typed) : NULL;
     if (line) return err_set(err, ERR_INVALID, "%s: unknown subcommand; try: %s", name, line);
-    struct nearest nearest = nearest_to(str_of(typed ? typed : ""));
     while ((row = subcommand_next(command, row)) && len < sizeof names) {
         const char *rest = first ? name_after(row->name, first) : row->name;
         if (!rest) continue;
         len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", row->name);
-        if (typed && nearest_offer(&nearest, rest)) meant = row;
+        if (!typed || !is_misspelling(typed, rest)) continue;
+        meant = row;
+        matches++;
     }
-    if (meant)
+    if (matches == 1)
         return err_set(err, ERR_INVALID, "%s: unknown subcommand; did you mean herald %s %s%s%s?", name, name,
                        meant->name, meant->words[0] ? " " : "", meant->words);
     return err_set(err, ERR_INVALID, "%s: %s subcommand; use one of %s; see herald %s --help", name,

@@ -16,7 +16,7 @@
 
 // Returns the command's first subcommand if `previous` is NULL, otherwise the next one, and NULL at the end.
 const struct cli_row *subcommand_next(enum cli_command command, const struct cli_row *previous);
-// Returns the subcommand whose name or synonym the positional arguments start with, or NULL.
+// Returns the subcommand whose name, synonym or abbreviation the arguments start with, or NULL.
 const struct cli_row *subcommand_find(enum cli_command command, char *const *words, size_t count);
 size_t subcommand_length(const struct cli_row *subcommand); // the number of words in its name
 bool subcommand_is(const struct cli_row *subcommand, const char *name);
@@ -24,10 +24,13 @@ bool subcommand_is(const struct cli_row *subcommand, const char *name);
 void subcommand_full_name(enum cli_command command, const struct cli_row *subcommand,
                           char name[SUBCOMMAND_NAME_SIZE]);
 
-// "add" and "create" are synonyms, and so are "delete" and "remove", unless the command has both. Returns true
-// and writes the subcommand's second name, such as "token create", if it has one.
+// "add" and "create", "delete" and "remove", and "get" and "show" are synonyms, unless the command has both. Returns
+// true and writes the subcommand's second name, such as "token create", if it has one.
 bool subcommand_synonym(enum cli_command command, const struct cli_row *subcommand,
                         char name[SUBCOMMAND_NAME_SIZE]);
+// The same for "ls", and for "rm", which exists only where "delete" and "remove" are synonyms.
+bool subcommand_abbreviation(enum cli_command command, const struct cli_row *subcommand,
+                             char name[SUBCOMMAND_NAME_SIZE]);
 // If the command has both verbs of such a pair, returns the subcommand with the other verb. Otherwise returns NULL.
 const struct cli_row *subcommand_counterpart(enum cli_command command, const struct cli_row *subcommand);
 

@@ -171,6 +171,13 @@ static void a_verb_has_a_synonym_unless_the_command_has_both(void **state) {
                                           {"herald room add x y", "add"},
                                           {"herald room create x", "create"},
                                           {"herald webhook remove x", "delete"},
+                                          {"herald user rm x", "delete"},
+                                          {"herald admin rm x", "remove"},
+                                          {"herald app claim rm x y", "claim remove"},
+                                          {"herald group ls x", "list"},
+                                          {"herald app claim ls x", "claim list"},
+                                          {"herald user get x", "show"},
+                                          {"herald settings show x", "get"},
                                           {"herald admin token create x", "token add"},
                                           {"herald app claim delete x y", "claim remove"}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
