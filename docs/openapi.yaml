@@ -1708,6 +1708,10 @@ paths:
           in: query
           schema: {type: string}
           description: "The `next` value of the previous response."
+        - name: in_force
+          in: query
+          schema: {type: boolean, default: false}
+          description: "Also return the settings whose default depends on this database or on an option."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -8390,6 +8394,10 @@ components:
       required: [settings, next]
       properties:
         settings: {type: array, items: {$ref: '#/components/schemas/Setting'}}
+        in_force:
+          description: Only with `in_force=true`. The values that apply, by key.
+          type: object
+          additionalProperties: {type: string}
         next: {type: [string, 'null']}
     Activity:
       description: A message, which is any JSON object. The server overwrites `authenticated_user`.

@@ -242,6 +242,7 @@
       "a date (2027-07-31), a duration (30d, 12h) or never")                                                 \
     X(user_group, "--group", NULL, "NAME", ONE, CLI_IN(user), "add the user to this group; repeatable")      \
     X(user_app, "--app", NULL, "NAME", ONE, CLI_IN(user), "only users who can open this application")        \
+    X(full, "--full", NULL, NULL, NONE, CLI_IN(user), "with --json, add the details that only admins see")   \
     X(user_status, "--status", NULL, "STATUS", ONE, CLI_IN(user), "only enabled or only disabled users")     \
     X(inactive, "--inactive", NULL, "DAYS", ONE, CLI_IN(user),                                               \
       "only users inactive for longer, such as 90d")                                                         \

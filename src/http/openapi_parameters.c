@@ -84,6 +84,8 @@ const struct openapi_parameter core_parameters[] = {
      "Report what the import would do, without changing anything."},
     {"secrets", "query", "{type: boolean, default: false}",
      "Include password hashes, for migration to another server. Requires an admin token."},
+    {"in_force", "query", "{type: boolean, default: false}",
+     "Also return the settings whose default depends on this database or on an option."},
     {"prefix", "query", "{type: string}", "Return only keys that start with this prefix."},
     {"since", "query", "{type: string}",
      "Return only data after this position: the `id` of the last event received or, for the load history, "

@@ -230,7 +230,7 @@ static const struct route routes[] = {
      .gives = "101,404,426"},
 
     {METHOD_GET, SETTINGS, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = settings_list,
-     .query = "prefix limit after", .operation = "listSettings", .tag = "settings",
+     .query = "prefix limit after in_force", .operation = "listSettings", .tag = "settings",
      .summary = "List settings",
      .about = "Returns a page of the settings whose keys start with `prefix`, sorted bytewise by key. Values "
               "are not included.",

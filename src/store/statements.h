@@ -159,6 +159,7 @@ enum {
     X(EMAIL_FIND, true,                                                                                      \
       "SELECT " ACCOUNT_ROW                                                                                  \
       "WHERE email_fold = ?1 ORDER BY CASE WHEN verified THEN 0 ELSE created END LIMIT ?2")                  \
+    X(ADMINS, true, "SELECT " ACCOUNT_ROW "WHERE admin ORDER BY created LIMIT ?1")                           \
     X(ADMINS_VERIFIED, true,                                                                                 \
       "SELECT " ACCOUNT_ROW "WHERE admin AND verified AND NOT disabled ORDER BY created LIMIT ?1")           \
     X(ADMINS_COUNT, true,                                                                                    \

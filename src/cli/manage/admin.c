@@ -1,16 +1,19 @@
-// admin: tokens, by the control socket.
+// `herald admin`: admins and admin tokens, through the control socket.
 #include "cli/args.h"
 
 #include "base/uuid.h"
+#include "cli/confirm.h"
 #include "cli/manage/control.h"
 #include "cli/manage/expires.h"
 #include "cli/manage/privacy.h"
 #include "cli/output.h"
+#include "cli/table.h"
 #include "render/plain.h"
 #include "wire/token_scopes.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 static size_t count_act_for(const struct args *args) {
     return args_count(args, CLI_OPTION_act_for) + args_count(args, CLI_OPTION_act_for_everyone);
@@ -65,8 +68,53 @@ static int describe_token(struct buf *line, const struct value *token) {
            add_users(line, token) || expires_append(line, token, "  (", " ", ")");
 }
 
+static int add_token_cells(struct buf *row, const struct value *token) {
+    const struct value *scopes = value_member(token, "scopes");
+    struct str group = value_member_text(token, "act_for");
+    char date[EXPIRY_TEXT_SIZE];
+    return plain_append(row, value_member_text(token, "id")) ||
+           plain_append_after(row, "\t", value_member_text(token, "created_at")) ||
+           buf_printf(row, "\t%s",
+                      expires_of(token) != 0 ? expiry_format(expires_of(token), date) : "never") ||
+           (value_count(scopes) > 0 ? output_names(row, "\t", scopes) : buf_append_text(row, "\tall")) ||
+           (value_is_true(value_member(token, "act_for_everyone")) &&
+            buf_append_text(row, "; acts for everyone")) ||
+           (group.len > 0 && plain_append_after(row, "; acts for the group ", group)) ||
+           plain_append_after(row, "\t", value_member_text(token, "label"));
+}
+
+static enum exits print_rows(const struct value *array, const char *heading, output_describe *add_cells) {
+    struct buf rows = {0};
+    struct value_walk walk = value_walk(array);
+    int status = buf_append_text(&rows, heading);
+    for (const struct value *element; !status && (element = value_next(&walk)) != NULL;)
+        status = add_cells(&rows, element) || buf_append_text(&rows, "\n");
+    enum exits outcome = status ? output_out_of_memory() : table_print(buf_str(&rows));
+    buf_free(&rows);
+    return outcome;
+}
+
 static enum exits show_list(struct parser *parser, const struct args *args, const struct value *answer) {
-    return output_each(args, parser, value_member(answer, "tokens"), describe_token);
+    const struct value *tokens = value_member(answer, "tokens");
+    return !args->json && isatty(STDOUT_FILENO)
+               ? print_rows(tokens, "ID\tCREATED\tEXPIRES\tRIGHTS\tLABEL\n", add_token_cells)
+               : output_each(args, parser, tokens, describe_token);
+}
+
+static int add_admin_cells(struct buf *row, const struct value *admin) {
+    return plain_append(row, value_member_text(admin, "login")) ||
+           buf_printf(row, "\t%s\t%s",
+                      value_is_true(value_member(admin, "disabled")) ? "disabled" : "enabled",
+                      value_is_true(value_member(admin, "has_password")) ? "yes" : "none") ||
+           plain_append_after(row, "\t", value_member_text(admin, "name"));
+}
+
+static enum exits show_admins(struct parser *parser, const struct args *args, const struct value *answer) {
+    const struct value *admins = value_member(answer, "admins");
+    if (args->json) return output_each(args, parser, admins, NULL);
+    if (value_count(admins) == 0) control_hint(args, "this server has no admin; to create one", "admin link");
+    return print_rows(admins, isatty(STDOUT_FILENO) ? "LOGIN\tSTATUS\tPASSWORD\tNAME\n" : "",
+                      add_admin_cells);
 }
 
 static enum exits show_revoked(struct parser *parser, const struct args *args, const struct value *answer) {
@@ -163,9 +211,9 @@ static int write_command(struct buf *line, const struct action *action, const st
     return status;
 }
 
-static enum exits admin_run(struct args *args) {
+// `done` is printed to standard error after a success, unless it is NULL.
+static enum exits send_action(const struct args *args, const char *argument, const char *done) {
     const struct action *action = args->subcommand->request;
-    const char *argument = args->word_count > 0 ? args->words[0] : action->show == show_link ? "admin" : NULL;
     struct control_response response = {0};
     struct buf line = {0};
     unsigned scopes = 0;
@@ -177,23 +225,90 @@ static enum exits admin_run(struct args *args) {
     enum exits outcome = status ? output_out_of_memory() : control_request(args, &line, &response);
     if (outcome == EXIT_UNKNOWN && action->show != show_health)
         control_hint(args, "to check the result",
-                     action->show == show_privacy ? "admin private" : "admin token list");
+                     action->show == show_privacy               ? "admin private"
+                     : subcommand_length(args->subcommand) == 1 ? "admin list"
+                                                                : "admin token list");
+    if (outcome == EXIT_DONE && done) say("%s %s", argument, done);
     if (outcome == EXIT_DONE) outcome = action->show(response.parser, args, response.value);
     buf_free(&line);
     control_response_fini(&response);
     return outcome;
 }
 
+static enum exits admin_run(struct args *args) {
+    return send_action(args, args->word_count > 0 ? args->words[0] : NULL, NULL);
+}
+
+// --- link -----------------------------------------------------------------------------------------------
+
+// Each sentence follows the login. The last row is for a server that is too old to report the effect.
+static const struct link_effect {
+    const char *name, *warning, *done;
+} effects[] = {
+    {"none", NULL, "is already an admin; the account changes only when the link is used"},
+    {"create", "does not exist, and will be created as an admin", "was created as an admin"},
+    {"promote",
+     "will become an admin, and lose the password and all sessions; to reset a user's password, use herald "
+     "user link",
+     "was made an admin, and has lost the password and all sessions"},
+    {NULL,
+     "will be an admin; unless it is one already, the account is created, or loses its password and all "
+     "sessions",
+     "is an admin; this server is too old to report whether the account was created, or was promoted and "
+     "lost its password"},
+};
+
+// Finds out what the link will do to the account, and whether that needs a confirmation.
+static enum exits find_effect(const struct args *args, const char *login, const struct link_effect **effect,
+                              bool *asks) {
+    struct control_response response = {0};
+    struct buf line = {0};
+    struct err err;
+    int status = buf_append_text(&line, "{\"command\":\"admin_link_effect\",\"login\":") ||
+                 value_write_text(&line, str_of(login));
+    response.parser = parser_open(CONTROL_LINE_MOST, 16);
+    enum exits outcome =
+        status || !response.parser ? output_out_of_memory() : control_ask(args, &line, &response.text);
+    if (outcome == EXIT_DONE) response.value = value_read(response.parser, buf_str(&response.text), &err);
+    struct str name = value_member_text(response.value, "effect"),
+               why = value_member_text(response.value, "error");
+    if (why.len > 0 && !str_equal_text(why, CONTROL_UNKNOWN_COMMAND)) {
+        control_say_refusal(why);
+        outcome = EXIT_REFUSED;
+    }
+    for (*effect = effects; (*effect)->name && !str_equal_text(name, (*effect)->name);) ++*effect;
+    *asks =
+        (*effect)->warning && (!(*effect)->name || value_is_true(value_member(response.value, "has_admin")));
+    buf_free(&line);
+    control_response_fini(&response);
+    return outcome;
+}
+
+static enum exits link_run(struct args *args) {
+    const char *login = args->word_count > 0 ? args->words[0] : "admin";
+    const struct link_effect *effect, *confirmed = NULL;
+    for (bool asks;; confirmed = effect) { // The account may change while the question is open.
+        enum exits outcome = find_effect(args, login, &effect, &asks);
+        if (outcome != EXIT_DONE) return outcome;
+        if (!asks || !confirm_asks(args) || effect == confirmed)
+            return send_action(args, login, effect->done);
+        if (!confirm(args, -1, "%s %s", login, effect->warning)) return EXIT_REFUSED;
+    }
+}
+
 #define RUNS_HERE "Run it on the server's machine, as the server's user or as root."
 
 static const struct cli_row subcommands[] = {
     {"link", "[LOGIN]", 0, 1, "print a link that sets an admin's password",
-     .request = &(const struct action){"admin_link", "login", show_link},
+     .request = &(const struct action){"admin_link", "login", show_link}, .run = link_run, .options = "--yes",
      .more = "Use it for the first admin, or after a lockout. The link works once. LOGIN defaults to admin.\n"
              "The account is created if needed. An account that this command promotes to admin loses its "
-             "password and sessions; herald admin add keeps both.\n" RUNS_HERE,
+             "password and sessions; herald admin add keeps both. If the server has an admin and LOGIN is "
+             "not one, the command asks first on a terminal.\n" RUNS_HERE,
      .manual = "The link expires in 7 days. Using the link also removes the account's second factors and app "
                "passwords."},
+    {"list", "", 0, 0, "list the admins", .request = &(const struct action){"admin_list", NULL, show_admins},
+     .more = RUNS_HERE},
     {"add", "LOGIN", 1, 1, "make a user an admin",
      .request = &(const struct action){"admin_add", "login", show_made}, .more = RUNS_HERE},
     {"remove", "LOGIN", 1, 1, "remove the admin role from a user",

@@ -18,7 +18,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SETTINGS   "/v1/settings"
 #define BYTES_TYPE "Content-Type: application/octet-stream"
 
 bool setting_version(const char *etag, uint64_t *version) {
@@ -44,11 +43,24 @@ static int write_object(struct buf *line, const char *key, const struct ask *ask
            buf_append_text(line, "\"}");
 }
 
+static bool is_not_set(struct api *api, const struct ask *ask) {
+    struct err err;
+    return ask->end == ASK_ANSWERED && ask->status == 404 &&
+           str_equal_text(value_member_text(value_read(api->parser, buf_str(&ask->answer), &err), "code"),
+                          "setting_absent");
+}
+
 static enum exits get(struct api *api) {
     struct ask ask;
     struct buf line = {0};
-    api_fill(api, &ask, "GET", SETTINGS "/", str_of(api->args->words[0]));
-    enum exits outcome = api_ask(api, &ask);
+    api_fill(api, &ask, "GET", SETTINGS_PATH "/", str_of(api->args->words[0]));
+    const struct known_setting *own = setting_find_own(str_of(api->args->words[0]));
+    (void)api_wait(api, &ask);
+    enum exits outcome = EXIT_REFUSED;
+    if (own && is_not_set(api, &ask))
+        setting_say_default(api, own);
+    else
+        outcome = ask.end == ASK_ANSWERED && ask.status / 100 == 2 ? EXIT_DONE : refusal_say(api, &ask);
     if (outcome == EXIT_DONE && api->args->json) {
         outcome = output_line(&line, write_object(&line, api->args->words[0], &ask));
     } else if (outcome == EXIT_DONE) {
@@ -118,7 +130,7 @@ enum exits setting_change(struct api *api, const struct setting_change *change, 
         say("out of memory");
         return EXIT_REFUSED;
     }
-    api_fill(api, ask, change->method, SETTINGS "/", str_of(change->key));
+    api_fill(api, ask, change->method, SETTINGS_PATH "/", str_of(change->key));
     if (condition[0]) ask->condition = condition;
     if (change->value.ptr) {
         ask->body = change->value;
@@ -213,13 +225,13 @@ static enum exits erase(struct api *api) {
 
 struct listing {
     struct api *api;
-    size_t count;
+    bool printed;
 };
 
 static int add_row(void *context, struct buf *out, const struct value *setting) {
     struct listing *listing = context;
     struct api *api = listing->api;
-    listing->count++;
+    listing->printed = true;
     int status = api->args->json
                      ? value_write(api->parser, setting, out)
                      : plain_append_after(out, "", value_member_text(setting, "key")) ||
@@ -232,10 +244,12 @@ static int add_row(void *context, struct buf *out, const struct value *setting) 
 static enum exits list(struct api *api) {
     const struct args *args = api->args;
     struct listing listing = {.api = api};
-    enum exits outcome =
-        pages_visit(api, SETTINGS "?" PAGES_LIMIT "&prefix=", args->word_count > 0 ? args->words[0] : "",
-                    "settings", add_row, &listing);
-    if (outcome == EXIT_DONE && listing.count == 0 && !args->json && isatty(STDERR_FILENO))
+    const char *prefix = args->word_count > 0 ? args->words[0] : "";
+    enum exits outcome = !args->json && isatty(STDOUT_FILENO)
+                             ? setting_print_table(api, prefix, &listing.printed)
+                             : pages_visit(api, SETTINGS_PATH "?" PAGES_LIMIT "&prefix=", prefix, "settings",
+                                           add_row, &listing);
+    if (outcome == EXIT_DONE && !listing.printed && !args->json && isatty(STDERR_FILENO))
         say("no %ssetting is set; herald help settings lists Herald's own settings and their defaults",
             args->word_count > 0 ? "such " : "");
     return outcome;
@@ -330,14 +344,17 @@ static enum exits setting_run(struct args *args) {
 
 static const struct cli_row subcommands[] = {
     {"get", "KEY", 1, 1, "print the value of a setting", .action = get,
-     .manual = "The value is printed unchanged."},
+     .manual = "The value is printed unchanged. If the key is not set, the exit status is 1, and the message "
+               "names the default."},
     {"set", "KEY [VALUE]", 1, 2, "create or change a setting", .action = set,
      .options = "--file --expect --yes",
      .more = "A value can have up to 64 KiB. Instead of VALUE, use --file FILE, or - for standard "
              "input.\n" NEEDS_ADMIN},
     {"delete", "KEY", 1, 1, "delete a setting", .action = erase, .options = "--expect --yes",
      .more = NEEDS_ADMIN},
-    {"list", "[PREFIX]", 0, 1, "list the keys and their versions", .action = list,
+    {"list", "[PREFIX]", 0, 1, "list the settings", .action = list,
+     .more = "A terminal gets all of Herald's settings with their values in force. A pipe and --json get the "
+             "keys that are set, with their versions.",
      .manual = "With PREFIX, only the keys that start with it are listed."},
     {"watch", "[PREFIX]", 0, 1, "print changes to settings as they happen", .action = watch,
      .more = "The command reconnects automatically and misses no change. Press Ctrl-C to stop.",

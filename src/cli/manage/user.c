@@ -33,10 +33,9 @@ static const struct cli_row subcommands[] = {
              "  herald user list --status disabled\n"
              "  herald user list --app wiki --without second_factor",
      .manual = "With an admin's filter, --json adds `last_active`, `has_password` and `second_factors`."},
-    {"show", "LOGIN | UUID", 1, 1, "show a user", .run = user_show_run,
-     .more = "Without --json, admins also see whether there is a password, and the second factors, last "
-             "activity, "
-             "groups, applications and Unix account.",
+    {"show", "LOGIN | UUID", 1, 1, "show a user", .run = user_show_run, .options = "--full",
+     .more = "Admins also see whether there is a password, and the second factors, last activity, groups, "
+             "applications and Unix account. --json has these details only with --full.",
      .manual = "An argument in the form of a UUID is never taken for a login."},
     {"history", "LOGIN | UUID", 1, 1, "show an account's sign-ins and changes, newest first",
      .run = user_history_run,

@@ -3,6 +3,7 @@
 
 #include "cli/manage/expires.h"
 #include "cli/manage/leaver_report.h"
+#include "cli/manage/lookup.h"
 #include "cli/manage/server_features.h"
 #include "lists/row.h"
 #include "render/plain.h"
@@ -100,8 +101,19 @@ static void say_remaining_access(struct api *api, const char *uuid) {
     buf_free(&facts);
 }
 
-// Prints nothing unless the client has an admin's rights.
-static enum exits show_access(struct api *api, const struct value *user) {
+// Adds a response to the open object in `json`. The account's fields start that object, and the other parts have an array.
+static int add_part(struct buf *json, struct parser *parser, const struct value *response, const char *field,
+                    const char *array) {
+    if (field != NULL)
+        return buf_printf(json, ",\"%s\":", field) ||
+               value_write(parser, value_member(response, array), json);
+    if (value_write(parser, response, json) != 0) return -1;
+    buf_truncate(json, json->len - 1);
+    return 0;
+}
+
+// Prints nothing unless the client has an admin's rights. With `json`, it collects the fields there instead.
+static enum exits show_access(struct api *api, const struct value *user, struct buf *json) {
     char uuid[UUID_TEXT_SIZE], path[128];
     (void)str_copy(value_member_text(user, "uuid"), uuid, sizeof uuid);
     bool disabled = value_is_true(value_member(user, "disabled"));
@@ -109,21 +121,25 @@ static enum exits show_access(struct api *api, const struct value *user) {
     const struct {
         const char *before, *after; // the path around the UUID
         output_describe *describe;
+        const char *field, *array; // for add_part
     } parts[] = {
         {IDENTITIES "/",
          has_activity ? "?groups=true&has_password=true&activity=true" : "?groups=true&has_password=true",
-         describe_sign_in},
-        {IDENTITIES "/", "/apps?all=true", describe_apps},
-        {"/v1/unix?user=", "", describe_unix},
+         describe_sign_in, NULL, NULL},
+        {IDENTITIES "/", "/apps?all=true", describe_apps, "apps", "apps"},
+        {"/v1/unix?user=", "", describe_unix, "unix", "entries"},
     };
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         const struct value *response;
         (void)snprintf(path, sizeof path, "%s%s%s", parts[i].before, uuid, parts[i].after);
-        enum exits outcome = exchange_try(api, path, "", &response);
-        if (response != NULL) outcome = output_value(api->args, api->parser, response, parts[i].describe);
+        enum exits outcome = (json ? exchange_get : exchange_try)(api, path, "", &response);
+        if (response != NULL && json == NULL)
+            outcome = output_value(api->args, api->parser, response, parts[i].describe);
+        else if (response != NULL && add_part(json, api->parser, response, parts[i].field, parts[i].array))
+            outcome = output_out_of_memory();
         if (outcome != EXIT_DONE || (i == 0 && response == NULL)) return outcome;
     }
-    if (disabled) say_remaining_access(api, uuid);
+    if (disabled && json == NULL) say_remaining_access(api, uuid);
     if (!has_activity)
         say("some details, such as second factors and the last activity, are missing; upgrade heraldd on "
             "every node");
@@ -132,16 +148,31 @@ static enum exits show_access(struct api *api, const struct value *user) {
 
 // --- the commands ------------------------------------------------------------------------------------------
 
+static enum exits fetch(struct api *api, const struct value **identity) {
+    const struct args *args = api->args;
+    struct uuid uuid;
+    bool by_uuid = args->command != CLI_lookup && uuid_parse(str_of(args->words[0]), &uuid);
+    return exchange_get(api, by_uuid ? IDENTITIES "/" : IDENTITIES "?login=", args->words[0], identity);
+}
+
 static enum exits look_up(struct api *api) {
     const struct args *args = api->args;
     const struct value *identity;
-    struct uuid uuid;
-    bool by_uuid = args->command != CLI_lookup && uuid_parse(str_of(args->words[0]), &uuid);
-    enum exits outcome =
-        exchange_get(api, by_uuid ? IDENTITIES "/" : IDENTITIES "?login=", args->words[0], &identity);
+    enum exits outcome = fetch(api, &identity);
     if (outcome == EXIT_DONE) outcome = output_value(args, api->parser, identity, describe);
     bool with_access = args->noun == CLI_user && !args->json && api_authorization(api) != NULL;
-    return outcome == EXIT_DONE && with_access ? show_access(api, identity) : outcome;
+    return outcome == EXIT_DONE && with_access ? show_access(api, identity, NULL) : outcome;
+}
+
+static enum exits print_full_json(struct api *api) {
+    const struct value *identity;
+    struct buf json = {0};
+    enum exits outcome = lookup_require_admin(api, "--full");
+    if (outcome == EXIT_DONE) outcome = fetch(api, &identity);
+    if (outcome == EXIT_DONE) outcome = show_access(api, identity, &json);
+    if (outcome == EXIT_DONE) outcome = output_line(&json, buf_append_text(&json, "}"));
+    buf_free(&json);
+    return outcome;
 }
 
 enum exchange_credentials user_credentials_to_read(const struct args *args) {
@@ -149,7 +180,11 @@ enum exchange_credentials user_credentials_to_read(const struct args *args) {
 }
 
 enum exits user_show_run(struct args *args) {
-    return exchange_run(args, args->user, user_credentials_to_read(args), look_up);
+    if (!args->json || !args_listed(args, CLI_OPTION_full))
+        return exchange_run(args, args->user, user_credentials_to_read(args), look_up);
+    args->json =
+        false; // Plain --json stays anonymous on the server, but these details need the rights of the text.
+    return exchange_run(args, args->user, CREDENTIALS_REQUIRED, print_full_json);
 }
 
 enum exits user_show_by_uuid(struct args *args) {

@@ -6,6 +6,7 @@
 #include "cli/manage/pages.h"
 #include "cli/manage/setting.h"
 #include "cli/mirror/mirror_edits.h"
+#include "store/backup/server_files.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -17,8 +18,6 @@
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define SETTINGS "/v1/settings"
 
 // --- names ----------------------------------------------------------------------------------------------
 
@@ -131,6 +130,7 @@ static int write_value(struct setting_files *settings, const char *name, struct 
 static int remove_value(struct setting_files *settings, const char *name, bool *changed, struct err *err) {
     char path[PLACE_MAX];
     if (!settings_path(settings, name, path)) return 0;
+    if (server_files_protect(path, err) != 0) return -1;
     *changed = unlink(path) == 0;
     if (*changed ? atomic_file_sync_name(path) == 0 : errno == ENOENT) return 0;
     return err_system(err, errno, "cannot remove %s", path);
@@ -179,7 +179,7 @@ static bool take_answer(struct setting_files *settings, struct mirror_setting *s
 static enum exits bring(struct setting_files *settings, struct mirror_setting *setting, struct buf *changed) {
     struct ask ask;
     enum exits outcome = EXIT_DONE;
-    api_fill(settings->api, &ask, "GET", SETTINGS "/", str_of(setting->key));
+    api_fill(settings->api, &ask, "GET", SETTINGS_PATH "/", str_of(setting->key));
     bool answered = api_wait(settings->api, &ask) && ask.end == ASK_ANSWERED;
     if (!answered)
         outcome = ask.end == ASK_DISTRUSTED ? refusal_say(settings->api, &ask) : EXIT_UNREACHABLE;
@@ -209,7 +209,7 @@ static int add_listed(void *context, struct buf *out, const struct value *listed
 static enum exits note_all(struct setting_files *settings) {
     struct mirror_state *state = settings->state;
     const struct pages pages = {.api = settings->api,
-                                .path = SETTINGS "?" PAGES_LIMIT,
+                                .path = SETTINGS_PATH "?" PAGES_LIMIT,
                                 .things = "settings",
                                 .fd = -1, // nothing is written
                                 .where = "the mirror",

@@ -9,6 +9,8 @@
 #include "http/json_entries.h"
 #include "http/server_private.h"
 #include "languages/languages.h"
+#include "store/messages/rooms.h"
+#include "store/messages/user_rooms.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
@@ -76,15 +78,32 @@ static bool add_to_page(const struct setting *setting, void *context) {
     return page->rc == 0;
 }
 
+// Appends the values that a client cannot derive from the stored settings and the defaults of a new database.
+static int add_in_force(struct http_worker *worker, struct page *page, struct err *err) {
+    struct room_settings rooms;
+    int anyone = store_anyone_creates_rooms(worker_store(worker), err);
+    if (anyone < 0 || store_room_settings(worker_store(worker), &rooms, err) != 0) return -1;
+    page->rc |= buf_append_text(page->out, "\"in_force\":");
+    struct json_writer json = json_begin(page->out);
+    json_put_text(&json, "herald.general", rooms.general ? "on" : "off");
+    json_put_text(&json, "herald.direct", direct_policy_name(rooms.direct));
+    json_put_text(&json, ROOM_CREATORS_SETTING, anyone ? "anyone" : "admins");
+    if (rooms.files.size == 0) json_put_text(&json, "herald.files.size", "0");
+    if (worker->settings.privacy.forced) json_put_text(&json, "herald.private", "on");
+    page->rc |= json_end(&json);
+    page->rc |= buf_append_text(page->out, ",");
+    return 0;
+}
+
 void settings_list(struct call *call) {
     struct http_worker *worker = call->worker;
     struct page page = {.out = &worker->body};
     char prefix[CHANGE_SETTING_MAX + 1] = "", from[CHANGE_SETTING_MAX + 1] = "";
     struct str value;
-    bool found;
+    bool found, in_force;
     unsigned limit;
     struct err err;
-    if (!call_parameter(call, "prefix", &found, &value)) return;
+    if (!call_switch(call, "in_force", &in_force) || !call_parameter(call, "prefix", &found, &value)) return;
     if (found && !str_copy(value, prefix, sizeof prefix)) {
         call_problem(call, PROBLEM_PARAMETER, "the prefix is longer than the longest possible key", "prefix");
         return;
@@ -98,8 +117,10 @@ void settings_list(struct call *call) {
     struct store *store = worker_store(worker);
     if (!call_saw_all(call)) return;
     call_fresh(call);
-    page.rc |= buf_append_text(&worker->body, "{\"settings\":[");
-    int count = store_settings(store, prefix, from, limit, false, add_to_page, &page, &err);
+    page.rc |= buf_append_text(&worker->body, "{");
+    int count = in_force ? add_in_force(worker, &page, &err) : 0;
+    page.rc |= buf_append_text(&worker->body, "\"settings\":[");
+    if (count == 0) count = store_settings(store, prefix, from, limit, false, add_to_page, &page, &err);
     if (count < 0) {
         call_broken(call, &err);
         return;

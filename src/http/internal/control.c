@@ -250,16 +250,25 @@ static void set_admin(struct talk *talk, const struct value *line, bool is_admin
     propose_admin(wish, is_admin);
 }
 
+enum link_effect control_link_effect(struct talk *talk, const struct value *line, struct login *login,
+                                     struct account *account) {
+    if (talk->control->server->listener == NULL) {
+        talk_refuse(talk, "refused", "this server has no web UI; set the option http in herald.conf");
+        return LINK_REFUSED;
+    }
+    int found = find_account(talk, line, login, account);
+    if (found <= 0) return found == 0 ? LINK_CREATES : LINK_REFUSED;
+    return account->admin || account->disabled ? LINK_ONLY
+                                               : LINK_PROMOTES; // The link to a disabled account is refused.
+}
+
 // For the first admin, and for one who is locked out.
 static void admin_link(struct talk *talk, const struct value *line) {
     struct login login;
     struct account account;
-    if (talk->control->server->listener == NULL) {
-        talk_refuse(talk, "refused", "this server has no web UI; set the option http in herald.conf");
-        return;
-    }
-    int found = find_account(talk, line, &login, &account);
-    struct wish *wish = found >= 0 ? wish_new(talk, found ? CHANGE_MODIFY : CHANGE_CREATE) : NULL;
+    enum link_effect effect = control_link_effect(talk, line, &login, &account);
+    bool found = effect != LINK_CREATES;
+    struct wish *wish = effect != LINK_REFUSED ? wish_new(talk, found ? CHANGE_MODIFY : CHANGE_CREATE) : NULL;
     if (wish == NULL) return;
     struct change *change = &wish->proposal.change;
     if (!found) uuid_timed(&account.uuid, change->at_ms);
@@ -267,7 +276,7 @@ static void admin_link(struct talk *talk, const struct value *line) {
     change->uuid = account.uuid;
     change->login = login;
     change->creator = CREATOR_ADMIN;
-    if (found && (account.admin || account.disabled)) // The link to a disabled account is refused.
+    if (effect == LINK_ONLY)
         propose_link(wish, &account.uuid);
     else
         propose_admin(wish, true);
@@ -329,6 +338,8 @@ static const struct {
                 {"expiring_token_add", token_add},
                 {"token_list", token_list},
                 {"token_revoke", token_revoke},
+                {"admin_list", control_admin_list},
+                {"admin_link_effect", control_admin_link_effect},
                 {"admin_add", admin_add},
                 {"admin_remove", admin_remove},
                 {"admin_link", admin_link},

@@ -39,6 +39,16 @@ void talk_refuse(struct talk *talk, const char *code, const char *why);
 // Sends the queued output. The connection may be freed afterwards.
 void talk_flush(struct talk *talk);
 
+// What `admin_link` does to the account, besides issuing the link.
+enum link_effect { LINK_CREATES, LINK_PROMOTES, LINK_ONLY, LINK_REFUSED };
+// Finds the effect for the line's login, and the account if it exists. LINK_REFUSED means that it has refused the command.
+enum link_effect control_link_effect(struct talk *talk, const struct value *line, struct login *login,
+                                     struct account *account);
+
+// --- control_admins.c --------------------------------------------------------------------------------------
+void control_admin_list(struct talk *talk, const struct value *line);
+void control_admin_link_effect(struct talk *talk, const struct value *line);
+
 // --- control_access.c --------------------------------------------------------------------------------------
 void control_local_token(struct talk *talk, const struct value *line);
 

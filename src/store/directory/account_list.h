@@ -38,6 +38,10 @@ int store_list_accounts(struct store *store, const struct account_filter *filter
                         bool (*each)(const struct account *account, void *context), void *context,
                         struct err *err);
 
+// Lists the admins, oldest first, including disabled admins and those without a password. Returns their number, or -1.
+int store_admins(struct store *store, unsigned limit,
+                 bool (*each)(const struct account *account, void *context), void *context, struct err *err);
+
 // What a user needs to open an application, besides being admitted (store_app_admits).
 enum app_requirement { REQUIRES_NOTHING, REQUIRES_SECOND_FACTOR, REQUIRES_UNIX_ACCOUNT };
 enum app_requirement app_requirement(const struct app *app);

@@ -1,4 +1,5 @@
 // Looking up accounts, and the row of `meta`.
+#include "store/directory/account_list.h"
 #include "store/internal.h"
 
 #include <assert.h>
@@ -204,6 +205,12 @@ int store_has_admin(struct store *store, struct err *err) {
     int found = row_next(&row, err);
     row_end(&row);
     return found;
+}
+
+int store_admins(struct store *store, unsigned limit,
+                 bool (*each)(const struct account *account, void *context), void *context, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_ADMINS, AS_NATURAL(limit));
+    return give_accounts(&row, each, context, err);
 }
 
 int store_verified_admins(struct store *store, unsigned limit,

@@ -97,6 +97,14 @@ def test_the_message_commands_are_listed_under_messaging(home):
     ("admin token", "admin: missing subcommand; use one of token add, token list, token revoke; see herald admin --help"),
     ("message", "message: missing subcommand; use one of edit, delete, purge, import; see herald message --help"),
     ("cluster stauts", "cluster: unknown subcommand; did you mean herald cluster status?"),
+    ("group delte ops", "group: unknown subcommand; did you mean herald group delete GROUP?"),
+    ("credential set ida", "credential: unknown subcommand; use one of list, add, remove, reset, totp, recovery-codes; "
+                           "see herald credential --help"),
+    ("admin lint", "admin: unknown subcommand; use one of link, list, add, remove, private, token add, token list, token revoke, "
+                   "health; see herald admin --help"),
+    ("group rm ops", "group: unknown subcommand; try: herald help group"),
+    ("room rm ops", "room: unknown subcommand; try: herald help room"),
+    ("file show 1 a", "file: unknown subcommand; use one of get, list, delete, usage, purge, logo; see herald file --help"),
     ("settings xyzzy", "settings: unknown subcommand; use one of get, set, delete, list, watch; see herald settings --help"),
     ("group mute a b --past all", "--past: is not an option of group mute; see herald group mute --help"),
     ("message delete 1 --by ann", "--by: is not an option of message delete; see herald message delete --help"),
