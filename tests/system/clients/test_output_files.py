@@ -57,7 +57,8 @@ def test_links_and_relative_paths_do_not_hide_a_file_of_a_server(run, stopped, h
     (home / "volume/.volume").touch()
     (stopped / "cluster/etcd").mkdir(parents=True, exist_ok=True)
     (stopped / "restoring").symlink_to(home / "elsewhere")
-    for name, target in {"data": stopped, "etcd": "data/cluster/etcd", "a": "b", "b": "data/state.db-wal", "loop": "loop"}.items():
+    links = {"data": stopped, "etcd": "data/cluster/etcd", "a": "b", "b": "data/state.db-wal", "loop": "loop"}
+    for name, target in links.items():
         (home / name).symlink_to(target)
     before = state_of(stopped)
     for path in ("data/state.db", "a", "etcd/new", "etcd/../../reel", "data/./tls_key.pem.new", "data//restoring/x",
