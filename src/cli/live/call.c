@@ -146,6 +146,7 @@ static void meet(const struct live_call *call, const struct herald_event *event)
 static bool find_since(struct live_call *call, struct buf *since) {
     const struct args *args = call->args;
     struct err err = {0};
+    if (args->cursor_file && !place_is_permitted(args->cursor_file)) return false;
     if (args->cursor_file && place_read(args->cursor_file, CURSOR_MOST + 1, 0, since, &err) &&
         err.code != ERR_ABSENT) {
         say("%s", err.text);

@@ -31,7 +31,8 @@ static unsigned need_to_change(const struct args *args) {
 
 static unsigned need_of_user(const struct args *args) {
     if (is_among(args, "add")) return need_to_create(args);
-    if (is_among(args, "show")) return args->json ? LOCAL_DIRECTORY : LOCAL_PREFERS_ADMIN;
+    if (is_among(args, "show"))
+        return args->json && !args_listed(args, CLI_OPTION_full) ? LOCAL_DIRECTORY : LOCAL_PREFERS_ADMIN;
     if (!is_among(args, "list") || args->listed_count > 0) return LOCAL_ADMIN;
     return !args->json && isatty(STDOUT_FILENO) ? LOCAL_PREFERS_ADMIN : LOCAL_DIRECTORY;
 }

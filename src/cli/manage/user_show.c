@@ -182,8 +182,6 @@ enum exchange_credentials user_credentials_to_read(const struct args *args) {
 enum exits user_show_run(struct args *args) {
     if (!args->json || !args_listed(args, CLI_OPTION_full))
         return exchange_run(args, args->user, user_credentials_to_read(args), look_up);
-    args->json =
-        false; // Plain --json stays anonymous on the server, but these details need the rights of the text.
     return exchange_run(args, args->user, CREDENTIALS_REQUIRED, print_full_json);
 }
 
