@@ -4,12 +4,13 @@
 //     tables conf                             prints an example herald.conf
 #include "cli/subcommands.h"
 #include "daemon/option.h"
+#include "wire/known_settings.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
-#define LONGEST 512
+#define LONGEST 1024
 
 // A command-line option, as the completion scripts need it.
 struct typed {
@@ -67,13 +68,6 @@ static bool names_file(const struct cli_row *row) {
     return strstr(row->words, "PATH") || strstr(row->words, "FILE") || strstr(row->words, "DIR");
 }
 
-// Returns whether an argument of the command, or of one of its subcommands, names a local file.
-static bool takes_files(int command) {
-    for (const struct cli_row *row = NULL; (row = subcommand_next((enum cli_command)command, row));)
-        if (names_file(row)) return true;
-    return names_file(cli_command((enum cli_command)command));
-}
-
 enum value_form { NONE, FILES, CHOICE, ANY };
 
 static enum value_form value_of(const struct typed *typed) {
@@ -113,11 +107,7 @@ static void next_words(int command, const char *first, char out[LONGEST]) {
     }
 }
 
-static bool is_for(const struct program *program, const struct typed *typed, int command) {
-    return !program->has_commands || cli_accepts((enum cli_command)command, typed->option);
-}
-
-// --- states of the command line, for bash and zsh ---------------------------------------------------------
+// --- states of the command line ----------------------------------------------------------------------------
 
 // The command that the words before the cursor name, such as "", "admin", "admin token" or "admin token add".
 struct state {
@@ -126,6 +116,13 @@ struct state {
     const struct cli_row *sub; // NULL until the subcommand's name is complete
     char next[LONGEST];        // the words that can follow
 };
+
+// Writes the keys of Herald's own settings to `out`.
+static void setting_keys(char out[LONGEST]) {
+    size_t len = 0;
+    for (size_t i = 0; known_setting_at(i) && len < LONGEST; i++)
+        len += (size_t)snprintf(out + len, LONGEST - len, "%s%s", i > 0 ? " " : "", known_setting_at(i)->key);
+}
 
 static void each_state(const struct program *program,
                        void (*visit)(const struct program *, const struct state *)) {
@@ -146,6 +143,7 @@ static void each_state(const struct program *program,
             }
             subcommand_full_name(i, state.sub, state.name);
             choices(state.sub->words, state.next);
+            if (i == CLI_settings && strncmp(state.sub->words, "KEY", 3) == 0) setting_keys(state.next);
             visit(program, &state);
         }
     }
@@ -154,7 +152,15 @@ static void each_state(const struct program *program,
 static const struct state no_command = {.command = CLI_course};
 
 static bool is_offered(const struct program *program, const struct typed *typed, const struct state *state) {
-    return !program->has_commands || subcommand_uses(state->command, state->sub, typed->option);
+    const struct cli_row *row = state->sub ? state->sub : cli_command(state->command);
+    if (!program->has_commands) return true;
+    // A command may accept --yes although it asks no question.
+    if (typed->option == CLI_OPTION_yes) return text_has(row->options, STR("--yes"));
+    return subcommand_uses(state->command, state->sub, typed->option);
+}
+
+static bool takes_files(const struct state *state) {
+    return names_file(state->sub ? state->sub : cli_command(state->command));
 }
 
 // Returns true if an earlier option, which belongs to other commands, is also spelled `text`.
@@ -166,7 +172,8 @@ static bool is_again(const struct program *program, const struct typed *typed, c
 }
 
 // Prints the options with this kind of value as a pattern for `case`. `maybe` includes those whose value is optional.
-static void option_patterns(const struct program *program, enum value_form value, bool maybe) {
+static void option_patterns(const struct program *program, enum value_form value, bool maybe,
+                            const char *separator) {
     const char *before = "";
     for (size_t i = 0; i < program->count; i++) {
         const struct typed *typed = &program->options[i];
@@ -174,7 +181,7 @@ static void option_patterns(const struct program *program, enum value_form value
         for (int form = 0; form < 2; form++) {
             if (!typed->forms[form] || is_again(program, typed, typed->forms[form])) continue;
             printf("%s%s", before, typed->forms[form]);
-            before = "|";
+            before = separator;
         }
     }
 }
@@ -196,9 +203,9 @@ static void print_state_search(const struct program *program, const char *words)
     printf("    local command= word previous=\n    for word in %s; do\n        case $previous in\n           "
            " '='|:|",
            words);
-    option_patterns(program, FILES, true);
+    option_patterns(program, FILES, true, "|");
     printf("|");
-    option_patterns(program, ANY, true);
+    option_patterns(program, ANY, true, "|");
     printf(") previous=$word; continue ;;\n        esac\n        previous=$word\n        case "
            "\"${command:+$command }$word\" in\n");
     each_state(program, print_transition);
@@ -234,10 +241,10 @@ static void bash(const struct program *program) {
         printf("        %s) COMPREPLY=($(compgen -W '%s' -- \"$cur\")); return ;;\n", typed->forms[0], words);
     }
     printf("        ");
-    option_patterns(program, FILES, false);
+    option_patterns(program, FILES, false, "|");
     printf(") compopt -o filenames; COMPREPLY=($(compgen -f -- \"$cur\")); return ;;\n");
     printf("        ");
-    option_patterns(program, ANY, false);
+    option_patterns(program, ANY, false, "|");
     printf(") COMPREPLY=(); return ;;\n    esac\n");
     if (program->has_commands) {
         print_state_search(program, "\"${COMP_WORDS[@]:1:COMP_CWORD-1}\"");
@@ -264,15 +271,32 @@ static void quoted(const char *text, const char *escaped) {
     for (; *text; text++) printf(strchr(escaped, *text) ? "\\%c" : "%c", *text);
 }
 
-static void fish_option(const struct program *program, const struct typed *typed) {
+static void fish_transition(const struct program *program, const struct state *state) {
+    char synonym[SUBCOMMAND_NAME_SIZE];
+    (void)program;
+    printf("            case '%s'", state->name);
+    if (state->sub && subcommand_synonym(state->command, state->sub, synonym))
+        printf(" '%s %s'", cli_command(state->command)->name, synonym);
+    printf("; set command '%s'\n", state->name);
+}
+
+// Prints the equivalent of print_state_search, as a condition. Fish evaluates each distinct condition once.
+static void fish_state_search(const struct program *program) {
+    printf("function __herald_in\n    set -l command\n    set -l previous ''\n"
+           "    for word in (commandline -opc)[2..]\n        if contains -- $previous ");
+    option_patterns(program, FILES, true, " ");
+    printf(" ");
+    option_patterns(program, ANY, true, " ");
+    printf("\n            set previous $word\n            continue\n        end\n        set previous $word\n"
+           "        set -l longer $command $word\n        switch \"$longer\"\n");
+    each_state(program, fish_transition);
+    printf("        end\n    end\n    test \"$command\" = \"$argv\"\nend\n");
+}
+
+static void fish_option(const struct program *program, const struct typed *typed, const struct state *state) {
     char words[LONGEST];
     printf("complete -c %s", program->name);
-    if (!is_for(program, typed, CLI_course)) {
-        printf(" -n '__fish_seen_subcommand_from");
-        for (int i = 0; i < CLI_course; i++)
-            if (is_for(program, typed, i)) printf(" %s", cli_command((enum cli_command)i)->name);
-        printf("'");
-    }
+    if (program->has_commands) printf(" -n '__herald_in %s'", state->name);
     for (int form = 0; form < 2; form++) {
         const char *text = typed->forms[form];
         if (!text) continue;
@@ -293,25 +317,26 @@ static void fish_option(const struct program *program, const struct typed *typed
     printf("\n");
 }
 
+static void fish_state(const struct program *program, const struct state *state) {
+    if (state->next[0]) printf("complete -c herald -n '__herald_in %s' -a '%s'\n", state->name, state->next);
+    if (takes_files(state)) printf("complete -c herald -n '__herald_in %s' -F\n", state->name);
+    for (size_t i = 0; i < program->count; i++)
+        if (is_offered(program, &program->options[i], state))
+            fish_option(program, &program->options[i], state);
+}
+
 static void fish(const struct program *program) {
-    char words[LONGEST];
     printf("# fish completion for %s (generated file)\ncomplete -c %s -f\n", program->name, program->name);
-    for (int i = 0; program->has_commands && i < CLI_course; i++) {
-        const struct cli_row *row = cli_command((enum cli_command)i);
-        printf("complete -c herald -n __fish_use_subcommand -a %s -d '", row->name);
-        quoted(row->does, "'\\");
+    fish_state(program, &no_command);
+    if (!program->has_commands) return;
+    fish_state_search(program);
+    printf("complete -c herald -n '__herald_in ' -a help -d 'show the help of a command'\n");
+    for (unsigned i = 0; i < CLI_course; i++) {
+        printf("complete -c herald -n '__herald_in ' -a %s -d '", cli_command(i)->name);
+        quoted(cli_command(i)->does, "'\\");
         printf("'\n");
-        next_words(i, NULL, words);
-        if (words[0])
-            printf("complete -c herald -n '__fish_seen_subcommand_from %s' -a '%s'\n", row->name, words);
-        if (takes_files(i)) printf("complete -c herald -n '__fish_seen_subcommand_from %s' -F\n", row->name);
     }
-    next_words(CLI_admin, "token", words);
-    if (program->has_commands)
-        printf("complete -c herald -n '__fish_seen_subcommand_from admin; and __fish_seen_subcommand_from "
-               "token' -a '%s'\n",
-               words);
-    for (size_t i = 0; i < program->count; i++) fish_option(program, &program->options[i]);
+    each_state(program, fish_state);
 }
 
 // --- zsh --------------------------------------------------------------------------------------------------
@@ -343,8 +368,7 @@ static void zsh_state(const struct program *program, const struct state *state) 
     if (state->next[0])
         printf("'*:argument:(%s)'", state->next);
     else
-        printf(names_file(state->sub ? state->sub : cli_command(state->command)) ? "'*:file:_files'"
-                                                                                 : "'*: :'");
+        printf(takes_files(state) ? "'*:file:_files'" : "'*: :'");
     zsh_options(program, state);
     printf(" ;;\n");
 }

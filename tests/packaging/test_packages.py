@@ -99,24 +99,36 @@ COMPLETE = {"bash": BASH, "fish": 'source {0}; complete -C "herald {1}"'}
 TYPED = [("rev", "reverse-lookup"), ("create --pass", "--password-file"), ("settings w", "watch"),
          ("export --format c", "csv"), ("follow --cou", "--count"), ("app rot", "rotate-key"),
          ("credential rec", "recovery-codes"), ("admin token rev", "revoke"), ("user sh", "show"),
-         ("user add bob --email-v", "--email-verified"), ("user import --dry", "--dry-run")]
-# Only bash and zsh follow each word. Each line has one match, because the options of other subcommands are left out.
+         ("user add bob --email-v", "--email-verified"), ("user import --dry", "--dry-run"),
+         ("settings get herald.files.m", "herald.files.max"), ("group delete 7b --y", "--yes")]
+# Each line has one match, because the options of other subcommands are left out.
 EXACT = [("app claim r", "remove"), ("--user admin group ren", "rename"),
          ("user create bob --la", "--last-name"), ("user link bob --m", "--mail"), ("help user mo", "modify"),
          ("group list --h", "--help"), ("admin private of", "off")]
 
 
+def offered(plain, home, name, typed):
+    path = plain / "packaging" / ("herald" if name == "bash" else "herald.fish")
+    said = shell(name, "-c", COMPLETE[name].format(path, typed), env=os.environ | {"HOME": str(home)})
+    return [line.split("\t")[0] for line in said.splitlines()]
+
+
 @pytest.mark.parametrize("typed, found", TYPED)
 @pytest.mark.parametrize("name", COMPLETE)
 def test_a_shell_completes(plain, tmp_path, name, typed, found):
-    path = plain / "packaging" / ("herald" if name == "bash" else "herald.fish")
-    said = shell(name, "-c", COMPLETE[name].format(path, typed), env=os.environ | {"HOME": str(tmp_path)})
-    assert found in [line.split("\t")[0] for line in said.splitlines()], said
+    assert found in offered(plain, tmp_path, name, typed)
 
 
 @pytest.mark.parametrize("typed, found", EXACT)
-def test_bash_offers_only_what_the_subcommand_accepts(plain, typed, found):
-    assert shell("bash", "-c", BASH.format(plain / "packaging" / "herald", typed)).split() == [found]
+@pytest.mark.parametrize("name", COMPLETE)
+def test_a_shell_offers_only_what_the_subcommand_accepts(plain, tmp_path, name, typed, found):
+    assert offered(plain, tmp_path, name, typed) == [found]
+
+
+@pytest.mark.parametrize("typed", ["user delete bob --y", "user --y", "group list --y", "status --y"])
+@pytest.mark.parametrize("name", COMPLETE)
+def test_a_shell_offers_yes_only_where_it_has_an_effect(plain, tmp_path, name, typed):
+    assert "--yes" not in offered(plain, tmp_path, name, typed)
 
 
 ZSH = "PS1= fpath=({0} $fpath); autoload -Uz compinit && compinit -D -u; echo re''ady"
