@@ -3,7 +3,7 @@
 //
 //   http://127.0.0.1:3781  ready  up 3 d 4 h
 //
-//   stream    activities 1,204/s  deliveries 120,400/s  99% within 2 ms
+//   stream    messages 1,204/s  deliveries 120,400/s  99% within 2 ms
 //   ...
 #include "cli/args.h"
 
@@ -11,13 +11,17 @@
 #include "cli/manage/api.h"
 #include "cli/manage/cluster.h"
 #include "cli/manage/gauges.h"
+#include "cli/signals.h"
 #include "render/plain.h"
 
+#include <poll.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <termios.h>
 #include <unistd.h>
 
 #define EACH_MS 1000
+#define KEYS_MS 100 // between two checks for a key while a request is pending
 
 struct top {
     struct api api;
@@ -25,7 +29,47 @@ struct top {
     size_t server; // index of the server that the samples came from
     bool window;   // standard output is a terminal
     bool alone;    // the server is not in a cluster
+    bool has_keys; // Standard input is a terminal that is read, and `modes` holds its original modes.
+    struct termios modes;
 };
+
+// --- keys -------------------------------------------------------------------------------------------------
+
+// A job in the background is stopped if it reads from its terminal or changes the modes.
+static bool is_in_foreground(void) {
+    return tcgetpgrp(STDIN_FILENO) == getpgrp();
+}
+
+// Waits for `ms`, or until q or a signal ends the command, and then returns true. It sets the terminal's modes each
+// time, because a shell resets them after Ctrl-Z.
+static bool rest(struct top *top, unsigned ms) {
+    struct api *api = &top->api;
+    uint64_t now_ms = clock_monotonic_ms(), until_ms = now_ms + ms;
+    do {
+        struct termios raw = top->modes;
+        char key;
+        raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
+        raw.c_cc[VMIN] = raw.c_cc[VTIME] = 0;
+        bool reads = top->has_keys && is_in_foreground() && tcsetattr(STDIN_FILENO, TCSANOW, &raw) == 0;
+        struct pollfd waits[] = {{.fd = api->signals, .events = POLLIN},
+                                 {.fd = reads ? STDIN_FILENO : -1, .events = POLLIN}};
+        if (api->interrupted || poll(waits, 2, (int)(until_ms - now_ms)) <= 0) break;
+        bool typed = waits[1].revents != 0 && is_in_foreground() && read(STDIN_FILENO, &key, 1) == 1;
+        api->interrupted = signals_take(api->signals) != 0 || (typed && (key == 'q' || key == 'Q'));
+    } while ((now_ms = clock_monotonic_ms()) < until_ms);
+    return api->interrupted;
+}
+
+// Like api_wait, but q also cancels the request.
+static void await(struct top *top, struct ask *ask) {
+    servers_start(&top->api.servers, ask, 0);
+    while (servers_wait(&top->api.servers, KEYS_MS, -1) == NULL) {
+        if (!rest(top, 0)) continue;
+        servers_drop(&top->api.servers, ask);
+        ask->end = ASK_UNREACHED;
+        return;
+    }
+}
 
 // --- polling ----------------------------------------------------------------------------------------------
 
@@ -41,7 +85,7 @@ static bool look(struct top *top, enum exits *outcome) {
     if (first || !top->window)
         *outcome = api_ask(api, &ask);
     else
-        api_wait(api, &ask); // the server may come back
+        await(top, &ask); // the server may come back
     bool fresh = *outcome == EXIT_DONE && ask.end == ASK_ANSWERED && ask.status == 200;
     if (fresh && !gauges_read(buf_str(&ask.answer), clock_monotonic_ms(), &now)) {
         say("%s: cannot parse the metrics; check that the server is the same Herald version",
@@ -66,7 +110,7 @@ static int add_members(struct top *top, struct buf *out) {
     struct ask ask;
     if (top->alone) return 0;
     api_fill(api, &ask, "GET", "/v1/cluster", (struct str){0});
-    api_wait(api, &ask);
+    await(top, &ask);
     bool told = ask.end == ASK_ANSWERED && ask.status == 200;
     const struct value *cluster = told ? api_value(api, &ask) : NULL;
     int rc = cluster ? buf_append_text(out, "\n") || cluster_write(cluster, out) : 0;
@@ -89,6 +133,8 @@ static int add_heading(const struct top *top, bool fresh, struct buf *out) {
         rc |= buf_printf(out, "%u d %u h", minutes / (24 * 60), minutes / 60 % 24);
     else if (minutes >= 60)
         rc |= buf_printf(out, "%u h %u min", minutes / 60, minutes % 60);
+    else if (minutes == 0 && top->window)
+        rc |= buf_printf(out, "%u s", up_s);
     else
         rc |= buf_printf(out, "%u min %u s", minutes, up_s % 60);
     return rc | buf_append_text(out, "\n\n");
@@ -114,7 +160,7 @@ static int add_picture(struct str lines, struct buf *out) {
 
 static enum exits show(struct top *top, bool fresh) {
     struct buf lines = {0}, picture = {0};
-    int rc = add_heading(top, fresh, &lines) || gauges_write(&top->before, &top->now, &lines) ||
+    int rc = add_heading(top, fresh, &lines) || gauges_write(&top->before, &top->now, top->window, &lines) ||
              (fresh && add_members(top, &lines));
     if (rc == 0 && top->window) rc = add_picture(buf_str(&lines), &picture);
     if (rc == 0) rc = say_raw(STDOUT_FILENO, buf_str(top->window ? &picture : &lines));
@@ -131,12 +177,14 @@ static enum exits watch(struct top *top) {
     enum exits outcome;
     if (!look(top, &outcome)) return outcome;
     if (top->window) (void)say_raw(STDOUT_FILENO, STR("\033[H\033[2J"));
-    while (!api_rest(&top->api, EACH_MS)) {
+    top->has_keys = top->window && is_in_foreground() && tcgetattr(STDIN_FILENO, &top->modes) == 0;
+    while (!rest(top, EACH_MS)) {
         bool fresh = look(top, &outcome);
         if (top->api.interrupted || outcome != EXIT_DONE) break;
         outcome = show(top, fresh);
         if (outcome != EXIT_DONE || !top->window) break;
     }
+    if (top->has_keys && is_in_foreground()) (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &top->modes);
     if (top->window) (void)say_raw(STDOUT_FILENO, STR("\n")); // end the line after ^C
     return outcome;
 }
@@ -157,7 +205,7 @@ const struct cli_row top_command = {
     .does = "show live server statistics",
     .section = CLI_ADMINISTRATION,
     .run = top_run,
-    .more = "Press Ctrl-C to stop. If the output is not a terminal, one sample of one second is printed.",
+    .more = "Press q to stop. If the output is not a terminal, one sample of one second is printed.",
     .manual = "The statistics cover messages, deliveries, clients, the slowest client, database changes, "
-              "logins, disk space and cluster nodes.",
+              "sign-ins, disk space and cluster nodes.",
 };

@@ -95,9 +95,20 @@ def test_a_window_shows_what_happens_also_after_a_new_start(start, home):
     server.stop()
     window.wait("  not responding  ")
     start.restart(server, http=url(server).split("//")[1])
-    window.wait("  ready  up 0 min")
+    window.wait(r"  ready  up \d+ s")
     window.keys("C-c")
     window.wait("^status 0")
+
+
+def test_top_has_plain_wording_on_a_terminal_and_ends_on_q(start, home):
+    server = start()
+    line = f"before=$(stty -g); {herald()} top --server {url(server)}; echo status $?; [ $before = $(stty -g) ] && echo restored"
+    window = start.keep(Window(home, f"{line}; sleep 60"))
+    for row in r"  ready  up \d+ s$", "^stream    messages 0/s", " 1 connection  ", "^sign-ins  succeeded 0/s  failed 0/s":
+        window.wait(row)
+    window.text("xq")
+    window.wait("^status 0")
+    window.wait("^restored")
 
 
 # --- what examples make of it -----------------------------------------------------------------------------------

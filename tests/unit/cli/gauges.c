@@ -52,7 +52,7 @@ static const char now[] = "process_start_time_seconds 1700000000.250\n"
 
 static void assert_shown(const struct gauges *earlier, const struct gauges *later, const char *expected) {
     struct buf out = {0};
-    assert_int_equal(gauges_write(earlier, later, &out), 0);
+    assert_int_equal(gauges_write(earlier, later, false, &out), 0);
     assert_int_equal(buf_append(&out, "", 1), 0);
     assert_string_equal(out.data, expected);
     buf_free(&out);
@@ -84,7 +84,7 @@ static void what_is_slower_than_all_bounds_is_told_as_that(void **state) {
                                "herald_http_request_seconds_bucket{le=\"+Inf\"} 9\n";
     assert_true(gauges_read(STR("process_start_time_seconds 1\n"), 0, &earlier));
     assert_true(gauges_read(str_of(slow), 1000, &later));
-    assert_int_equal(gauges_write(&earlier, &later, &out), 0);
+    assert_int_equal(gauges_write(&earlier, &later, false, &out), 0);
     assert_non_null(memmem(out.data, out.len, "99% in more than 2.5 s\n", 23));
     buf_free(&out);
 }
@@ -93,7 +93,7 @@ static void a_restored_database_shows_no_room_messages(void **state) {
     (void)state;
     struct gauges earlier = {.room_messages = 900}, later = {.room_messages = 700, .at_ms = 1000};
     struct buf out = {0};
-    assert_int_equal(gauges_write(&earlier, &later, &out), 0);
+    assert_int_equal(gauges_write(&earlier, &later, false, &out), 0);
     assert_int_equal(buf_append(&out, "", 1), 0);
     assert_non_null(strstr(out.data, "rooms     messages 0/s\n"));
     buf_free(&out);
