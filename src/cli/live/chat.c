@@ -215,11 +215,12 @@ static int next_key(void *context, wchar_t *character) {
             screen_enter(&chat->screen);
         }
         settle(chat);
+        int most_ms = chat_unread_step(chat);
         chat_show(chat);
         const struct call_wait wait = {.input = STDIN_FILENO,
                                        .output = chat->screen.fd,
                                        .writes = screen_waits(&chat->screen),
-                                       .most_ms = -1};
+                                       .most_ms = most_ms};
         unsigned ready = call_wait(chat->call, &wait);
         if (ready & CALL_SIGNAL) take_signal(chat);
         if (ready & CALL_INPUT) read_keys(chat);
@@ -416,10 +417,12 @@ static enum exits converse(struct chat *chat) {
     }
     if (history_load(remember, chat->typing, &err))
         chat_print_about(chat, "cannot load the input history: ", err.text, "");
+    chat_unread_open(chat);
     screen_enter(&chat->screen);
     chat_print_news(chat);
     while (!chat->quits && !chat->ended && typing_line(chat->typing, &line)) take_line(chat, buf_str(&line));
     if (!chat->ended) leave(chat);
+    chat_unread_close(chat);
     buf_wipe(&line);
     return EXIT_DONE;
 }
@@ -504,20 +507,25 @@ const struct cli_row chat_command = {
     .section = CLI_MESSAGING,
     .run = chat_run,
     .more = "Needs a terminal. Type /help to list the chat commands. Exit with /quit, Ctrl-D or Ctrl-C.",
-    .manual = "`/undo` deletes the last message that USER posted at this server, including a message sent "
-              "with `post`. Use --since 1h to load earlier messages first. Clients that received the message "
-              "are notified of the deletion, and the message is no longer delivered. In a room, `/edit TEXT` "
-              "replaces the user's last message.\n\n"
-              "A room opens with its latest 50 messages, unless --since or a saved cursor chooses the start. "
-              "`/rooms` lists the user's rooms with their unread counts. Messages that are shown count as "
-              "read, unless earlier unread messages were not shown. The chat then prints their number and "
-              "the command that shows them. All of this needs the address of the HTTP API, as described "
-              "under --to. `/to GROUP`, `/with LOGIN` and `/public` change to another room, a direct "
-              "conversation or the public stream. After such a change, --cursor-file is no longer updated.",
+    .manual =
+        "`/undo` deletes the last message that USER posted at this server, including a message sent "
+        "with `post`. Use --since 1h to load earlier messages first. Clients that received the message "
+        "are notified of the deletion, and the message is no longer delivered. In a room, `/edit TEXT` "
+        "replaces the user's last message.\n\n"
+        "A room opens with its latest 50 messages, unless --since or a saved cursor chooses the start. "
+        "The status line names the room, and counts the unread mentions, direct messages and messages in "
+        "other rooms every 10 seconds. It leaves out rooms whose notifications are off. "
+        "`/rooms` lists the user's rooms with their unread counts. Messages that are shown count as "
+        "read, unless earlier unread messages were not shown. The chat then prints their number and "
+        "the command that shows them. All of this needs the address of the HTTP API, as described "
+        "under --to. `/to GROUP`, `/with LOGIN` and `/public` change to another room, a direct "
+        "conversation or the public stream. After such a change, --cursor-file is no longer updated.",
 };
 
 static enum exits chat_course(struct args *args) {
     if (args->with_token) return refuse_token("herald without a command");
+    if (isatty(STDERR_FILENO))
+        say("each line of input is posted to the public stream; herald help lists the commands");
     args_warn_unused_token(args);
     if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO) || args->json) return follow_course(args);
     return start(args, enter_registers(args));

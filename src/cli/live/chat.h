@@ -1,4 +1,4 @@
-// The state of `herald chat`, which chat.c (keys, commands and events), chat_view.c and chat_rooms.c share.
+// The state of `herald chat`, which chat.c (keys, commands and events), chat_view.c, chat_rooms.c and chat_unread.c share.
 #pragma once
 
 #include "cli/live/call.h"
@@ -35,8 +35,9 @@ struct chat {
     // Whether the read marker may move. It may not if unread messages before first_id were not shown.
     enum { MARKER_UNCHECKED, MARKER_MOVES, MARKER_STAYS } marker;
     char room_uuid[UUID_TEXT_SIZE];
-    bool wants_recent;  // The room's recent messages have yet to be loaded.
-    uint64_t loaded_id; // the newest of those messages, or 0
+    bool wants_recent;          // The room's recent messages have yet to be loaded.
+    uint64_t loaded_id;         // the newest of those messages, or 0
+    struct chat_unread *unread; // NULL if the HTTP API cannot be used
 };
 
 // --- chat_view.c ------------------------------------------------------------------------------------------
@@ -77,3 +78,15 @@ void chat_note_shown(struct chat *chat, const struct herald_event *message); // 
 // Moves the read marker to the last message that was shown, unless that would skip unread messages.
 void chat_mark_read(struct chat *chat);
 void chat_list_rooms(struct chat *chat);
+bool chat_is_here(const struct chat *chat, const struct value *room);   // for an entry of GET /v1/read
+uint64_t chat_number_of(const struct value *object, const char *field); // 0 if the field is missing
+
+// --- chat_unread.c ----------------------------------------------------------------------------------------
+
+void chat_unread_open(struct chat *chat);
+void chat_unread_close(struct chat *chat);
+void chat_unread_reset(struct chat *chat); // after a change of room
+// Advances the requests without blocking. Returns the milliseconds until the next call is due, or -1 for no limit.
+int chat_unread_step(struct chat *chat);
+// Appends the counts as a part of the status line, or nothing if all are 0. Returns -1 if out of memory.
+int chat_unread_write(const struct chat *chat, struct buf *out);

@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define RECENT_COUNT 50
 #define COUNT_MAX    1000u // Counting the unread messages that were not shown stops here.
@@ -75,7 +74,7 @@ void chat_load_recent(struct chat *chat) {
 
 // --- the read marker --------------------------------------------------------------------------------------
 
-static uint64_t number_of(const struct value *object, const char *field) {
+uint64_t chat_number_of(const struct value *object, const char *field) {
     uint64_t number;
     return text_parse_u64(value_member_text(object, field), &number) ? number : 0;
 }
@@ -94,8 +93,8 @@ static int count_skipped(struct chat *chat, struct api *api) {
     struct value_walk rooms = value_walk(value_member(fetch_for_room(api, chat->args, "/v1/read"), "rooms"));
     const struct value *room = value_next(&rooms), *message;
     if (room == NULL) return -1;
-    uint64_t after = number_of(room, "read");
-    if (number_of(room, "unread") == 0 || after >= chat->first_id) return 0;
+    uint64_t after = chat_number_of(room, "read");
+    if (chat_number_of(room, "unread") == 0 || after >= chat->first_id) return 0;
     for (unsigned count = 0;;) {
         char path[80];
         (void)snprintf(path, sizeof path, "/v1/messages?after=%" PRIu64 "&limit=%u", after, COUNT_MAX / 4);
@@ -103,12 +102,12 @@ static int count_skipped(struct chat *chat, struct api *api) {
         if (page == NULL) return -1;
         struct value_walk walk = value_walk(value_member(page, "messages"));
         while ((message = value_next(&walk)) != NULL) {
-            if (number_of(message, "id") >= chat->first_id || count == COUNT_MAX) return (int)count;
+            if (chat_number_of(message, "id") >= chat->first_id || count == COUNT_MAX) return (int)count;
             struct str author = value_member_text(value_member(message, "activity"), "authenticated_user");
             count += author.len == 0 || !chat_is_own(chat, author.ptr);
         }
-        if (number_of(page, "next") <= after) return (int)count;
-        after = number_of(page, "next");
+        if (chat_number_of(page, "next") <= after) return (int)count;
+        after = chat_number_of(page, "next");
     }
 }
 
@@ -162,16 +161,22 @@ void chat_mark_read(struct chat *chat) {
 
 // --- /rooms -----------------------------------------------------------------------------------------------
 
+bool chat_is_here(const struct chat *chat, const struct value *room) {
+    bool direct = value_member(room, "with") != NULL;
+    const char *current = direct ? chat->args->with : chat->args->to;
+    return current != NULL &&
+           str_equal_caseless(str_of(current), value_member_text(room, direct ? "with" : "to"));
+}
+
 // A row starts with the command that opens the room. The current room has no count, because its messages are shown
 // and the server stores the read marker with a delay.
 static void print_room(struct chat *chat, const struct value *room) {
     bool direct = value_member(room, "with") != NULL;
-    const char *current = direct ? chat->args->with : chat->args->to;
     struct str name = value_member_text(room, direct ? "with" : "to"),
                unread = value_member_text(room, "unread");
     char count[40] = ": you are here";
     if (name.len == 0) return; // The other user was deleted, so the conversation cannot be opened by name.
-    if (current == NULL || strcasecmp(current, name.ptr) != 0)
+    if (!chat_is_here(chat, room))
         (void)snprintf(count, sizeof count, ": %.*s%s unread", (int)unread.len,
                        unread.len > 0 ? unread.ptr : "", str_equal_text(unread, UNREAD_MAX) ? "+" : "");
     chat_print_about(chat, direct ? "/with " : "/to ", name.ptr, count);
@@ -266,8 +271,9 @@ void chat_room_begin(struct chat *chat) {
         chat_print_about(chat, "this is the room ", args->to, ": only its members receive these messages");
     else if (args->with != NULL)
         chat_print_about(chat, "these are direct messages with ", args->with, "");
-    else if (chat->room != NULL)
+    else
         chat_print_own(chat, "this is the public stream: everyone receives these messages");
+    chat_unread_reset(chat);
     memset(&chat->said, 0, sizeof chat->said);
     chat->owed = 0;
     chat->read_id = chat->first_id = chat->loaded_id = 0;

@@ -72,7 +72,7 @@ def test_the_status_line_tells_server_user_latency_and_reconnects(chat, shared):
     name, secret = shared.register()
     window = chat("-u", name, "-s", secret)
     row = window.rows()[-2]
-    assert re.fullmatch(rf" {re.escape(shared.address)} \| {name} \| \d+ ms \| 0 reconnects *", row), row
+    assert re.fullmatch(rf" {re.escape(shared.address)} \| {name} in the public stream \| \d+ ms \| 0 reconnects *", row), row
 
 
 # --- editing ----------------------------------------------------------------------------------------------------
