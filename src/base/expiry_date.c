@@ -1,13 +1,15 @@
 // Parses and formats expiry times. See expiry_date.h.
 #include "base/expiry_date.h"
 
+#include "base/quantity.h"
+
 #include <string.h>
 
 #define DAY_MS        INT64_C(86400000)
 #define END_OF_DAY_MS (DAY_MS - 1000)
 #define DATE_LEN      10
 #define WRITE_A_DATE  "write the date as YYYY-MM-DD, such as 2027-07-31"
-#define UNITS         "s, min, h, d or w, such as 30d"
+#define UNITS         "s, min, h, d, w or y, such as 30d"
 
 static int refuse(struct err *err, const char *reason) {
     return err_set(err, ERR_INVALID, "%s", reason);
@@ -93,24 +95,15 @@ int expiry_parse_date(struct str text, int64_t *expires_ms, struct err *err) {
     return accept_in_range(time_ms, expires_ms, err);
 }
 
-static int parse_duration(struct str digits, struct str unit, int64_t now_ms, int64_t *expires_ms,
-                          struct err *err) {
-    static const struct {
-        const char *name;
-        int64_t ms;
-    } units[] = {{"s", 1000}, {"min", 60000}, {"h", 3600000}, {"d", DAY_MS}, {"w", 7 * DAY_MS}};
-    uint64_t count;
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-        if (!str_equal_text(unit, units[i].name)) continue;
-        if (!text_parse_u64(digits, &count) || count > (uint64_t)(EXPIRY_MAX_MS / units[i].ms))
-            return refuse(err, "the duration is too long; write never for no expiry");
-        if (count == 0)
-            return refuse(err, "a duration of 0 could mean now or never; write a longer one, or never");
-        return accept_in_range((now_ms + 999) / 1000 * 1000 + (int64_t)count * units[i].ms, expires_ms, err);
-    }
-    if (str_equal_text(unit, "m") || str_equal_text(unit, "M"))
+static int parse_duration(struct str text, int64_t now_ms, int64_t *expires_ms, struct err *err) {
+    uint64_t ms;
+    if (!quantity_parse_duration(text, &ms))
+        return refuse(err, "a duration is a number with the unit " UNITS "; or " WRITE_A_DATE);
+    if (text.ptr[text.len - 1] == 'm' || text.ptr[text.len - 1] == 'M')
         return refuse(err, "the unit m could mean minutes or months; use " UNITS);
-    return refuse(err, "a duration is a whole number with the unit " UNITS "; or " WRITE_A_DATE);
+    if (ms > EXPIRY_MAX_MS) return refuse(err, "the duration is too long; write never for no expiry");
+    if (ms == 0) return refuse(err, "a duration of 0 could mean now or never; write a longer one, or never");
+    return accept_in_range((now_ms + (int64_t)ms + 999) / 1000 * 1000, expires_ms, err);
 }
 
 size_t expiry_normalize_date(struct str text, char date[EXPIRY_TEXT_SIZE]) {
@@ -132,8 +125,8 @@ int expiry_parse(struct str text, int64_t now_ms, int64_t *expires_ms, struct er
         *expires_ms = 0;
         return 0;
     }
-    struct str unit = text, digits = take_digits(&unit), rest = unit;
-    if (digits.len == 0)
+    struct str rest = text;
+    if (take_digits(&rest).len == 0)
         return refuse(err, "write a date such as 2027-07-31, a duration such as 30d, or never");
     char date[EXPIRY_TEXT_SIZE];
     if (expiry_normalize_date(text, date) == text.len)
@@ -141,7 +134,7 @@ int expiry_parse(struct str text, int64_t now_ms, int64_t *expires_ms, struct er
     // One dot is a fraction, as in 1.5d, and two dots are a date.
     if (take_one_of(&rest, ".")) (void)take_digits(&rest);
     return take_one_of(&rest, "/.-") ? expiry_parse_date(text, expires_ms, err)
-                                     : parse_duration(digits, unit, now_ms, expires_ms, err);
+                                     : parse_duration(text, now_ms, expires_ms, err);
 }
 
 const char *expiry_format(int64_t expires_ms, char text[EXPIRY_TEXT_SIZE]) {

@@ -44,6 +44,7 @@ bool hex_read(struct str text, void *bytes, size_t len);
 
 // Whole numbers: digits only, no sign, no blanks, no overflow. False leaves *value alone.
 bool text_parse_u64(struct str text, uint64_t *value);
+// The next two read stored values and requests, so they never change. base/quantity.h reads what people type.
 // "4096", "64KiB", "1MiB", "2GiB" (also "64k", "1m"): bytes.
 bool text_parse_size(struct str text, uint64_t *bytes);
 // "250ms", "5s", "2m", "1h", "90d"; a bare number is milliseconds, as in the course flag -a.

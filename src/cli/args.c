@@ -7,6 +7,7 @@
 #include "base/boolean.h"
 #include "base/clock.h"
 #include "base/nearest.h"
+#include "base/quantity.h"
 #include "base/secret.h"
 #include "cli/habits.h"
 #include "cli/spelling.h"
@@ -120,8 +121,11 @@ static int take_number(struct walk *walk, const char *name, const char *value, u
 
 static int take_time(struct walk *walk, const char *value) {
     uint64_t *time = &walk->args->timeout_ms;
-    if (text_parse_duration(str_of(value), time) && *time > 0 && *time <= INT32_MAX) return 0;
-    return wrong(walk, "--timeout", "needs a duration, such as 500ms, 30s or 5m");
+    bool bare = text_parse_u64(str_of(value), time);
+    if (!(bare || quantity_parse_duration(str_of(value), time)) || *time == 0 || *time > INT32_MAX)
+        return wrong(walk, "--timeout", "needs a duration of at most 24d, such as 500ms, 30s or 5m");
+    if (bare) say("warning: --timeout %s means %sms; add a unit, as in %ss", value, value, value);
+    return 0;
 }
 
 // An ID is a time in microseconds. A shorter number is more likely a duration without its unit.
@@ -133,12 +137,11 @@ bool args_is_room_position(const char *text) {
 
 // Checks the value of --since, which the server interprets. A cursor is recognized by its prefix.
 static int take_since(struct walk *walk, const char *value) {
+    static char spelling[QUANTITY_TEXT_SIZE];
     uint64_t time;
-    size_t len = strlen(value);
-    bool has_unit = len > 0 && !strchr("0123456789", value[len - 1]);
-    walk->args->since = value;
+    walk->args->since = quantity_respell_duration(value, spelling);
     if (args_is_room_position(value)) return 0;
-    if (value[0] == 'A' || (has_unit && text_parse_duration(str_of(value), &time) && time > 0)) return 0;
+    if (value[0] == 'A' || (quantity_parse_duration(str_of(value), &time) && time > 0)) return 0;
     if (strchr(value, '-') != NULL && clock_parse_since(str_of(value), 0, &time)) return 0;
     return wrong(walk, "--since",
                  "needs a duration, such as 30s, 5m or 2h, a date, a message ID, a cursor or start");

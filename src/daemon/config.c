@@ -58,7 +58,7 @@ static void complain_value(enum option_id id, struct str value, struct config_or
     else
         quote(&text, value);
     const char *mistake = option_mistake(id, value);
-    buf_append_text(&text, mistake ? " is not a valid path: " : " is not permitted; permitted: ");
+    buf_append_text(&text, mistake ? " is not a valid path: " : " is not valid; expected ");
     if (mistake)
         buf_append_text(&text, mistake);
     else

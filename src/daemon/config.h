@@ -22,7 +22,7 @@ enum option_id {
         OPTION_COUNT
 };
 
-// What is wrong, one line each, "PLACE: what was given; permitted: ..."; PLACE is FILE:LINE or a flag.
+// What is wrong, one line each, "PLACE: what was given; expected ..."; PLACE is FILE:LINE or a flag.
 struct complaints {
     struct buf errors, warnings;
     unsigned count; // of errors

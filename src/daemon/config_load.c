@@ -69,7 +69,7 @@ static void lay_cluster(struct config *config, struct complaints *complaints) {
         (address_parse(host, port, &address) && address_is_wildcard(&address))) {
         option_place(config, OPTION_cluster, place);
         complain(complaints, place,
-                 "permitted: HOST[:PORT], a name or address at which the other nodes can reach this node");
+                 "expected HOST[:PORT], a name or address at which the other nodes can reach this node");
         return;
     }
     if (address_is_loopback(&address)) return;
@@ -145,7 +145,7 @@ static void check_origins(const struct config *config, struct complaints *compla
     if (!origins[0] || cors_valid(str_of(origins))) return;
     option_place(config, OPTION_allow_origin, place);
     complain(complaints, place,
-             "allow_origin contains an invalid origin; permitted: *, or scheme, host and port as browsers "
+             "allow_origin contains an invalid origin; expected *, or scheme, host and port as browsers "
              "send them, "
              "such as https://app.example.org, separated by commas");
 }
@@ -155,7 +155,7 @@ static void check_push_origins(const struct config *config, struct complaints *c
     if (push_origins_are_valid(config->http.push_origins)) return;
     option_place(config, OPTION_push_origins, place);
     complain(complaints, place,
-             "push_origins contains an invalid origin; permitted: scheme, lowercase host and optional port, "
+             "push_origins contains an invalid origin; expected scheme, lowercase host and optional port, "
              "such as "
              "https://*.push.example.org, separated by commas");
 }
@@ -169,11 +169,10 @@ static void check_ldap(const struct config *config, struct complaints *complaint
         return;
     }
     option_place(config, OPTION_ldap_base, place);
-    complain(
-        complaints, place,
-        "ldap_base = %s is not a valid base DN; permitted: a DN that starts with dc=, o= or ou=, such as "
-        "dc=example,dc=org",
-        config->ldap.base);
+    complain(complaints, place,
+             "ldap_base = %s is not a valid base DN; expected a DN that starts with dc=, o= or ou=, such as "
+             "dc=example,dc=org",
+             config->ldap.base);
 }
 
 static void check_address(const struct config *config, struct complaints *complaints) {
@@ -185,11 +184,10 @@ static void check_address(const struct config *config, struct complaints *compla
     if (!address[0] || (web && !strchr(address, ',') && cors_valid(origin) && address_is_base_path(path)))
         return;
     option_place(config, OPTION_address, place);
-    complain(
-        complaints, place,
-        "address = %s is not a valid base URL; permitted: https:// or http://, a host, an optional port, "
-        "and an optional path of letters, digits and -._~, such as https://example.org/herald",
-        address);
+    complain(complaints, place,
+             "address = %s is not a valid base URL; expected https:// or http://, a host, an optional port, "
+             "and an optional path of letters, digits and -._~, such as https://example.org/herald",
+             address);
 }
 
 // Validates the mail options, and reads the SMTP password.
@@ -262,7 +260,7 @@ static void check_together(const struct config *config, struct complaints *compl
         option_print(config, OPTION_max_message, &message);
         complain(complaints, place,
                  "reel_segment_size (%.*s) must hold the longest message: max_message (%.*s) and %d bytes of "
-                 "envelope; permitted: %zu or more, or a lower max_message",
+                 "envelope; expected %zu or more, or a lower max_message",
                  (int)size.len, size.data, (int)message.len, message.data, ACTIVITY_FRAME_SLACK, least);
     }
     check_listen(config, complaints);

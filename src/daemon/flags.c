@@ -91,7 +91,7 @@ static int port_of(const char *flag, const char *value, uint64_t least, struct w
     if (text_parse_u64(str_of(value), &port) && port >= least && port <= 65535) return (int)port;
     struct buf given = {0};
     quote(&given, str_of(value));
-    complain(walk->complaints, flag, "%.*s is not permitted; permitted: a port, %d to 65535", (int)given.len,
+    complain(walk->complaints, flag, "%.*s is not valid; expected a port, %d to 65535", (int)given.len,
              given.data ? given.data : "", (int)least);
     buf_free(&given);
     return -1;
@@ -110,7 +110,7 @@ static void take_host(const char *flag, const char *value, char host[ADDRESS_HOS
     if (is_host(value) && str_copy(str_of(value), host, ADDRESS_HOST_MAX + 1)) return;
     struct buf given = {0};
     quote(&given, str_of(value));
-    complain(walk->complaints, flag, "%.*s is not permitted; permitted: a host name or numeric address",
+    complain(walk->complaints, flag, "%.*s is not valid; expected a host name or numeric address",
              (int)given.len, given.data ? given.data : "");
     buf_free(&given);
     host[0] = '\0';
@@ -118,7 +118,7 @@ static void take_host(const char *flag, const char *value, char host[ADDRESS_HOS
 
 static void take_file(struct config *config, const char *flag, const char *value, struct walk *walk) {
     if (!value[0] || !str_copy(str_of(value), config->file, sizeof config->file))
-        complain(walk->complaints, flag, "permitted: a path of 1 to %d bytes", CONFIG_PATH_MAX);
+        complain(walk->complaints, flag, "expected a path of 1 to %d bytes", CONFIG_PATH_MAX);
 }
 
 static void apply_flag(struct config *config, const struct flag *flag, char *value, struct walk *walk) {

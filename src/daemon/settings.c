@@ -115,12 +115,11 @@ int config_settings(const struct config *config, const struct machine *machine, 
     } else if (settings->visitors.most > free) {
         char place[OPTION_PLACE_SIZE];
         option_place(config, OPTION_max_connections, place);
-        complain(
-            complaints, place,
-            "max_connections = %u needs more open files than the limit of %llu allows; permitted: at most "
-            "%llu (%llu are reserved for the server), or a higher limit (ulimit -Hn, LimitNOFILE=)",
-            settings->visitors.most, (unsigned long long)descriptors, (unsigned long long)free,
-            (unsigned long long)kept);
+        complain(complaints, place,
+                 "max_connections = %u needs more open files than the limit of %llu allows; expected at most "
+                 "%llu (%llu are reserved for the server), or a higher limit (ulimit -Hn, LimitNOFILE=)",
+                 settings->visitors.most, (unsigned long long)descriptors, (unsigned long long)free,
+                 (unsigned long long)kept);
         return -1;
     }
     return 0;

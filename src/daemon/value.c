@@ -6,6 +6,7 @@
 
 #include "base/boolean.h"
 #include "base/glyph.h"
+#include "base/quantity.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -25,8 +26,8 @@ static const void *field_in(const struct config *config, enum option_id id) {
 
 static bool number_parse(enum option_type type, struct str text, uint64_t *value) {
     switch (type) {
-    case TYPE_SIZE: return text_parse_size(text, value);
-    case TYPE_DURATION: return text_parse_duration(text, value);
+    case TYPE_SIZE: return quantity_parse_size(text, value);
+    case TYPE_DURATION: return text_parse_u64(text, value) || quantity_parse_duration(text, value);
     case TYPE_COUNT: return text_parse_u64(text, value);
     default: return false;
     }

@@ -10,7 +10,3 @@ struct json_writer;
 // Writes the fields `history`, `past` and `max_age`.
 void room_options_write(struct json_writer *json, const struct room_options *options);
 int setting_write(struct buf *out, const struct setting *setting); // Omits the setting's value.
-
-#define ROOM_AGE_TEXT_SIZE 32
-// Writes a duration in the largest unit that divides it, such as "90d". Returns `text`.
-const char *room_age_format(uint64_t ms, char text[ROOM_AGE_TEXT_SIZE]);

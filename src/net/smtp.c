@@ -67,10 +67,9 @@ int smtp_check_url(const char *text, bool *has_user, struct err *err) {
     struct url url;
     int rc = 0;
     if (!url_init(&url, text))
-        rc = err_set(
-            err, ERR_INVALID,
-            "smtp is not a valid URL; permitted: smtps://[USER@]HOST[:PORT], or smtp:// for STARTTLS, "
-            "with %%40 for an @ in USER");
+        rc = err_set(err, ERR_INVALID,
+                     "smtp is not a valid URL; expected smtps://[USER@]HOST[:PORT], or smtp:// for STARTTLS, "
+                     "with %%40 for an @ in USER");
     else if (url.password != NULL)
         rc = err_set(err, ERR_INVALID, "smtp must not contain a password; put it into smtp_password_file");
     *has_user = url.user != NULL;

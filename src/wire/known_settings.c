@@ -7,15 +7,12 @@
 #include "wire/file_change.h"
 #include "wire/message_change.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-#define PREFIX       "herald."
-#define KIB          UINT64_C(1024)
-#define DAY_MS       UINT64_C(86400000)
-#define DECIMALS_MAX 6 // With more digits, the fraction times the largest unit would overflow.
+#define PREFIX "herald."
+#define KIB    UINT64_C(1024)
+#define DAY_MS UINT64_C(86400000)
 
 static const struct known_setting table[] = {
     {"herald.name", KNOWN_LINE, false, 0, 256, "a line of UTF-8 text of up to 256 bytes", "",
@@ -159,31 +156,6 @@ bool known_setting_is_valid(const struct known_setting *setting, struct str stor
 
 // --- typed values -----------------------------------------------------------------------------------------
 
-struct unit {
-    const char *names; // lower case, separated by spaces
-    uint64_t factor;
-};
-
-// A single letter is a binary unit, as it is in a stored value.
-static const struct unit size_units[] = {{"b byte bytes", 1},
-                                         {"k ki kib", KIB},
-                                         {"m mi mib", KIB << 10},
-                                         {"g gi gib", KIB << 20},
-                                         {"t ti tib", KIB << 30},
-                                         {"kb", 1000},
-                                         {"mb", 1000000},
-                                         {"gb", 1000000000},
-                                         {"tb", UINT64_C(1000000000000)},
-                                         {NULL, 0}};
-static const struct unit age_units[] = {{"ms", 1},
-                                        {"s sec second seconds", 1000},
-                                        {"m min minute minutes", 60000},
-                                        {"h hour hours", 3600000},
-                                        {"d day days", DAY_MS},
-                                        {"w week weeks", 7 * DAY_MS},
-                                        {"y year years", 365 * DAY_MS},
-                                        {NULL, 0}};
-
 static struct str trim(struct str text) {
     while (text.len > 0 && (unsigned char)text.ptr[0] <= ' ') text.ptr++, text.len--;
     return trim_end(text);
@@ -199,40 +171,6 @@ static bool is_one_of(const char *words, struct str word) {
     return false;
 }
 
-// Removes the leading digits from *text and returns them.
-static struct str take_digits(struct str *text) {
-    struct str digits = {text->ptr, 0};
-    while (text->len > 0 && text->ptr[0] >= '0' && text->ptr[0] <= '9')
-        text->ptr++, text->len--, digits.len++;
-    return digits;
-}
-
-// Parses a decimal number and its unit, such as "4.5 GiB". The result is rounded down.
-static bool parse_quantity(struct str text, const struct unit *unit, uint64_t *number) {
-    uint64_t whole, fraction = 0, scale = 1;
-    if (!text_parse_u64(take_digits(&text), &whole)) return false;
-    if (text.len > 0 && text.ptr[0] == '.') {
-        text.ptr++, text.len--;
-        struct str decimals = take_digits(&text);
-        if (decimals.len > DECIMALS_MAX || !text_parse_u64(decimals, &fraction)) return false;
-        for (size_t i = 0; i < decimals.len; i++) scale *= 10;
-    }
-    while (unit->names && !is_one_of(unit->names, trim(text))) unit++;
-    if (!unit->names || whole >= UINT64_MAX / unit->factor) return false;
-    *number = whole * unit->factor + fraction * unit->factor / scale;
-    return true;
-}
-
-// Writes a number with the largest unit that divides it and that the parsers of stored values know.
-static const char *spell(enum known_type type, uint64_t number, char spelling[KNOWN_SPELLING_SIZE]) {
-    static const struct unit sizes[] = {{"GiB", KIB << 20}, {"MiB", KIB << 10}, {"KiB", KIB}, {"", 1}};
-    static const struct unit ages[] = {{"d", DAY_MS}, {"h", 3600000}, {"m", 60000}, {"s", 1000}, {"ms", 1}};
-    const struct unit *unit = type == KNOWN_SIZE ? sizes : ages;
-    while (number % unit->factor != 0) unit++;
-    (void)snprintf(spelling, KNOWN_SPELLING_SIZE, "%" PRIu64 "%s", number / unit->factor, unit->names);
-    return spelling;
-}
-
 // Returns NULL if `text` has no translation.
 static const char *translate(enum known_type type, struct str text, char spelling[KNOWN_SPELLING_SIZE]) {
     bool on = boolean_parse(text) == BOOLEAN_YES, off = boolean_parse(text) == BOOLEAN_NO;
@@ -245,12 +183,10 @@ static const char *translate(enum known_type type, struct str text, char spellin
         return on || is_one_of("anyone", text) ? "anyone" : off ? "off" : NULL;
     case KNOWN_CREATORS:
         return is_one_of("anyone", text) ? "anyone" : is_one_of("admins admin", text) ? "admins" : NULL;
-    case KNOWN_SIZE:
-        if (!text_parse_u64(text, &number) && !parse_quantity(text, size_units, &number)) return NULL;
-        return spell(type, number, spelling);
+    case KNOWN_SIZE: return quantity_parse_size(text, &number) ? quantity_spell_size(number, spelling) : NULL;
     case KNOWN_AGE:
         if (is_one_of("none never off unlimited", text)) return "";
-        return parse_quantity(text, age_units, &number) ? spell(type, number, spelling) : NULL;
+        return quantity_parse_duration(text, &number) ? quantity_spell_duration(number, spelling) : NULL;
     case KNOWN_COUNT: return off || is_one_of("none", text) ? "0" : NULL;
     case KNOWN_PROBLEMS: return off || is_one_of("none", text) ? "" : NULL;
     case KNOWN_LINE: break;

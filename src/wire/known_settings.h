@@ -5,9 +5,9 @@
 // write translates the value into a spelling that those parsers understand.
 #pragma once
 
-#include "base/text.h"
+#include "base/quantity.h"
 
-#define KNOWN_SPELLING_SIZE 24 // fits any 64-bit number and its unit
+#define KNOWN_SPELLING_SIZE QUANTITY_TEXT_SIZE
 
 enum known_type {
     KNOWN_SWITCH,

@@ -118,7 +118,7 @@ static int check_budget(struct history_job *job, const struct budget *budget) {
     char limit[SIZE_TEXT_SIZE], needed[SIZE_TEXT_SIZE];
     if (budget->line == 0) return 0;
     job->line = budget->line;
-    (void)size_text(budget->limit, limit);
+    (void)(budget->setting != NULL ? size_text_exact : size_text)(budget->limit, limit);
     (void)size_text(budget->needed, needed);
     if (budget->setting == NULL)
         return err_set(&job->err, ERR_LIMIT,

@@ -84,12 +84,12 @@ static bool fits(const struct attaching *attaching, const struct value *usage) {
         const struct file_upload *upload = &attaching->uploads[i];
         if ((uint64_t)upload->opened.st_size <= max) continue;
         say("%s is larger than %s, the server's limit for one file (herald.files.max)", upload->path,
-            size_text(max, first));
+            size_text_exact(max, first));
         return false;
     }
     if (used + attaching->total <= quota) return true;
     say("the files need %s, but you already use %s of your %s (herald.files.user); see herald file list",
-        size_text(attaching->total, first), size_text(used, second), size_text(quota, third));
+        size_text(attaching->total, first), size_text(used, second), size_text_exact(quota, third));
     return false;
 }
 

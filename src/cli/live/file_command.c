@@ -59,7 +59,7 @@ static enum exits print_total(struct api *api, const char *path, const char *lim
         say("%s used; " UPLOADS_OFF, size_text(file_field_number(page, "used"), used));
     else
         say("%s of %s used", size_text(file_field_number(page, "used"), used),
-            size_text(file_field_number(page, limit_field), limit));
+            size_text_exact(file_field_number(page, limit_field), limit));
     return EXIT_DONE;
 }
 

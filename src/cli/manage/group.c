@@ -327,6 +327,8 @@ static enum exits options(struct api *api) {
         say("--notify: must be all, mentions or none");
         return EXIT_USAGE;
     }
+    char spelling[QUANTITY_TEXT_SIZE];
+    if (age != NULL && (age = retention_read_room_age(age, spelling)) == NULL) return EXIT_USAGE;
     enum exits outcome = need_group(&talk);
     if (outcome != EXIT_DONE) return outcome;
     (void)snprintf(path, sizeof path, GROUPS "/%s", talk.uuid);

@@ -1,7 +1,9 @@
 // Retention limits in words. See retention.h.
 #include "cli/manage/retention.h"
 
+#include "base/size_text.h"
 #include "cli/confirm.h"
+#include "wire/message_change.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,17 +18,14 @@ struct unit {
 
 // Uses the largest unit that divides the limit, so that the words are exact.
 static const char *in_words(const struct known_setting *setting, uint64_t limit, char words[WORDS_SIZE]) {
-    static const struct unit sizes[] = {{"TiB", UINT64_C(1) << 40}, {"TB", UINT64_C(1000000000000)},
-                                        {"GiB", 1 << 30},           {"GB", 1000000000},
-                                        {"MiB", 1 << 20},           {"MB", 1000000},
-                                        {"KiB", 1 << 10},           {"bytes", 1}};
     static const struct unit ages[] = {
         {"day", 86400000}, {"hour", 3600000}, {"minute", 60000}, {"second", 1000}, {"millisecond", 1}};
     if (limit == UINT64_MAX) return "unlimited";
-    const struct unit *unit = setting->type == KNOWN_AGE ? ages : sizes;
+    if (setting->type != KNOWN_AGE) return size_text_exact(limit, words);
+    const struct unit *unit = ages;
     while (limit % unit->factor != 0) unit++;
     (void)snprintf(words, WORDS_SIZE, "%" PRIu64 " %s%s", limit / unit->factor, unit->name,
-                   setting->type == KNOWN_AGE && limit != unit->factor ? "s" : "");
+                   limit != unit->factor ? "s" : "");
     return words;
 }
 
@@ -67,6 +66,15 @@ enum exits retention_confirm(struct api *api, const struct known_setting *settin
                              setting->key, in_words(setting, before, from), in_words(setting, after, to),
                              is_of_files(setting) ? "files" : "messages");
     return confirmed ? EXIT_DONE : EXIT_REFUSED;
+}
+
+const char *retention_read_room_age(const char *typed, char spelling[QUANTITY_TEXT_SIZE]) {
+    uint64_t ms;
+    if (strcmp(typed, "default") == 0) return typed;
+    if (quantity_parse_duration(str_of(typed), &ms) && ms >= 1000 && ms <= ROOM_AGE_MAX_MS)
+        return quantity_spell_duration(ms, spelling);
+    say("--max-age: must be a duration from 1s to 100y, such as 12h or 90d, or default");
+    return NULL;
 }
 
 // Returns false if the room cannot be read. A room without its own age limit has the limit `fallback`.

@@ -2,6 +2,7 @@
 #include "cli/args.h"
 
 #include "base/boolean.h"
+#include "base/quantity.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/lookup.h"
 #include "cli/manage/pages.h"
@@ -24,7 +25,8 @@ static uint64_t uses_of(const struct args *args) {
 }
 
 static bool check_options(const struct args *args) {
-    const char *expires = args_listed(args, CLI_OPTION_signup_expires);
+    char spelling[QUANTITY_TEXT_SIZE];
+    const char *expires = quantity_respell_duration(args_listed(args, CLI_OPTION_signup_expires), spelling);
     const char *approve = args_listed(args, CLI_OPTION_signup_approve);
     if (uses_of(args) == 0)
         say("--uses must be a number from 1 to %u", SIGNUP_USES_MAX);
@@ -46,7 +48,8 @@ static enum exits put_group(struct api *api, struct json_writer *json, const cha
 
 static enum exits add(struct api *api) {
     const struct args *args = api->args;
-    const char *expires = args_listed(args, CLI_OPTION_signup_expires);
+    char spelling[QUANTITY_TEXT_SIZE];
+    const char *expires = quantity_respell_duration(args_listed(args, CLI_OPTION_signup_expires), spelling);
     const char *approve = args_listed(args, CLI_OPTION_signup_approve);
     const struct value *link = NULL;
     enum exits outcome = EXIT_DONE;

@@ -17,10 +17,12 @@ static int add_field(struct buf *out, const char *before, const struct value *ob
 }
 
 static int add_size(struct buf *out, const char *before, const struct value *object, const char *name) {
-    char text[SIZE_TEXT_SIZE];
+    char text[SIZE_TEXT_SIZE], exact[SIZE_TEXT_SIZE];
     uint64_t bytes = 0;
     (void)text_parse_u64(value_member_text(object, name), &bytes);
-    return buf_printf(out, "%s%s", before, size_text(bytes, text));
+    const char *size = size_text(bytes, text);
+    if (str_equal_text(str_of(name), "limit")) size = say_wording(size, size_text_exact(bytes, exact));
+    return buf_printf(out, "%s%s", before, size);
 }
 
 static bool has_problem(const struct value *status) {

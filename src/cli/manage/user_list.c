@@ -3,6 +3,7 @@
 #include "cli/manage/user.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "cli/manage/expires.h"
 #include "cli/manage/lookup.h"
 #include "cli/manage/pages.h"
@@ -62,16 +63,19 @@ static const char *parse_status(const struct args *args) {
     return str_equal_text(status, "disabled") ? "true" : str_equal_text(status, "enabled") ? "false" : NULL;
 }
 
+// Returns false if --inactive is missing or is not a whole number of days.
+static bool parse_inactive(const struct args *args, uint64_t *ms) {
+    return quantity_parse_duration(str_of(args_listed(args, CLI_OPTION_inactive)), ms) && *ms % DAY_MS == 0;
+}
+
 static bool check_filters(const struct args *args) {
-    struct str days = str_of(args_listed(args, CLI_OPTION_inactive));
     if (args_count(args, CLI_OPTION_user_app) > 1 || args_count(args, CLI_OPTION_inactive) > 1 ||
         args_count(args, CLI_OPTION_user_status) > 1)
         say("--app, --status and --inactive can each be given only once");
     else if (args_listed(args, CLI_OPTION_user_status) && parse_status(args) == NULL)
         say("--status: must be enabled or disabled");
-    else if (args_listed(args, CLI_OPTION_inactive) &&
-             (!text_parse_duration(days, &(uint64_t){0}) || days.ptr[days.len - 1] != 'd'))
-        say("--inactive: needs a number of days, such as 90d");
+    else if (args_listed(args, CLI_OPTION_inactive) && !parse_inactive(args, &(uint64_t){0}))
+        say("--inactive: needs a duration in whole days, such as 90d or 1y");
     else if (parse_without(args) & 1u << WITHOUT_UNKNOWN)
         say("--without: must be password, second_factor or activity");
     else
@@ -82,7 +86,7 @@ static bool check_filters(const struct args *args) {
 static uint64_t inactive_from(const struct args *args) {
     uint64_t now_ms = (uint64_t)clock_wall_ms(), period_ms;
     if (parse_without(args) & 1u << WITHOUT_ACTIVITY) return 0;
-    if (!text_parse_duration(str_of(args_listed(args, CLI_OPTION_inactive)), &period_ms)) return UINT64_MAX;
+    if (!parse_inactive(args, &period_ms)) return UINT64_MAX;
     return period_ms < now_ms ? now_ms - period_ms : 0;
 }
 
@@ -99,7 +103,9 @@ static int add_filters(struct ask *ask, const struct args *args) {
     status |= buf_append(&without, "", 1) | buf_append(&words, "", 1);
     if (status == 0) {
         api_add_parameter(ask, "without", set != 0 ? without.data : NULL);
-        api_add_parameter(ask, "inactive", args_listed(args, CLI_OPTION_inactive));
+        char days[QUANTITY_TEXT_SIZE];
+        uint64_t ms;
+        if (parse_inactive(args, &ms)) api_add_parameter(ask, "inactive", quantity_spell_duration(ms, days));
         api_add_parameter(ask, "disabled", parse_status(args));
         api_add_parameter(ask, "app", args_listed(args, CLI_OPTION_user_app));
         api_add_parameter(ask, "begins", words.len > 1 ? words.data : NULL);

@@ -3,6 +3,7 @@
 
 #include "base/boolean.h"
 #include "base/nearest.h"
+#include "base/quantity.h"
 #include "wire/user_attributes.h"
 
 #include <stdlib.h>
@@ -167,7 +168,10 @@ static void put_option(struct site_file *file, struct site_object *object, const
         object->loses_rights |= field->option == (on ? CLI_OPTION_disabled : CLI_OPTION_is_admin);
         object->gains_rights |= field->option == (on ? CLI_OPTION_is_admin : CLI_OPTION_disabled);
     } else if (field->type == FIELD_TEXT) {
-        json_put_text(json, field->name, site_read_text(file, object, pair->key, pair->value));
+        char spelling[QUANTITY_TEXT_SIZE];
+        const char *text = site_read_text(file, object, pair->key, pair->value);
+        if (field->option == CLI_OPTION_max_age) text = quantity_respell_duration(text, spelling);
+        json_put_text(json, field->name, text);
     } else {
         json_begin_array(json, field->name);
         for (const struct tree_node *item = NULL; (item = site_next_item(file, pair->value, item)) != NULL;) {

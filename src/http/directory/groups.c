@@ -1,6 +1,7 @@
 // The routes for groups. Only members and admins can see a group. Other users get 404, as if it did not
 // exist.
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
@@ -21,23 +22,12 @@
 
 // --- JSON -------------------------------------------------------------------------------------------------
 
-const char *room_age_format(uint64_t ms, char text[ROOM_AGE_TEXT_SIZE]) {
-    static const struct {
-        const char *name;
-        uint64_t ms;
-    } units[] = {{"d", 86400000}, {"h", 3600000}, {"m", 60000}, {"s", 1000}, {"ms", 1}};
-    size_t i = 0;
-    while (ms % units[i].ms != 0) i++;
-    (void)snprintf(text, ROOM_AGE_TEXT_SIZE, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
-    return text;
-}
-
 void room_options_write(struct json_writer *json, const struct room_options *options) {
-    char age[ROOM_AGE_TEXT_SIZE];
+    char age[QUANTITY_TEXT_SIZE];
     json_put_bool(json, "history", !options->live_only);
     json_put_text(json, "past", options->past_all ? "all" : "joined");
     json_put_text(json, "max_age",
-                  options->max_age_ms > 0 ? room_age_format(options->max_age_ms, age) : NULL);
+                  options->max_age_ms > 0 ? quantity_spell_duration(options->max_age_ms, age) : NULL);
 }
 
 static void put_group(struct json_writer *json, const struct group *group) {

@@ -2,6 +2,7 @@
 #include "http/site_file/site_entry.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "http/json_entries.h"
 #include "store/messages/room_preferences.h"
 
@@ -32,7 +33,7 @@ static uint64_t age_limit(const struct site_entry *entry, const struct room_opti
 static bool modify(struct site_entry *entry, const struct group *group, const struct room_options *before) {
     const struct room_options *after = &group->room;
     struct str age = value_member_text(entry->body, "max_age");
-    char text[ROOM_AGE_TEXT_SIZE];
+    char text[QUANTITY_TEXT_SIZE];
     if (age_limit(entry, after) < age_limit(entry, before))
         return SITE_REFUSE(
             entry, "max_age",
@@ -44,7 +45,8 @@ static bool modify(struct site_entry *entry, const struct group *group, const st
         site_note_text(entry, "past", before->past_all ? "all" : "joined");
     if (before->max_age_ms != after->max_age_ms)
         site_note_text(entry, "max_age",
-                       before->max_age_ms != 0 ? room_age_format(before->max_age_ms, text) : "default");
+                       before->max_age_ms != 0 ? quantity_spell_duration(before->max_age_ms, text)
+                                               : "default");
     unsigned sets = (before->live_only != after->live_only ? ROOM_SETS_HISTORY : 0u) |
                     (before->past_all != after->past_all ? ROOM_SETS_PAST : 0u) |
                     (before->max_age_ms != after->max_age_ms ? ROOM_SETS_MAX_AGE : 0u);

@@ -74,7 +74,7 @@ def test_files_are_posted_shown_downloaded_listed_and_deleted(site):
     assert (site.folder / "copy").read_bytes() == DATA
     site.run("ann", "file", "delete", dot)
     listed = site.run("ann", "file", "list")
-    assert (listed.stdout, listed.stderr) == (f"{plan}    391 KiB  attached    plan.pdf\n", "herald: 391 KiB of 1.0 GiB used\n")
+    assert (listed.stdout, listed.stderr) == (f"{plan}    391 KiB  attached    plan.pdf\n", "herald: 391 KiB of 1 GiB used\n")
 
 
 @pytest.mark.long

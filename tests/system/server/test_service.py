@@ -216,7 +216,7 @@ def test_options_come_from_the_environment_too(tmp_path):
 
 def test_what_is_wrong_in_the_environment_is_named_there():
     _, done = printed(HERALD_SHARDS="many", HERALD_SECRET="x" * 300)
-    assert done.returncode == 2 and "HERALD_SHARDS: \"many\" is not permitted" in done.stderr and "xxx" not in done.stderr
+    assert done.returncode == 2 and "HERALD_SHARDS: \"many\" is not valid" in done.stderr and "xxx" not in done.stderr
     _, done = printed(HERALD_LISTNE="127.0.0.1:1", HERALD_SERVERS="a", HERALD_TOKEN="b", HERALD_OTHER_THINGS="c")
     assert done.returncode == 0 and done.stderr == \
         "heraldd: HERALD_LISTNE in the environment is not an option; did you mean HERALD_LISTEN?\n"

@@ -25,6 +25,8 @@ static void each_form_has_one_meaning(void **state) {
         {"12h", "2026-03-03T00:00:00Z"},
         {"30d", "2026-04-01T12:00:00Z"},
         {"2w", "2026-03-16T12:00:00Z"},
+        {"1y", "2027-03-02T12:00:00Z"},
+        {"1.5 days", "2026-03-04T00:00:00Z"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -52,9 +54,8 @@ static void a_refusal_names_its_cause(void **state) {
         {"1970-01-01T00:00Z", "2000 to 9999"},
         {"9999-12-31T23:00-05:00", "2000 to 9999"},
         {"6m", "minutes or months"},
-        {"1y", "unit"},
+        {"1 month", "unit"},
         {"30", "unit"},
-        {"1.5d", "whole number"},
         {"0d", "now or never"},
         {"999999999999w", "too long"},
         {"-1d", "or never"},

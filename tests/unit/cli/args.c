@@ -125,7 +125,8 @@ static void a_mistake_names_what_was_meant(void **state) {
     assert_wrong("herald chat -n 3", "-n: is not an option of chat; see herald chat --help");
     assert_wrong("herald --count 3", "--count: needs a command; herald --help lists the commands");
     assert_wrong("herald login a b", "b: unexpected argument; use: herald login [USER]");
-    assert_wrong("herald login a --timeout soon", "--timeout: needs a duration, such as 500ms, 30s or 5m");
+    assert_wrong("herald login a --timeout soon",
+                 "--timeout: needs a duration of at most 24d, such as 500ms, 30s or 5m");
     parse("herald follow --since 2h");
     assert_string_equal(args.since, "2h");
     parse("herald chat --since AQ1zL0aJ");

@@ -31,8 +31,8 @@ static void a_mistake_in_the_file_is_one_even_where_a_flag_wins(void **state) {
     struct told told;
     write_file("herald.conf", "max_depth = 3\n", 0600);
     tell(&told, "--max-depth", "20", "-c", "herald.conf", NULL);
-    assert_complaints(
-        &told, "herald.conf:1: max_depth: \"3\" is not permitted; permitted: a whole number, 4 to 1000\n");
+    assert_complaints(&told,
+                      "herald.conf:1: max_depth: \"3\" is not valid; expected a whole number, 4 to 1000\n");
     told_free(&told);
 }
 
@@ -52,7 +52,7 @@ static void everything_wrong_is_told_at_once_with_its_line(void **state) {
     tell(&told, "-c", "herald.conf", NULL);
     assert_complaints(
         &told, "herald.conf:1: unknown option \"max_mesage\"; did you mean max_message?\n"
-               "herald.conf:2: max_depth: \"3\" is not permitted; permitted: a whole number, 4 to 1000\n"
+               "herald.conf:2: max_depth: \"3\" is not valid; expected a whole number, 4 to 1000\n"
                "herald.conf:3: max_depth is given twice, first in line 2 with another value; remove one of "
                "the lines\n"
                "herald.conf:4: unknown option \"colour\"; heraldd --print-config lists all options\n"
@@ -227,7 +227,7 @@ static void a_switch_may_stand_alone(void **state) {
     }
     struct told told;
     tell(&told, "--plaintext=perhaps", NULL);
-    assert_complaints(&told, "--plaintext: \"perhaps\" is not permitted; permitted: no or yes\n");
+    assert_complaints(&told, "--plaintext: \"perhaps\" is not valid; expected no or yes\n");
     told_free(&told);
     tell(&told, "--discover", NULL);
     assert_int_equal(told.config.cluster.discover, DISCOVER_YES);
@@ -288,11 +288,10 @@ static void wrong_course_flags_are_told_as_typed(void **state) {
     (void)state;
     struct told told;
     tell(&told, "-lp", "65536", "-rp", "0", "-rh", "a b", "-a", "99", NULL);
-    assert_complaints(&told,
-                      "-lp: \"65536\" is not permitted; permitted: a port, 0 to 65535\n"
-                      "-rp: \"0\" is not permitted; permitted: a port, 1 to 65535\n"
-                      "-rh: \"a b\" is not permitted; permitted: a host name or numeric address\n"
-                      "-a: \"99\" is not permitted; permitted: 100ms to 1h, such as 250ms, 5s or 2m\n");
+    assert_complaints(&told, "-lp: \"65536\" is not valid; expected a port, 0 to 65535\n"
+                             "-rp: \"0\" is not valid; expected a port, 1 to 65535\n"
+                             "-rh: \"a b\" is not valid; expected a host name or numeric address\n"
+                             "-a: \"99\" is not valid; expected 100ms to 1h, such as 250ms, 5s or 2m\n");
     told_free(&told);
     tell(&told, "-s", "abc", "-rp", "4001", "--connect", "a:1", NULL);
     assert_complaints(&told, "--connect: give either --connect or -rh and -rp, not both\n");
@@ -320,14 +319,14 @@ static void a_secret_that_is_refused_is_not_shown(void **state) {
     char *line = malloc(300);
     struct told told;
     tell(&told, "--secret", " hunter2", NULL);
-    assert_complaints(
-        &told, "--secret: the value (not shown) is not permitted; permitted: 1 to 256 bytes of UTF-8 on one "
-               "line, no surrounding whitespace\n");
+    assert_complaints(&told,
+                      "--secret: the value (not shown) is not valid; expected 1 to 256 bytes of UTF-8 on one "
+                      "line, no surrounding whitespace\n");
     told_free(&told);
     snprintf(line, 300, "secret = %0257d\n", 7);
     write_file("herald.conf", line, 0600);
     tell(&told, "-c", "herald.conf", NULL);
-    assert_complaint_has(&told, "herald.conf:1: secret: the value (not shown) is not permitted");
+    assert_complaint_has(&told, "herald.conf:1: secret: the value (not shown) is not valid");
     told_free(&told);
     snprintf(line, 300, "secret = %0256d\n", 7);
     write_file("herald.conf", line, 0600);
@@ -435,7 +434,7 @@ static void a_segment_holds_the_longest_message(void **state) {
     tell(&told, "--reel-segment-size", "1MiB", NULL);
     assert_complaints(
         &told, "--reel-segment-size: reel_segment_size (1MiB) must hold the longest message: max_message "
-               "(1MiB) and 2048 bytes of envelope; permitted: 1050624 or more, or a lower max_message\n");
+               "(1MiB) and 2048 bytes of envelope; expected 1050624 or more, or a lower max_message\n");
     told_free(&told);
     tell(&told, "--reel-segment-size", "4KiB", "--max-message", "2KiB", NULL);
     assert_complaints(&told, "");
@@ -460,7 +459,7 @@ static void the_directory_is_where_such_things_lie(void **state) {
     assert_string_equal(told.config.name, "north");
     told_free(&told);
     tell(&told, "--data", "", NULL);
-    assert_complaint_has(&told, "--data: \"\" is not permitted; permitted: a path of at most 4000 bytes");
+    assert_complaint_has(&told, "--data: \"\" is not valid; expected a path of at most 4000 bytes");
     told_free(&told);
     setenv("HOME", "/home/alice", 1);
     unsetenv("XDG_STATE_HOME");

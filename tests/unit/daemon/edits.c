@@ -49,7 +49,7 @@ static void a_line_that_may_contain_a_secret_is_not_repeated(void **state) {
         &told, "herald.conf:1: = is missing after \"secret\"; write `key = value`\n"
                "herald.conf:2: unknown option \"secrt\"; did you mean secret?\n"
                "herald.conf:3: unknown option (not shown); heraldd --print-config lists all options\n"
-               "herald.conf:4: smtp: the value (not shown) is not permitted");
+               "herald.conf:4: smtp: the value (not shown) is not valid");
     told_free(&told);
 }
 

@@ -33,7 +33,7 @@ static void an_address_that_nobody_reaches_is_refused(void **state) {
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         struct told told;
         tell(&told, "--cluster", wrong[i], NULL);
-        assert_complaint_has(&told, "--cluster: permitted: HOST[:PORT], a name or address");
+        assert_complaint_has(&told, "--cluster: expected HOST[:PORT], a name or address");
         assert_int_equal(told.rc, -1);
         told_free(&told);
     }

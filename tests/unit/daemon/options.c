@@ -29,14 +29,14 @@ static const struct {
      "HOST:PORT, at most 16 of them"},
     {"tls", "off", "off", "auto", "on", "OFF", "", "off, auto or file"},
     {"announce_interval", "5s", "100ms", "1h", "99", "61m", "soon", "100ms to 1h, such as 250ms, 5s or 2m"},
-    {"register_timeout", "10s", "100ms", "10m", "99ms", "601s", "10 s",
+    {"register_timeout", "10s", "100ms", "10m", "99ms", "601s", "10 x",
      "100ms to 10m, such as 250ms, 5s or 2m"},
     {"lock_window", "1m", "1s", "1h", "999ms", "3601s", "", "1s to 1h, such as 250ms, 5s or 2m"},
     {"lock_allowed_server", "auto", "yes", "no", "maybe", "AUTO", "", "auto, yes or no"},
-    {"drain_timeout", "5s", "0", "10m", "-1", "601s", "5 minutes", "0 to 10m, such as 250ms, 5s or 2m"},
+    {"drain_timeout", "5s", "0", "10m", "-1", "601s", "5 months", "0 to 10m, such as 250ms, 5s or 2m"},
     {"heartbeat", "25s", "0", "10m", "-1", "601s", "x", "0 to 10m, such as 250ms, 5s or 2m"},
     {"shards", "0", "1", "256", "-1", "257", "all", "a whole number, 1 to 256, or 0"},
-    {"max_message", "1MiB", "1KiB", "64MiB", "1023", "65MiB", "1 MiB",
+    {"max_message", "1MiB", "1KiB", "64MiB", "1023", "65MiB", "1 MiBs",
      "1KiB to 64MiB, such as 4096, 64KiB or 1MiB"},
     {"max_depth", "64", "4", "1000", "3", "1001", "deep", "a whole number, 4 to 1000"},
     {"max_connections", "0", "1", "10000000", "-1", "10000001", "1k", "a whole number, 1 to 10000000, or 0"},
@@ -45,22 +45,22 @@ static const struct {
     {"first_message_timeout", "10s", "100ms", "1h", "0", "61m", "x", "100ms to 1h, such as 250ms, 5s or 2m"},
     {"http_request_timeout", "30s", "100ms", "1h", "0", "61m", "x", "100ms to 1h, such as 250ms, 5s or 2m"},
     {"http_idle_timeout", "1m", "100ms", "1h", "0", "61m", "x", "100ms to 1h, such as 250ms, 5s or 2m"},
-    {"publish_limit", "0", "64KiB", "1GiB", "65535", "2GiB", "1 MiB",
+    {"publish_limit", "0", "64KiB", "1GiB", "65535", "2GiB", "1 MiBs",
      "64KiB to 1GiB, or 0, such as 4096, 64KiB or 1MiB"},
     {"registers_per_minute", "60", "0", "1000000", "-1", "1000001", "1.5", "a whole number, 0 to 1000000"},
     {"backup_every", "24h", "1s", "30d", "999ms", "31d", "86400",
      "1s to 720h, such as 6h or 1d; the unit is required"},
     {"backup_keep", "7", "1", "10000", "0", "10001", "all", "a whole number, 1 to 10000"},
     {"voters", "3", "1", "5", "4", "7", "three", "1, 2, 3 or 5"},
-    {"replace_after", "5m", "5s", "720h", "4s", "721h", "1w", "5s to 720h, or 0, such as 250ms, 5s or 2m"},
-    {"survive", "0", "5s", "720h", "4s", "721h", "1w", "5s to 720h, or 0, such as 250ms, 5s or 2m"},
+    {"replace_after", "5m", "5s", "720h", "4s", "721h", "1y", "5s to 720h, or 0, such as 250ms, 5s or 2m"},
+    {"survive", "0", "5s", "720h", "4s", "721h", "1y", "5s to 720h, or 0, such as 250ms, 5s or 2m"},
     {"login_failures", "5", "1", "1000000", "0", "1000001", "five", "a whole number, 1 to 1000000"},
     {"login_delay", "1s", "0", "30s", "-1", "61m", "1w", "0 to 1h, such as 250ms, 5s or 2m"},
     {"login_delay_max", "30s", "1s", "1h", "-1", "61m", "1w", "0 to 1h, such as 250ms, 5s or 2m"},
     {"reel_segments", "64", "4", "65536", "3", "65537", "0x40", "a whole number, 4 to 65536"},
-    {"reel_segment_size", "0", "1050624", "1GiB", "4095", "1073741825", "1MB",
+    {"reel_segment_size", "0", "1050624", "1GiB", "4095", "1073741825", "1,5MB",
      "4KiB to 1GiB, or 0, such as 4096, 64KiB or 1MiB"},
-    {"account_cache", "256MiB", "64KiB", "1024GiB", "65535", "1025GiB", "256MB",
+    {"account_cache", "256MiB", "64KiB", "1024GiB", "65535", "1025GiB", "MB",
      "64KiB to 1024GiB, or 0, such as 4096, 64KiB or 1MiB"},
     {"hash_threads", "0", "1", "256", "-1", "257", "+1", "a whole number, 1 to 256, or 0"},
     {"hash_queue", "4096", "1", "1000000", "0", "1000001", "", "a whole number, 1 to 1000000"},
@@ -167,7 +167,7 @@ static void what_lies_beyond_is_refused_with_what_is_permitted(void **state) {
             char flag[OPTION_KEY_SIZE], line[512];
             option_flag(id, flag);
             told_one(&told, id, bad[j]);
-            snprintf(line, sizeof line, "%s: \"%s\" is not permitted; permitted: %s\n", flag, bad[j],
+            snprintf(line, sizeof line, "%s: \"%s\" is not valid; expected %s\n", flag, bad[j],
                      promised[i].permitted);
             assert_complaints(&told, line);
             told_free(&told);
@@ -183,8 +183,8 @@ static void a_refused_value_in_a_file_is_told_with_file_and_line(void **state) {
         snprintf(text, sizeof text, "# a comment\n\n  %s = %s\n", promised[i].key, promised[i].above);
         write_file("herald.conf", text, 0600);
         tell(&told, "-c", "herald.conf", NULL);
-        snprintf(line, sizeof line, "herald.conf:3: %s: \"%s\" is not permitted; permitted: %s\n",
-                 promised[i].key, promised[i].above, promised[i].permitted);
+        snprintf(line, sizeof line, "herald.conf:3: %s: \"%s\" is not valid; expected %s\n", promised[i].key,
+                 promised[i].above, promised[i].permitted);
         assert_complaints(&told, line);
         told_free(&told);
     }

@@ -79,7 +79,7 @@ static void a_mistake_is_told_with_its_line(void **state) {
     tell(&told, "-c", "herald.conf", NULL);
     write_file("herald.conf", "\nlogin_failures = none\n", 0600);
     assert_int_equal(hang_up(&told, &fresh, &changes), -1);
-    assert_complaint_has(&told, "herald.conf:2: login_failures: \"none\" is not permitted");
+    assert_complaint_has(&told, "herald.conf:2: login_failures: \"none\" is not valid");
     told_free(&told);
 }
 
@@ -199,7 +199,7 @@ static void more_connections_than_open_files_are_refused_with_the_limit(void **s
                      -1);
     assert_complaint_has(
         &told, "--max-connections: max_connections = 933 needs more open files than the limit of 1024 "
-               "allows; permitted: at most 932");
+               "allows; expected at most 932");
     told_free(&told);
 }
 
