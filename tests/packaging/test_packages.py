@@ -110,7 +110,8 @@ EXACT = [("app claim r", "remove"), ("--user admin group ren", "rename"),
 def offered(plain, home, name, typed):
     path = plain / "packaging" / ("herald" if name == "bash" else "herald.fish")
     said = shell(name, "-c", COMPLETE[name].format(path, typed), env=os.environ | {"HOME": str(home)})
-    return [line.split("\t")[0] for line in said.splitlines()]
+    # Fish 4 also lists fuzzy matches.
+    return [line.split("\t")[0] for line in said.splitlines() if line.startswith(typed.split()[-1])]
 
 
 @pytest.mark.parametrize("typed, found", TYPED)

@@ -89,12 +89,12 @@ void chat_print_kept(struct chat *chat, const struct herald_event *event) {
 void chat_show_status(struct chat *chat) {
     const char *user = chat->args->user ? chat->args->user : LOGIN_ANONYMOUS;
     const char *room = chat->args->to ? chat->args->to : chat->args->with;
-    const char *word = chat->args->with ? " with " : " in ";
+    const char *word = chat->args->to ? " in " : room ? " with " : " ";
     const char *state = chat->quits ? "leaving" : "not connected";
     size_t unsent = herald_unsent(chat->call->session);
     chat->scratch.len = chat->plain.len = 0;
     int status = buf_printf(&chat->scratch, "%s | %s%s%s", chat->call->server, user, word,
-                            room ? room : "the public stream") ||
+                            room ? room : "(public stream)") ||
                  chat_unread_write(chat, &chat->scratch) || buf_append_text(&chat->scratch, " | ");
     if (!status && chat->connected && !chat->quits)
         status = buf_printf(&chat->scratch, "%u ms", chat->call->latency_ms);

@@ -13,7 +13,7 @@ from herald_harness import eventually, new_name, new_secret, reserve_port
 from herald_harness.command import command_environment, herald, herald_run
 from herald_harness.window import Window
 
-STATUS = r"^ 127\.0\.0\.1:\d+ \| \S+ \| "
+STATUS = r"^ 127\.0\.0\.1:\d+ \| \S+ \(public stream\) \| "
 CONNECTED = STATUS + r"\d+ ms \| "
 
 
@@ -72,7 +72,7 @@ def test_the_status_line_tells_server_user_latency_and_reconnects(chat, shared):
     name, secret = shared.register()
     window = chat("-u", name, "-s", secret)
     row = window.rows()[-2]
-    assert re.fullmatch(rf" {re.escape(shared.address)} \| {name} in the public stream \| \d+ ms \| 0 reconnects *", row), row
+    assert re.fullmatch(rf" {re.escape(shared.address)} \| {name} \(public stream\) \| \d+ ms \| 0 reconnects *", row), row
 
 
 # --- editing ----------------------------------------------------------------------------------------------------

@@ -19,7 +19,7 @@ def test_the_status_line_counts_what_is_unread_outside_the_current_room(school):
     school.post("carla", "--with", "tina", "are you there?")
     tina = school.chat("tina")
     tina.wait("^-- this is the public stream")
-    tina.wait(r"\| tina in the public stream \| unread: 2 mentions, 1 direct, 3 in rooms \| \d+ ms")
+    tina.wait(r"\| tina \(public stream\) \| unread: 2 mentions, 1 direct, 3 in rooms \| \d+ ms")
     tina.line("/to 8a")
     tina.wait(r"\| tina in 8a \| unread: 1 mention, 1 direct, 1 in rooms \| \d+ ms")
 
