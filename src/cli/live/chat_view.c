@@ -100,9 +100,9 @@ void chat_show_status(struct chat *chat) {
         status = buf_printf(&chat->scratch, "%u ms", chat->call->latency_ms);
     else if (!status)
         status = buf_append_text(&chat->scratch, state);
+    if (!status && unsent > 0) status = buf_printf(&chat->scratch, " | %zu bytes unsent", unsent);
     if (!status)
         status = buf_printf(&chat->scratch, " | %u reconnect%s", chat->losses, chat->losses == 1 ? "" : "s");
-    if (!status && unsent > 0) status = buf_printf(&chat->scratch, " | %zu bytes unsent", unsent);
     if (status || buf_append_text(&chat->plain, " ") || plain_append(&chat->plain, buf_str(&chat->scratch)))
         return;
     screen_status(&chat->screen, buf_str(&chat->plain));

@@ -154,9 +154,10 @@ def test_prose_help_and_messages_say_e_mail_and_full_name():
 
 
 def test_every_unit_of_a_duration_is_documented():
-    function = (ROOT / "src" / "base" / "text.c").read_text().split("bool text_parse_duration(")[1].split("\n}")[0]
-    listed = re.search(r"(?m)^- \*\*Durations\*\*.*", CONFIGURATION.read_text())[0]
-    assert set(re.findall(r"`\d+([a-z]+)`", listed)) == set(re.findall(r'\{"([a-z]+)",', function))
+    function = (ROOT / "src" / "base" / "quantity.c").read_text().split("bool quantity_parse_duration(")[1].split("\n}")[0]
+    listed = re.search(r"(?m)^\| Duration \|.*", CONFIGURATION.read_text())[0]
+    units = " ".join(re.findall(r'\{"([a-z ]+)",', function)).split()
+    assert set(re.findall(r"`([a-z]+)`", listed)) == {unit for unit in units if unit == "ms" or unit[:-1] not in units}
 
 
 def test_the_table_of_threads_has_every_name():
