@@ -85,7 +85,7 @@ static void note_finished(struct destination *destination, const struct logout_k
         log_info(L_MSG("delivered a logout"), L_STR("app", destination->name), L_STR("login", login),
                  L_STR("uuid", uuid));
     } else {
-        log_warn(L_MSG("gave up a logout"), L_STR("app", destination->name), L_STR("login", login),
+        log_warn(L_MSG("stopped retrying a logout"), L_STR("app", destination->name), L_STR("login", login),
                  L_STR("uuid", uuid), L_STR("why", status->error));
         status->skipped++;
         status->skipped_ms = now_ms;

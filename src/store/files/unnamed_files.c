@@ -96,7 +96,7 @@ static int remove_all(const struct sweep *sweep, struct err *err) {
         if (unnamed < 0) return -1;
         if (unnamed == 1 && unlink(path) != 0) return err_system(err, errno, "cannot remove %s", path);
     }
-    log_info(L_MSG("removed the files that the database has not named for 30 days"), L_UINT("files", count));
+    log_info(L_MSG("removed files that were orphaned for 30 days"), L_UINT("files", count));
     return 0;
 }
 

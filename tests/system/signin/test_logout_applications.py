@@ -66,7 +66,7 @@ class Office:
     def await_deliveries(self):
         """Afterwards, no logout that is still on its way can end a session."""
         await_due(self.server)
-        assert not self.server.count_log("gave up a logout")
+        assert not self.server.count_log("stopped retrying a logout")
 
 
 class Device:

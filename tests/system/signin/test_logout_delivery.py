@@ -110,7 +110,7 @@ def test_a_rejected_logout_is_given_up_after_three_attempts_and_reported_until_i
     receiver.status = refusal(400, '{"error": "invalid_request", "error_description": "unknown issuer"}')
     rejected = sign_in_and_out(provider, receiver, login="alice")
     assert receiver.await_sessions() == {} and sids(receiver.requests) == [rejected] * 3
-    provider.server.wait_log(f"app={receiver.app.name} login=alice .*unknown issuer", msg="gave up a logout")
+    provider.server.wait_log(f"app={receiver.app.name} login=alice .*unknown issuer", msg="stopped retrying a logout")
 
     receiver.status = 200
     assert sign_in_and_out(provider, receiver) in receiver.await_sessions()
@@ -157,7 +157,7 @@ def test_one_failed_retry_gives_up_all_logouts_whose_week_has_passed(start, prov
     recent = sign_in_and_out(provider, receiver)
     restart_with_backlog(start, provider, {receiver.app.name: 300}, until_ms=0)
     await_problem(provider.server, "has missed 300 logouts (last error: the receiver responded with status 502)")
-    provider.server.wait_log(msg="gave up a logout", count=300)
+    provider.server.wait_log(msg="stopped retrying a logout", count=300)
     assert len(receiver.requests) < 25
     receiver.status = 200
     assert list(receiver.await_sessions()) == [recent]
