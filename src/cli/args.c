@@ -386,8 +386,7 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     case CLI_OPTION_wait:
     case CLI_OPTION_patience: return take_time(walk, value);
     case CLI_OPTION_forget: args->forget = true; return 0;
-    case CLI_OPTION_json:
-    case CLI_OPTION_objects: args->json = true; return 0;
+    case CLI_OPTION_json: args->json = true; return 0;
     case CLI_OPTION_file:
     case CLI_OPTION_value_file: args->file = value; return 0;
     case CLI_OPTION_expect: return take_expected(walk, value);

@@ -177,6 +177,10 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_online] =
         "They are the members who are connected to their rooms. Only a member can see this.",
     [CLI_OPTION_max_age] = "`default` follows the setting `herald.history.age`.",
+    [CLI_OPTION_json] = "A list has an object for each entry, and a change for each thing that it has "
+                        "changed. Messages are printed as received. "
+                        "Without --json, a terminal gets a table or a line, with local times. A pipe gets "
+                        "the same lines in every release, and nothing for some changes.",
     [CLI_OPTION_mail] = "The link is then not printed.",
     [CLI_OPTION_unsent] = "The invitation may have been mailed or printed, or may be waiting.",
     [CLI_OPTION_raw] = "This applies to standard input. The command reports the number of that line.",

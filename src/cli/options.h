@@ -78,10 +78,7 @@
       "total time limit, such as 1m (15s; import: 30s without progress)")                                    \
     X(forget, "--forget", NULL, NULL, NONE, CLI_IN_HTTP,                                                     \
       "forget the last seen revision; use after the servers' data was replaced")                             \
-    X(json, "--json", NULL, NULL, NONE, CLI_IN(register) | CLI_IN(login) | CLI_IN(follow) | CLI_IN(course),  \
-      "print one JSON object per line; messages are printed as received")                                    \
-    X(objects, "--json", NULL, NULL, NONE,                                                                   \
-      CLI_IN_ROLL & ~(CLI_IN(export) | CLI_IN(mirror) | CLI_IN(backup) | CLI_IN_OFFLINE | CLI_IN(top)),      \
+    X(json, "--json", NULL, NULL, NONE, CLI_IN_ALL & ~(CLI_IN(top) | CLI_IN(chat) | CLI_IN(mirror)),         \
       "print one JSON object per line")                                                                      \
     X(format, "--format", NULL, "csv|jsonl", ONE, CLI_IN(import) | CLI_IN(export),                           \
       "file format (import: also ldif, yaml); default: from the file extension")                             \

@@ -1,11 +1,16 @@
 // Prints results. See output.h.
 #include "cli/output.h"
 
+#include "base/clock.h"
 #include "base/shell_word.h"
 #include "render/plain.h"
+#include "wire/json_writer.h"
 
+#include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 enum exits output_line(struct buf *line, int status) {
@@ -60,6 +65,54 @@ enum exits output_done(const struct args *args, const char *verb, const char *su
 enum exits output_out_of_memory(void) {
     say("out of memory");
     return EXIT_REFUSED;
+}
+
+enum exits output_facts(const struct output_fact *facts) {
+    struct buf line = {0};
+    struct json_writer json = json_begin(&line);
+    for (; facts->name != NULL; facts++) {
+        if (facts->text != NULL) json_put_text(&json, facts->name, facts->text);
+        if (facts->kind == VALUE_NUMBER) json_put_int(&json, facts->name, (int64_t)facts->number);
+        if (facts->kind == VALUE_BOOL) json_put_bool(&json, facts->name, facts->number != 0);
+    }
+    return output_line(&line, json_end(&json));
+}
+
+enum exits output_change(const struct args *args, enum output_pipe pipe, const struct output_fact *facts,
+                         const char *format, ...) {
+    if (args->json) return output_facts(facts);
+    struct buf line = {0};
+    enum exits outcome = EXIT_DONE;
+    char *text;
+    va_list list;
+    va_start(list, format);
+    int len = vasprintf(&text, format, list);
+    va_end(list);
+    if (len < 0) return output_out_of_memory();
+    if (pipe == PIPE_STDOUT || output_is_for_person(args))
+        outcome = output_line(&line, plain_append(&line, str_of(text)));
+    else if (pipe == PIPE_STDERR)
+        say("%s", text);
+    free(text);
+    return outcome;
+}
+
+bool output_is_for_person(const struct args *args) {
+    return !args->json && isatty(STDOUT_FILENO);
+}
+
+const char *output_plural(uint64_t count) {
+    return count == 1 ? "" : "s";
+}
+
+int output_time(struct buf *line, const char *before, struct str time) {
+    char text[32];
+    struct tm here;
+    uint64_t ms;
+    if (isatty(STDOUT_FILENO) && clock_parse_since(time, 0, &ms) && clock_here((time_t)(ms / 1000), &here) &&
+        strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &here) > 0)
+        time = str_of(text);
+    return time.len > 0 && plain_append_after(line, before, time);
 }
 
 int output_names(struct buf *line, const char *before, const struct value *array) {

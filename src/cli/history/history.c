@@ -205,7 +205,7 @@ static enum exits run(struct history_job *job, const struct args *args, int fd) 
     if (unmatched == 1) return EXIT_REFUSED;
     if (unmatched < 0 || write_history(job, server.directory) != 0) return fail(job, path);
     progress_hide(&job->progress);
-    enum exits outcome = report_print(job);
+    enum exits outcome = report_print(job, args);
     if (outcome != EXIT_DONE && !job->is_preview) say("the import is complete, but its report is not");
     return job->is_preview ? outcome : EXIT_DONE;
 }

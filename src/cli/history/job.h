@@ -7,6 +7,7 @@
 #pragma once
 
 #include "cli/history/spool.h"
+#include "cli/args.h"
 #include "cli/manage/progress.h"
 #include "cli/say.h"
 #include "store/messages/history_import.h"
@@ -54,4 +55,4 @@ int messages_write(struct history_job *job, uint32_t threads);
 // --- report.c ------------------------------------------------------------------------------------------------
 
 // Prints the result to standard output.
-enum exits report_print(struct history_job *job);
+enum exits report_print(struct history_job *job, const struct args *args);

@@ -9,12 +9,12 @@
 #include "store/messages/messages.h"
 
 #include <inttypes.h>
+#include <unistd.h>
 
 struct report {
     struct history_job *job;
-    struct buf rows;
+    struct buf rows, text;
     int status; // It is not 0 once memory or the database has failed.
-    enum exits outcome;
 };
 
 static void add_number(struct report *report, const char *before, uint64_t number) {
@@ -29,16 +29,14 @@ static void add_text(struct report *report, const char *text) {
     report->status |= buf_append_text(&report->rows, text);
 }
 
-// Prints the heading and the collected rows, unless there are none.
+// Adds the heading and the collected rows to the text, unless there are none.
 static void print_section(struct report *report, const char *heading, const char *columns) {
-    struct buf line = {0}, table = {0};
-    if (report->outcome == EXIT_DONE && report->rows.len > 0 && heading != NULL)
-        report->outcome = output_line(&line, report->status || buf_append_text(&line, heading));
-    if (report->outcome == EXIT_DONE && report->rows.len > 0)
-        report->outcome = report->status || buf_append_text(&table, columns) ||
-                                  buf_append_str(&table, buf_str(&report->rows))
-                              ? output_out_of_memory()
-                              : table_print(buf_str(&table));
+    struct buf table = {0};
+    if (report->rows.len > 0)
+        report->status |= (heading != NULL && buf_printf(&report->text, "%s\n", heading)) ||
+                          buf_append_text(&table, columns) ||
+                          buf_append_str(&table, buf_str(&report->rows)) ||
+                          table_write(&report->text, buf_str(&table));
     buf_free(&table);
     buf_truncate(&report->rows, 0);
 }
@@ -160,7 +158,7 @@ static void print_totals(struct report *report) {
     print_section(report, NULL, "");
 }
 
-enum exits report_print(struct history_job *job) {
+enum exits report_print(struct history_job *job, const struct args *args) {
     struct report report = {.job = job};
     print_rooms(&report);
     print_authors(&report);
@@ -168,5 +166,14 @@ enum exits report_print(struct history_job *job) {
     print_quotas(&report);
     print_totals(&report);
     buf_free(&report.rows);
-    return report.outcome;
+    if (!args->json) {
+        if (report.status == 0) report.text.len--; // output_line appends the last newline.
+        return output_line(&report.text, report.status);
+    }
+    (void)say_raw(STDERR_FILENO,
+                  buf_str(&report.text)); // Only the text has the UUIDs of authors without an account.
+    buf_free(&report.text);
+    return output_facts(FACTS(FACT_BOOL("imported", !job->is_preview), FACT_NUMBER("messages", job->messages),
+                              FACT_NUMBER("reactions", job->reactions), FACT_NUMBER("pins", job->pins),
+                              FACT_NUMBER("files", job->files), FACT_NUMBER("file_bytes", job->file_bytes)));
 }

@@ -15,13 +15,14 @@
 
 // The callback of struct list_accounts.
 static int account_exists(void *context, struct str login) {
-    struct api *api = context;
+    struct import *import = context;
+    struct api *api = &import->api;
     struct ask ask = {0};
     api_fill(api, &ask, "GET", "/v1/identities?login=", login);
     bool answered = api_wait(api, &ask) && ask.end == ASK_ANSWERED;
     // The server responds with 400 to a value that cannot be a login.
     int exists = !answered ? -1 : ask.status == 200 ? 1 : ask.status == 404 || ask.status == 400 ? 0 : -1;
-    if (exists < 0) (void)refusal_say(api, &ask);
+    if (exists < 0) import->lookup_outcome = refusal_say(api, &ask);
     ask_fini(&ask);
     return exists;
 }
@@ -39,7 +40,7 @@ int work_open(struct import *import, struct err *err) {
                              .makes_passwords = args->passwords != NULL,
                              .verifies = args->email_verified && strcmp(args->email_verified, "true") == 0,
                              .now_ms = clock_wall_ms(),
-                             .accounts = {account_exists, &import->api},
+                             .accounts = {account_exists, import},
                              .chosen = args->chosen};
     if (import->source.fd < 0 && list_format_of(path, args->format) == LIST_ANY)
         return err_set(err, ERR_INVALID, "cannot detect the format of %s; name it FILE.csv, or use --format",
@@ -129,6 +130,7 @@ static enum exits import_file(struct import *import) {
     work_run(import);
     progress_hide(&import->progress);
     enum exits outcome = work_report(import);
+    if (import->lookup_outcome > outcome) outcome = import->lookup_outcome;
     if (import->stopped) return outcome;
     enum exits settings = groups_apply_deferred(import);
     if (settings > outcome) outcome = settings;

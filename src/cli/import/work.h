@@ -35,6 +35,7 @@ struct import {
     struct api api;
     struct list_source source;
     struct list reader;
+    enum exits lookup_outcome; // of the last failed lookup of a login for `reader`
     struct line_options rules;
     struct slot *slots; // WINDOW entries, one for each record in progress
     uint64_t first, next;

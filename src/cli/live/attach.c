@@ -28,6 +28,7 @@ struct attaching {
     struct buf reply_fields;
     size_t count;
     uint64_t total; // bytes
+    uint64_t id;    // of the posted message
 };
 
 // --- checks before the first byte is sent -----------------------------------------------------------------
@@ -179,6 +180,9 @@ static enum exits publish(struct attaching *attaching, struct str activity, cons
         outcome = EXIT_UNKNOWN;
     } else if (!file_request_succeeded(&ask)) {
         outcome = file_transfer_failed(&attaching->transfer, &ask);
+    } else {
+        struct err err;
+        attaching->id = file_field_number(value_read(api->parser, buf_str(&ask.answer), &err), "id");
     }
     ask_fini(&ask);
     return outcome;
@@ -217,7 +221,7 @@ static enum exits upload_and_post(struct attaching *attaching) {
     progress_hide(&attaching->transfer.progress);
     if (outcome == EXIT_DONE) outcome = post_message(attaching);
     if (outcome != EXIT_DONE && outcome != EXIT_UNKNOWN) discard_uploads(attaching);
-    return outcome;
+    return outcome == EXIT_DONE ? message_report_post(api->args, 1, attaching->id) : outcome;
 }
 
 enum exits attach_post(struct args *args) {

@@ -4,6 +4,7 @@
 #include "base/secret.h"
 #include "cli/live/call.h"
 #include "cli/local/saved.h"
+#include "cli/output.h"
 #include "cli/signals.h"
 #include "render/plain.h"
 #include "wire/value.h"
@@ -28,47 +29,17 @@ bool enter_registers(struct args *args) {
 
 // --- what is printed ------------------------------------------------------------------------------------
 
-static bool print(struct buf *line, int status) {
-    if (!status) status = buf_append_text(line, "\n") || say_raw(STDOUT_FILENO, buf_str(line));
-    buf_wipe(line);
-    return !status || say_unread();
-}
-
-// An object of texts: pairs of name and text, ended by NULL; a pair without a text is left out.
-static bool print_json(const char *const *pairs) {
-    struct buf line = {0};
-    int status = 0;
-    for (const char *before = "{"; *pairs && !status; pairs += 2) {
-        if (!pairs[1]) continue;
-        status =
-            buf_printf(&line, "%s\"%s\":", before, pairs[0]) || value_write_text(&line, str_of(pairs[1]));
-        before = ",";
-    }
-    return print(&line, status || buf_append_text(&line, "}"));
-}
-
 // "logged in as alice at 127.0.0.1:3780"
-static bool print_entered(const char *did, const char *user, const char *server) {
+static bool print_entered(const struct live_call *call, const char *did, const char *user,
+                          const char *secret) {
+    const struct output_fact *facts =
+        FACTS(FACT_TEXT("user", user), FACT_TEXT("server", call->server), FACT_TEXT("secret", secret));
     struct buf line = {0};
-    int status = buf_append_text(&line, did) || plain_append(&line, str_of(user)) ||
-                 buf_append_text(&line, " at ") || plain_append(&line, str_of(server));
-    return print(&line, status);
-}
-
-static bool print_registered(const struct live_call *call) {
-    const struct args *args = call->args;
-    const char *secret = args->made_secret ? args->secret.data : NULL;
-    const char *const pairs[] = {"user", args->user, "server", call->server, "secret", secret, NULL};
-    struct buf line = {0};
-    if (args->json) return print_json(pairs);
-    if (!print_entered("registered ", args->user, call->server)) return false;
-    return !secret || print(&line, buf_printf(&line, "%s: %s", say_wording("secret", "password"), secret));
-}
-
-static bool print_login(const struct live_call *call) {
-    const char *user = call->args->user ? call->args->user : LOGIN_ANONYMOUS;
-    const char *const pairs[] = {"user", user, "server", call->server, NULL};
-    return call->args->json ? print_json(pairs) : print_entered("logged in as ", user, call->server);
+    if (output_change(call->args, PIPE_STDOUT, facts, "%s %s at %s", did, user, call->server) != EXIT_DONE)
+        return false;
+    return secret == NULL || call->args->json ||
+           output_line(&line, buf_printf(&line, "%s: %s", say_wording("secret", "password"), secret)) ==
+               EXIT_DONE;
 }
 
 // Saves the password if --save was given. Users expect that to change the default user, which it does not.
@@ -80,10 +51,7 @@ static bool save_and_explain(const struct args *args) {
 }
 
 static enum exits cannot_print(const struct args *args) {
-    if (args->made_secret)
-        say("cannot write to standard output; the password is %s", args->secret.data);
-    else
-        say("cannot write to standard output");
+    if (args->made_secret) say("cannot write to standard output; the password is %s", args->secret.data);
     return EXIT_REFUSED;
 }
 
@@ -119,7 +87,9 @@ static enum exits enter_register(struct args *args) {
     const struct call_plan plan = {.registers = true, .once = true};
     if (!call_open(&call, args, &plan, &outcome)) return outcome;
     if (reach(&call, HERALD_REGISTERED, &event)) {
-        bool known = print_registered(&call) && !(args->made_secret && say_unread());
+        bool known =
+            print_entered(&call, "registered", args->user, args->made_secret ? args->secret.data : NULL) &&
+            !(args->made_secret && say_unread());
         outcome = known ? EXIT_DONE : cannot_print(args);
         if (!save_and_explain(args)) outcome = EXIT_REFUSED;
     } else {
@@ -148,7 +118,9 @@ static enum exits enter_login(struct args *args) {
     const struct call_plan plan = {.once = true};
     if (!call_open(&call, args, &plan, &outcome)) return outcome;
     if (reach(&call, HERALD_LOGGED_IN, &event)) {
-        outcome = print_login(&call) && save_and_explain(args) ? EXIT_DONE : EXIT_REFUSED;
+        const char *user = args->user ? args->user : LOGIN_ANONYMOUS;
+        outcome = print_entered(&call, "logged in as", user, NULL) && save_and_explain(args) ? EXIT_DONE
+                                                                                             : EXIT_REFUSED;
     } else {
         outcome = call_outcome(&call, &event);
     }
@@ -170,18 +142,15 @@ const struct cli_row login_command = {
 
 static enum exits enter_logout(struct args *args) {
     struct err err = {0};
-    struct buf line = {0};
     if (args_is_anonymous(args)) {
         say("name the user whose saved password to remove, for example: herald logout alice");
         return EXIT_USAGE;
     }
     int forgotten = saved_forget(args, &err);
     if (forgotten > 0)
-        return print(&line, buf_append_text(&line, say_wording("forgot the secret of ",
-                                                               "removed the saved password of ")) ||
-                                plain_append(&line, str_of(args->user)))
-                   ? EXIT_DONE
-                   : EXIT_REFUSED;
+        return output_sentence(args, "removed",
+                               say_wording("forgot the secret of ", "removed the saved password of "),
+                               str_of(args->user), "");
     if (forgotten < 0)
         say("%s", err.text);
     else

@@ -11,12 +11,17 @@
 #include "render/plain.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #define USAGE_PATH "/v1/file-usage"
 
 static enum exits get(struct api *api) {
     const struct args *args = api->args;
-    return file_get(api, args->words[0], args->words[1], args_listed(args, CLI_OPTION_force) != NULL);
+    const char *id = args->words[0], *path = args->words[1];
+    enum exits outcome = file_get(api, id, path, args_listed(args, CLI_OPTION_force) != NULL);
+    if (outcome != EXIT_DONE || strcmp(path, "-") == 0) return outcome;
+    return output_change(args, PIPE_SILENT, FACTS(FACT_TEXT("wrote", path), FACT_TEXT("id", id)), "wrote %s",
+                         path);
 }
 
 // --- lists ------------------------------------------------------------------------------------------------
@@ -26,23 +31,40 @@ static int add_size(struct buf *out, const struct value *entry, const char *fiel
     return buf_printf(out, "  %9s  ", size_text(file_field_number(entry, field), size));
 }
 
+static int add_bytes(struct buf *out, const struct value *entry) {
+    char size[SIZE_TEXT_SIZE];
+    return buf_append_text(
+        out,
+        size_text(file_field_number(entry, value_member(entry, "size") != NULL ? "size" : "used"), size));
+}
+
+static const char *state_of(const struct value *file) {
+    if (value_member(file, "message") != NULL) return "attached";
+    return file_field_number(file, "received") < file_field_number(file, "size") ? "incomplete"
+                                                                                 : "unattached";
+}
+
+static int add_state(struct buf *out, const struct value *file) {
+    return buf_append_text(out, state_of(file));
+}
+
 // Appends "ID  SIZE  STATE  NAME". The name is last, because it can contain anything.
 static int add_file(struct buf *out, const struct value *file) {
-    const char *state = value_member(file, "message") != NULL ? "attached"
-                        : file_field_number(file, "received") < file_field_number(file, "size")
-                            ? "incomplete"
-                            : "unattached";
     return plain_append(out, value_member_text(file, "id")) || add_size(out, file, "size") ||
-           buf_printf(out, "%-10s  ", state) || plain_append(out, value_member_text(file, "name"));
+           buf_printf(out, "%-10s  ", state_of(file)) || plain_append(out, value_member_text(file, "name"));
+}
+
+static int add_login(struct buf *out, const struct value *uploader) {
+    struct str login = value_member_text(uploader, "login");
+    return plain_append(out, login.len > 0 ? login : STR("(deleted user)"));
 }
 
 // Appends "UUID  SIZE  3 files  LOGIN".
 static int add_uploader(struct buf *out, const struct value *uploader) {
     uint64_t count = file_field_number(uploader, "count");
-    struct str login = value_member_text(uploader, "login");
     return plain_append(out, value_member_text(uploader, "uuid")) || add_size(out, uploader, "used") ||
            buf_printf(out, "%6" PRIu64 " %s  ", count, count == 1 ? "file " : "files") ||
-           plain_append(out, login.len > 0 ? login : STR("(deleted user)"));
+           add_login(out, uploader);
 }
 
 // The total goes to standard error, so that each line of the output is one entry. `off_field` is 0 while uploads are off.
@@ -64,12 +86,17 @@ static enum exits print_total(struct api *api, const char *path, const char *lim
 }
 
 static enum exits list(struct api *api) {
-    enum exits outcome = pages_print(api, FILES_PATH "?" PAGES_LIMIT, NULL, "files", add_file);
+    static const struct table_column columns[] = {
+        {"ID", "id"}, {"SIZE", NULL, add_bytes}, {"STATE", NULL, add_state}, {"NAME", "name"}, {0}};
+    enum exits outcome = pages_print(api, FILES_PATH "?" PAGES_LIMIT, NULL, "files", add_file, columns);
     return outcome == EXIT_DONE && !api->args->json ? print_total(api, FILES_PATH, "quota", "max") : outcome;
 }
 
 static enum exits show_usage(struct api *api) {
-    enum exits outcome = pages_print(api, USAGE_PATH "?" PAGES_LIMIT, NULL, "uploaders", add_uploader);
+    static const struct table_column columns[] = {
+        {"UUID", "uuid"}, {"SIZE", NULL, add_bytes}, {"FILES", "count"}, {"LOGIN", NULL, add_login}, {0}};
+    enum exits outcome =
+        pages_print(api, USAGE_PATH "?" PAGES_LIMIT, NULL, "uploaders", add_uploader, columns);
     return outcome == EXIT_DONE && !api->args->json ? print_total(api, USAGE_PATH, "limit", "limit")
                                                     : outcome;
 }
@@ -77,7 +104,10 @@ static enum exits show_usage(struct api *api) {
 // --- changes ----------------------------------------------------------------------------------------------
 
 static enum exits delete_file(struct api *api) {
-    return exchange_write(api, "DELETE", FILES_PATH "/", api->args->words[0], NULL, NULL);
+    const char *id = api->args->words[0];
+    enum exits outcome = exchange_write(api, "DELETE", FILES_PATH "/", id, NULL, NULL);
+    if (outcome != EXIT_DONE) return outcome;
+    return output_change(api->args, PIPE_SILENT, FACTS(FACT_TEXT("deleted", id)), "deleted the file %s", id);
 }
 
 struct uploader {
@@ -106,14 +136,20 @@ static enum exits purge(struct api *api) {
     outcome = pages_visit(api, USAGE_PATH "?" PAGES_LIMIT, NULL, "uploaders", take_usage, &uploader);
     if (outcome == EXIT_DONE)
         outcome = exchange_write(api, "DELETE", USAGE_PATH "/", uploader.uuid, NULL, NULL);
-    if (outcome == EXIT_DONE)
-        say("deleted %" PRIu64 " %s (%s) of %s", uploader.count, uploader.count == 1 ? "file" : "files",
-            size_text(uploader.used, size), user);
-    return outcome;
+    if (outcome != EXIT_DONE) return outcome;
+    return output_change(api->args, PIPE_STDERR,
+                         FACTS(FACT_TEXT("purged", user), FACT_NUMBER("files", uploader.count),
+                               FACT_NUMBER("bytes", uploader.used)),
+                         "deleted %" PRIu64 " file%s (%s) of %s", uploader.count,
+                         output_plural(uploader.count), size_text(uploader.used, size), user);
 }
 
 static enum exits set_logo(struct api *api) {
-    return picture_set_logo(api, api->args->words[0]);
+    bool has_logo = api->args->words[0][0] != '\0';
+    enum exits outcome = picture_set_logo(api, api->args->words[0]);
+    if (outcome != EXIT_DONE) return outcome;
+    return output_change(api->args, PIPE_SILENT, FACTS(FACT_BOOL("logo", has_logo)), "%s the logo",
+                         has_logo ? "set" : "removed");
 }
 
 // --- the command ------------------------------------------------------------------------------------------

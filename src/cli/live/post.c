@@ -202,7 +202,10 @@ static enum exits conclude(struct post *post, const struct herald_event *ended) 
     if (post->refused) return EXIT_REFUSED;
     enum exits outcome = call_outcome(&post->call, ended);
     bool keyed = args_listed(post->args, CLI_OPTION_key) != NULL;
-    if (keyed && post->acknowledged) return message_print_id(post->id);
+    if (keyed && post->acknowledged) {
+        if (post->id == 0) say(MESSAGE_NOT_STORED);
+        return message_report_post(post->args, 1, post->id);
+    }
     if (keyed && outcome == EXIT_DONE)
         say("the message was posted, but this server ignores --key; upgrade heraldd to prevent duplicates");
     if (keyed && outcome == EXIT_UNKNOWN)
@@ -215,6 +218,8 @@ static enum exits conclude(struct post *post, const struct herald_event *ended) 
             (unsigned long long)post->feed.numbers[post->feed.given % FEED_KEPT]);
     else if (outcome == EXIT_UNREACHABLE && post->by_lines && post->call.logged_in)
         say("%llu %s read; the end of that input was not posted", lines, lines_were(lines));
+    uint64_t count = post->by_lines ? post->feed.posted : 1;
+    if (outcome == EXIT_DONE) outcome = message_report_post(post->args, count, count == 1 ? post->id : 0);
     if (outcome != EXIT_DONE || !post->by_lines) return outcome; // an interrupt came too late
     if (post->feed.failed)
         say("earlier lines were posted; that line and later lines were not");
@@ -309,7 +314,7 @@ const struct cli_row post_command = {
         "The exit status is 0 only if the server accepted everything and closed the connection.\n"
         "Without -u, an access token in HERALD_TOKEN or --token-file posts as its user, over HTTP.\n"
         "--attach uploads files over HTTP, and resumes after interruptions. TEXT is then optional.\n"
-        "--thread replies to a message, whose ID herald history or --key prints. It uses HTTP.\n"
+        "--thread replies to a message, whose ID herald history or herald post prints. It uses HTTP.\n"
         "To delete a message, type /undo in herald chat --since 1h, or use herald message for a room.",
     .manual = "An object can span several lines. Input that cannot be posted, such as malformed JSON, is "
               "reported with its line numbers and skipped; the rest is posted, and the exit status is 1. "

@@ -59,10 +59,17 @@ bool message_key_is_valid(const char *key) {
     return len > 0 && len <= MESSAGE_KEY_MAX && key[len] == '\0';
 }
 
-enum exits message_print_id(uint64_t id) {
-    struct buf line = {0};
-    if (id == 0) say("the message was delivered but not stored, so it has no ID and --key has no effect");
-    return id == 0 ? EXIT_DONE : output_line(&line, buf_append_u64(&line, id));
+enum exits message_report_post(const struct args *args, uint64_t count, uint64_t id) {
+    const char *room = args->to != NULL ? args->to : args->with != NULL ? args->with : "the public stream";
+    const struct output_fact *facts =
+        FACTS(FACT_NUMBER("posted", count), FACT_TEXT("to", args->to), FACT_TEXT("with", args->with),
+              FACT_NUMBER(id != 0 ? "id" : NULL, id));
+    if (id == 0)
+        return output_change(args, PIPE_SILENT, facts, "posted %" PRIu64 " message%s to %s", count,
+                             output_plural(count), room);
+    if (args_listed(args, CLI_OPTION_key) != NULL && !output_is_for_person(args))
+        return output_change(args, PIPE_STDOUT, facts, "%" PRIu64, id);
+    return output_change(args, PIPE_SILENT, facts, "posted message %" PRIu64 " to %s", id, room);
 }
 
 static enum exits add_reply_fields(struct api *api, struct buf *activity) {
@@ -105,7 +112,8 @@ enum exits message_post_as(struct args *args, const char *user, struct buf *acti
         outcome = refusal_say(&api, &ask);
     } else {
         (void)text_parse_u64(value_member_text(api_value(&api, &ask), "id"), &id);
-        outcome = key != NULL ? message_print_id(id) : EXIT_DONE;
+        if (key != NULL && id == 0) say(MESSAGE_NOT_STORED);
+        outcome = message_report_post(args, 1, id);
     }
     ask_fini(&ask);
     api_close(&api);
@@ -132,6 +140,13 @@ static enum exits find_message(struct api *api, const char *text, const struct v
     return outcome;
 }
 
+// `text` has passed check_ids.
+static enum exits report_message(const struct args *args, const char *verb, const char *text) {
+    uint64_t id = 0;
+    (void)text_parse_u64(str_of(text), &id);
+    return output_change(args, PIPE_SILENT, FACTS(FACT_NUMBER(verb, id)), "%s message %" PRIu64, verb, id);
+}
+
 static enum exits edit_text(struct api *api) {
     struct buf activity = {0};
     const struct value *message;
@@ -148,7 +163,7 @@ static enum exits edit_text(struct api *api) {
     else
         say("out of memory");
     buf_free(&activity);
-    return outcome;
+    return outcome == EXIT_DONE ? report_message(api->args, "edited", api->args->words[0]) : outcome;
 }
 
 // Continues after a refusal, and returns the worst exit status.
@@ -157,6 +172,7 @@ static enum exits delete_messages(struct api *api) {
     for (size_t i = 0; i < api->args->word_count && !api->interrupted; i++) {
         enum exits outcome = exchange_write(api, "DELETE", ROOM_LOG, api->args->words[i], NULL, NULL);
         if (outcome == EXIT_REFUSED) say("message %s was not deleted", api->args->words[i]);
+        if (outcome == EXIT_DONE) outcome = report_message(api->args, "deleted", api->args->words[i]);
         if (outcome > worst) worst = outcome;
     }
     return worst;
@@ -172,7 +188,11 @@ static enum exits purge_messages(struct api *api) {
     api_add_parameter(&ask, "to", to);
     api_add_parameter(&ask, "by", by);
     ask.changes = true;
-    return exchange_send(api, &ask, NULL);
+    enum exits outcome = exchange_send(api, &ask, NULL);
+    if (outcome != EXIT_DONE) return outcome;
+    return output_change(
+        api->args, PIPE_SILENT, FACTS(FACT_BOOL("purged", true), FACT_TEXT("by", by), FACT_TEXT("to", to)),
+        "deleted all messages%s%s in %s", by ? " by " : "", by ? by : "", to ? to : "all rooms");
 }
 
 static bool are_ids(char *const *words, size_t count) {
@@ -245,18 +265,27 @@ static struct str unread_count_of(const struct value *room) {
     return marked_count > unread_count ? marked : unread;
 }
 
+static int add_unread(struct buf *out, const struct value *room) {
+    struct str unread = unread_count_of(room);
+    return plain_append(out, unread) || (str_equal_text(unread, UNREAD_MAX) && buf_append_text(out, "+"));
+}
+
+static int add_kind(struct buf *out, const struct value *room) {
+    return buf_append_text(out, value_member(room, "with") != NULL ? "direct" : "room");
+}
+
 // Appends a row such as "to 7b: 3 unread" or "with bob: 0 unread".
 static int add_room(struct buf *out, const struct value *room) {
     const char *field = value_member(room, "with") != NULL ? "with" : "to";
-    struct str unread = unread_count_of(room);
     return buf_printf(out, "%s ", field) || plain_append(out, value_member_text(room, field)) ||
-           plain_append_after(out, ": ", unread) ||
-           buf_append_text(out, str_equal_text(unread, UNREAD_MAX) ? "+ unread" : " unread");
+           buf_append_text(out, ": ") || add_unread(out, room) || buf_append_text(out, " unread");
 }
 
 static enum exits list_rooms(struct api *api) {
+    static const struct table_column columns[] = {
+        {"NAME", "to with"}, {"KIND", NULL, add_kind}, {"UNREAD", NULL, add_unread}, {0}};
     const char *to = api->args->to;
-    return pages_print(api, to != NULL ? "/v1/read?to=" : "/v1/read", to, "rooms", add_room);
+    return pages_print(api, to != NULL ? "/v1/read?to=" : "/v1/read", to, "rooms", add_room, columns);
 }
 
 static enum exits rooms_run(struct args *args) {

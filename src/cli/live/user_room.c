@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-#include <unistd.h>
 
 #define ROOMS "/v1/rooms"
 
@@ -78,19 +77,14 @@ static enum exits create(struct api *api) {
 }
 
 // Appends a row such as "@lunch: 3 members, private, joined - Where do we eat?".
-static int add_row(void *context, struct buf *out, const struct value *room) {
+static int add_row(struct buf *out, const struct value *room) {
     static const char *const flags[] = {"private", "temporary", "archived", "joined"};
-    const struct room_command *command = context;
     struct str members = value_member_text(room, "members"), topic = value_member_text(room, "topic");
-    if (command->api->args->json)
-        return value_write(command->api->parser, room, out) || buf_append_text(out, "\n");
     int status = plain_append(out, value_member_text(room, "to")) || plain_append_after(out, ": ", members) ||
                  buf_append_text(out, str_equal_text(members, "1") ? " member" : " members");
     for (size_t i = 0; i < sizeof flags / sizeof *flags && status == 0; i++)
         if (value_is_true(value_member(room, flags[i]))) status = buf_printf(out, ", %s", flags[i]);
-    struct str creator = value_member_text(value_member(room, "creator"), "login");
-    if (status == 0 && creator.len > 0) status = plain_append_after(out, ", created by ", creator);
-    return status || (topic.len > 0 && plain_append_after(out, " - ", topic)) || buf_append_text(out, "\n");
+    return status || (topic.len > 0 && plain_append_after(out, " - ", topic));
 }
 
 // Sets command->all if the credentials have an admin's rights. The account's flag does not prove that, because the
@@ -110,20 +104,25 @@ static enum exits find_rights(struct room_command *command) {
 
 // Calls `add` for each room whose name matches `search`, or for every room if `search` is NULL.
 static enum exits each_room(struct room_command *command, const char *search,
-                            int (*add)(void *context, struct buf *out, const struct value *room)) {
+                            int (*add)(void *context, struct buf *out, const struct value *room),
+                            void *context) {
     char path[sizeof ROOMS "?" PAGES_LIMIT "&all=true&creator=true&q="];
     (void)snprintf(path, sizeof path, ROOMS "?" PAGES_LIMIT "%s%s%s", command->all ? "&all=true" : "",
                    command->with_creator ? "&creator=true" : "", search != NULL ? "&q=" : "");
-    return pages_visit(command->api, path, search, "rooms", add, command);
+    return pages_visit(command->api, path, search, "rooms", add, context);
 }
 
 static enum exits list(struct api *api) {
+    static const struct table_column columns[] = {
+        {"ROOM", "to"},         {"MEMBERS", "members"}, {"STATUS", "private temporary archived joined"},
+        {"CREATOR", "creator"}, {"TOPIC", "topic"},     {0}};
+    struct table_list table = {api->args, api->parser, add_row, columns};
     struct room_command command = {.api = api};
     enum exits outcome = find_rights(&command);
     // Scripts keep getting the released output.
     command.with_creator =
-        command.all && !api->args->json && isatty(STDOUT_FILENO) && server_features_has(api, "moderation");
-    return outcome == EXIT_DONE ? each_room(&command, NULL, add_row) : outcome;
+        command.all && output_is_for_person(api->args) && server_features_has(api, "moderation");
+    return outcome == EXIT_DONE ? table_end(&table, each_room(&command, NULL, table_add, &table)) : outcome;
 }
 
 // --- members ----------------------------------------------------------------------------------------------
@@ -146,10 +145,10 @@ static enum exits find_room(struct room_command *command) {
         uuid_format(&uuid, command->uuid);
         return EXIT_DONE;
     }
-    enum exits outcome = each_room(command, command->name.name, note_match);
+    enum exits outcome = each_room(command, command->name.name, note_match, command);
     // The audit log records each search among all rooms, so that search comes last.
     if (outcome == EXIT_DONE && command->uuid[0] == '\0') outcome = find_rights(command);
-    if (command->all) outcome = each_room(command, command->name.name, note_match);
+    if (command->all) outcome = each_room(command, command->name.name, note_match, command);
     if (outcome != EXIT_DONE || command->uuid[0] != '\0') return outcome;
     say("there is no room @%s, or it is private; herald room list shows the rooms", command->name.name);
     return EXIT_REFUSED;
@@ -177,13 +176,9 @@ static int append_room(struct buf *out, const struct room_command *command) {
 static enum exits print_membership(struct room_command *command, const char *login, const char *user,
                                    bool joined) {
     struct buf line = {0};
-    if (command->api->args->json) {
-        struct json_writer json = json_begin(&line);
-        json_put_text(&json, "room", command->uuid);
-        json_put_text(&json, "user", user);
-        json_put_bool(&json, "joined", joined);
-        return output_line(&line, json_end(&json));
-    }
+    if (command->api->args->json)
+        return output_facts(
+            FACTS(FACT_TEXT("room", command->uuid), FACT_TEXT("user", user), FACT_BOOL("joined", joined)));
     int status = append_room(&line, command);
     if (login == NULL)
         return output_line(&line, status || buf_printf(&line, ": %s", joined ? "joined" : "left"));
@@ -244,43 +239,47 @@ static int append_user(struct buf *out, const char *before, const struct value *
     return plain_append_after(out, before, user != NULL ? value_member_text(user, "login") : str_of(unknown));
 }
 
-// Appends a row such as "07:15:02 bob was added by ann".
-static int add_join(void *context, struct buf *out, const struct value *entry) {
-    struct api *api = context;
+static int add_joiner(struct buf *out, const struct value *entry) {
+    return append_user(out, "", value_member(entry, "user"), "a deleted user");
+}
+
+static int add_event(struct buf *out, const struct value *entry) {
     struct str kind = value_member_text(entry, "kind");
+    if (str_equal_text(kind, "joined")) return buf_append_text(out, "joined");
+    const char *unknown = str_equal_text(kind, "added_by_admin") ? "an admin" : "a deleted user";
+    return append_user(out, "was added by ", value_member(entry, "by"), unknown);
+}
+
+// Appends a row such as "07:15:02 bob was added by ann".
+static int add_join(struct buf *out, const struct value *entry) {
     char time[DISPLAY_TIME] = "";
     uint64_t at_ms;
-    if (api->args->json) return value_write(api->parser, entry, out) || buf_append_text(out, "\n");
     if (text_parse_u64(value_member_text(entry, "at"), &at_ms) && at_ms <= INT64_MAX)
         display_time((int64_t)at_ms, clock_wall_ms(), time);
-    int status =
-        buf_append_text(out, time) || append_user(out, " ", value_member(entry, "user"), "a deleted user");
-    if (str_equal_text(kind, "joined")) return status || buf_append_text(out, " joined\n");
-    const char *unknown = str_equal_text(kind, "added_by_admin") ? "an admin" : "a deleted user";
-    return status || append_user(out, " was added by ", value_member(entry, "by"), unknown) ||
-           buf_append_text(out, "\n");
+    return buf_printf(out, "%s ", time) || add_joiner(out, entry) || buf_append_text(out, " ") ||
+           add_event(out, entry);
 }
 
 static enum exits list_joins(struct api *api) {
+    static const struct table_column columns[] = {
+        {"TIME", "at"}, {"USER", NULL, add_joiner}, {"EVENT", NULL, add_event}, {0}};
     struct room_command command = {.api = api};
     char path[sizeof ROOMS "//joins?" PAGES_LIMIT + UUID_TEXT_SIZE];
     enum exits outcome = server_features_require(api, "moderation", "the list of joins");
     if (outcome == EXIT_DONE) outcome = find_room(&command);
     if (outcome != EXIT_DONE) return outcome;
     (void)snprintf(path, sizeof path, ROOMS "/%s/joins?" PAGES_LIMIT, command.uuid);
-    return pages_visit(api, path, NULL, "joins", add_join, api);
+    return pages_print(api, path, NULL, "joins", add_join, columns);
 }
 
 // --- delete -----------------------------------------------------------------------------------------------
 
 static enum exits print_deleted(const struct room_command *command) {
     struct buf line = {0};
-    if (!command->api->args->json)
-        return output_line(&line, append_room(&line, command) || buf_append_text(&line, ": deleted"));
-    struct json_writer json = json_begin(&line);
-    json_put_text(&json, "room", command->uuid);
-    json_put_bool(&json, "deleted", true);
-    return output_line(&line, json_end(&json));
+    if (command->api->args->json)
+        return output_facts(FACTS(FACT_TEXT("room", command->uuid), FACT_BOOL("deleted", true)));
+    const char *words = say_wording(": deleted", ": deleted the room and all its messages");
+    return output_line(&line, append_room(&line, command) || buf_append_text(&line, words));
 }
 
 static enum exits delete_room(struct api *api) {

@@ -10,6 +10,7 @@
 #include "cli/manage/client_secret.h"
 #include "cli/manage/control.h"
 #include "cli/manage/exchange.h"
+#include "cli/table.h"
 #include "render/plain.h"
 #include "wire/app.h"
 #include "wire/app_refusals.h"
@@ -206,32 +207,33 @@ static bool show_modified(struct result *result) {
 }
 
 static bool show_rules(struct result *result) {
-    struct value_walk walk = value_walk(value_member(result->value, "claims"));
-    struct buf *out = &result->out;
-    bool shown = true;
-    for (const struct value *rule; shown && (rule = value_next(&walk)) != NULL;)
-        shown = output_line(out, result->args->json ? value_write(result->parser, rule, out)
-                                                    : claim_describe(out, result->parser, rule)) == EXIT_DONE;
-    return shown;
+    return claim_list(result->args, result->parser, value_member(result->value, "claims")) == EXIT_DONE;
 }
 
 // Appends a line such as "wiki  staff, guests".
 static int add_summary(struct buf *out, const struct value *app) {
-    struct value_walk walk = value_walk(value_member(app, "groups"));
     struct str account = value_member_text(app, "account"), site = value_member_text(app, "forward");
-    const char *separator = "  ";
+    const struct value *groups = value_member(app, "groups");
     int status = plain_append(out, value_member_text(app, "name"));
-    for (const struct value *group; !status && (group = value_next(&walk)) != NULL; separator = ", ")
-        status = plain_append_after(out, separator, value_text(group));
+    if (!status && value_count(groups) > 0) status = output_names(out, "  ", groups);
     if (!status && value_is_true(value_member(app, "everyone"))) status = buf_append_text(out, "  everyone");
     if (!status && admits_nobody(app)) status = buf_append_text(out, "  admits nobody");
     if (!status && site.len > 0) status = plain_append_after(out, "  protects ", site);
     return status || (account.len > 0 && plain_append_after(out, "  acts as ", account));
 }
 
+static int add_nobody(struct buf *out, const struct value *app) {
+    return admits_nobody(app) && buf_append_text(out, "nobody");
+}
+
 static bool show_list(struct result *result) {
-    return output_each(result->args, result->parser, value_member(result->value, "apps"), add_summary) ==
-           EXIT_DONE;
+    static const struct table_column columns[] = {{"NAME", "name"},
+                                                  {"ADMITS", "groups everyone", add_nobody},
+                                                  {"PROTECTS", "forward"},
+                                                  {"ACTS AS", "account"},
+                                                  {0}};
+    const struct value *apps = value_member(result->value, "apps");
+    return table_each(result->args, result->parser, apps, add_summary, columns) == EXIT_DONE;
 }
 
 static bool show_deleted(struct result *result) {

@@ -2,6 +2,7 @@
 #include "cli/manage/app_claim.h"
 
 #include "cli/say.h"
+#include "cli/table.h"
 #include "render/plain.h"
 #include "wire/app_claims.h"
 
@@ -80,4 +81,19 @@ int claim_describe(struct buf *out, struct parser *parser, const struct value *r
         status = status || plain_append_after(out, "  from ", value_member_text(rule, "from"));
     buf_free(&text);
     return status || (group.len > 0 && plain_append_after(out, "  for ", group));
+}
+
+enum exits claim_list(const struct args *args, struct parser *parser, const struct value *rules) {
+    static const struct table_column columns[] = {{"CLAIM", "name"},
+                                                  {"VALUE", "value", .is_json = true},
+                                                  {"FROM", "from"},
+                                                  {"FOR GROUP", "group"},
+                                                  {0}};
+    if (args->json || output_is_for_person(args)) return table_each(args, parser, rules, NULL, columns);
+    struct value_walk walk = value_walk(rules);
+    struct buf line = {0};
+    enum exits outcome = EXIT_DONE;
+    for (const struct value *rule; outcome == EXIT_DONE && (rule = value_next(&walk)) != NULL;)
+        outcome = output_line(&line, claim_describe(&line, parser, rule));
+    return outcome;
 }

@@ -13,3 +13,5 @@ bool claim_check_usage(const struct args *args);
 void claim_put_rule(struct json_writer *json, const struct args *args);
 // Appends a rule from a response as text, such as `roles  ["admin"]  for ops`. Returns nonzero if out of memory.
 int claim_describe(struct buf *out, struct parser *parser, const struct value *rule);
+// Prints an array of rules as a list.
+enum exits claim_list(const struct args *args, struct parser *parser, const struct value *rules);

@@ -6,10 +6,12 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/secret.h"
+#include "base/size_text.h"
 #include "cli/args.h"
 #include "cli/local/place.h"
 #include "cli/manage/backup_download.h"
 #include "cli/manage/progress.h"
+#include "cli/output.h"
 #include "cli/signals.h"
 #include "store/store.h"
 
@@ -23,6 +25,7 @@
 #include <unistd.h>
 
 #define SILENCE_S 3600u // the server sends nothing while it prepares the backup
+#define QUIET_MIN 5u    // After this many minutes of silence, the server may hang, so a script gets a notice.
 #define TICK_MS   250
 
 struct saving {
@@ -33,8 +36,9 @@ struct saving {
     const char *user; // the user whom the audit log should name, or NULL
     struct progress progress;
     struct backup_check check;
-    uint64_t until_ms; // the deadline, or 0 for none
-    const char *wrong; // why the backup cannot be written, or NULL
+    uint64_t notice_ms; // when to say that the server sends nothing, or UINT64_MAX
+    uint64_t until_ms;  // the deadline, or 0 for none
+    const char *wrong;  // why the backup cannot be written, or NULL
 };
 
 // --- receiving the download -------------------------------------------------------------------------------
@@ -63,7 +67,9 @@ static bool take(struct ask *ask, struct str bytes) {
     progress->done += bytes.len;
     progress->count = progress->done >> 20;
     progress->note = NULL;
-    progress_show(progress, clock_monotonic_ms());
+    uint64_t now = clock_monotonic_ms();
+    if (saving->notice_ms != UINT64_MAX) saving->notice_ms = now + QUIET_MIN * UINT64_C(60000);
+    progress_show(progress, now);
     return true;
 }
 
@@ -90,6 +96,10 @@ static enum exits fetch(struct saving *saving) {
         if (api->interrupted) return give_up(saving, "interrupted");
         if (saving->until_ms && now >= saving->until_ms)
             return give_up(saving, "the download did not finish within --timeout");
+        if (now < saving->notice_ms || saving->progress.visible) continue;
+        say("still waiting: the server has sent nothing for %u minutes; --timeout limits the wait",
+            QUIET_MIN);
+        saving->notice_ms = UINT64_MAX;
     }
     progress_hide(&saving->progress);
     if (saving->wrong) {
@@ -109,10 +119,6 @@ static bool refuses_user(struct saving *saving) {
 
 // --- herald backup ----------------------------------------------------------------------------------------
 
-static const char *plural(uint64_t count) {
-    return count == 1 ? "" : "s";
-}
-
 static enum exits check(struct saving *saving, struct backup_summary *files) {
     struct err err = {0};
     int sealed = backup_check_end(&saving->check, files, &err);
@@ -123,19 +129,25 @@ static enum exits check(struct saving *saving, struct backup_summary *files) {
 }
 
 // A backup that lacks nothing prints only to a terminal, so that cron sends no mail.
-static void report_saved(const struct saving *saving, const struct backup_summary *files) {
-    const char *name = saving->name;
-    char count[48] = "";
+static enum exits report_saved(const struct saving *saving, const struct backup_summary *files) {
+    const char *name = saving->name, *revision = saving->ask.request.clock;
+    char count[48] = "", size[SIZE_TEXT_SIZE];
+
     if (files->saved > 0)
-        (void)snprintf(count, sizeof count, ", %" PRIu64 " file%s", files->saved, plural(files->saved));
-    if (saving->progress.visible || files->missing > 0)
-        say("%s: %" PRIu64 " MiB, database revision %s%s", name, saving->progress.count,
-            saving->ask.request.clock, count);
+        (void)snprintf(count, sizeof count, ", %" PRIu64 " file%s", files->saved,
+                       output_plural(files->saved));
+    enum exits outcome = output_change(
+        saving->api->args, saving->progress.visible || files->missing > 0 ? PIPE_STDERR : PIPE_SILENT,
+        FACTS(FACT_TEXT("wrote", name), FACT_NUMBER("bytes", saving->progress.done),
+              FACT_TEXT("revision", revision), FACT_NUMBER("files", files->saved),
+              FACT_NUMBER("missing_files", files->missing)),
+        "%s: %s, database revision %s%s", name, size_text(saving->progress.done, size), revision, count);
     if (files->missing > 0)
         say("warning: the backup lacks %" PRIu64
             " missing or damaged file%s; keep your earlier backups, and see "
             "herald status on the server",
-            files->missing, plural(files->missing));
+            files->missing, output_plural(files->missing));
+    return outcome;
 }
 
 static const char *path_for(const struct args *args) {
@@ -155,6 +167,7 @@ static enum exits request(struct saving *saving) {
     saving->ask.silence_s = SILENCE_S;
     saving->ask.context = saving;
     saving->until_ms = args->timeout_ms ? now + args->timeout_ms : 0;
+    saving->notice_ms = now + QUIET_MIN * UINT64_C(60000);
     progress_begin(&saving->progress, "MiB", now);
     saving->progress.note = "the server is preparing the backup";
     return fetch(saving);
@@ -188,6 +201,10 @@ static enum exits backup_run(struct args *args) {
     struct saving saving = {.api = &api, .out = &out, .name = args->words[0]};
     struct backup_summary files = {0};
     enum exits outcome;
+    if (strcmp(args->words[0], "-") == 0 && args->json) {
+        say("--json: needs a FILE, because the backup itself goes to standard output");
+        return EXIT_USAGE;
+    }
     if (strcmp(args->words[0], "-") == 0 && isatty(STDOUT_FILENO)) {
         say("refusing to write a backup to a terminal; name a FILE, or redirect standard output");
         return EXIT_USAGE;
@@ -196,7 +213,7 @@ static enum exits backup_run(struct args *args) {
     outcome = api_identify(&api, args->user, false) ? place_output(&out, args->words[0]) : EXIT_USAGE;
     if (outcome == EXIT_DONE) {
         outcome = place_deliver(&out, true, save(&saving, &files));
-        if (outcome == EXIT_DONE) report_saved(&saving, &files);
+        if (outcome == EXIT_DONE) outcome = report_saved(&saving, &files);
         ask_fini(&saving.ask);
     }
     api_close(&api);
@@ -243,7 +260,8 @@ static bool go_on(void *context, uint64_t copied, const char *doing) {
 
 static void report_files(const char *directory, const struct store_restored *restored) {
     if (restored->files > 0)
-        say("the data directory has %" PRIu64 " uploaded file%s", restored->files, plural(restored->files));
+        say("the data directory has %" PRIu64 " uploaded file%s", restored->files,
+            output_plural(restored->files));
     if (restored->has_wrong_owner)
         say("warning: some files in the data directory have another owner, so the server may be unable to "
             "use them; check where any links lead, and run as root: chown -R --reference=%s %s %s/files/",
@@ -261,17 +279,30 @@ static void report_files(const char *directory, const struct store_restored *res
             restored->missing_files, restored->missing_files == 1 ? " is" : "s are", directory);
 }
 
-static void report(const char *directory, const struct store_restored *restored) {
+static enum exits report_restored(const struct args *args, const char *directory,
+                                  const struct store_restored *restored) {
     char at[CLOCK_RFC3339_SIZE];
-    struct buf messages = {0}, accounts = {0};
+    struct buf text = {0};
     clock_rfc3339(restored->at_ms, at);
-    if (progress_number(&messages, (uint64_t)restored->messages) == 0 &&
-        progress_number(&accounts, restored->accounts) == 0)
-        say("%s: restored %.*s message%s and %.*s account%s as of %s", directory, (int)messages.len,
-            messages.data, restored->messages == 1 ? "" : "s", (int)accounts.len, accounts.data,
-            restored->accounts == 1 ? "" : "s", at);
-    buf_free(&messages);
-    buf_free(&accounts);
+    bool failed = progress_number(&text, (uint64_t)restored->messages) ||
+                  buf_printf(&text, " message%s and ", output_plural((uint64_t)restored->messages)) ||
+                  progress_number(&text, restored->accounts) ||
+                  buf_printf(&text, " account%s", output_plural(restored->accounts)) ||
+                  output_time(&text, " as of ", str_of(at));
+    enum exits outcome = failed
+                             ? output_out_of_memory()
+                             : output_change(args, PIPE_STDERR,
+                                             FACTS(FACT_TEXT("restored", directory), FACT_TEXT("as_of", at),
+                                                   FACT_NUMBER("accounts", restored->accounts),
+                                                   FACT_NUMBER("messages", restored->messages),
+                                                   FACT_NUMBER("files", restored->files),
+                                                   FACT_NUMBER("missing_files", restored->missing_files)),
+                                             "%s: restored %.*s", directory, (int)text.len, text.data);
+    buf_free(&text);
+    return outcome;
+}
+
+static void report_effects(const char *directory, const struct store_restored *restored) {
     report_files(directory, restored);
     say("later changes and messages are lost, and messages that were deleted later are back");
     say("users who were erased later are back, and will be in this server's first backup too; search the old "
@@ -321,12 +352,12 @@ static void report(const char *directory, const struct store_restored *restored)
             directory);
 }
 
-static enum exits restore(int from, const char *path, const char *directory, bool without_files) {
+static enum exits restore(const struct args *args, int from, const char *path, const char *directory) {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
     struct restoring restoring = {.signals = signals_open(signals, sizeof signals / sizeof *signals)};
     struct store_restore how = {.from = from,
                                 .path = path,
-                                .without_files = without_files,
+                                .without_files = args->without_files,
                                 .directory = directory,
                                 .now_ms = clock_wall_ms(),
                                 .on = go_on,
@@ -336,15 +367,17 @@ static enum exits restore(int from, const char *path, const char *directory, boo
     struct err err = {0};
     progress_begin(&restoring.progress, "MiB", clock_monotonic_ms());
     if (fstat(from, &stat) == 0 && S_ISREG(stat.st_mode)) restoring.progress.total = (uint64_t)stat.st_size;
-    log_configure(LOG_WARN, LOG_TEXT); // report() describes a migration, so the log does not.
+    log_configure(LOG_WARN, LOG_TEXT); // report_effects() describes a migration, so the log does not.
     int rc = store_restore(&how, &restored, &err);
     progress_hide(&restoring.progress);
     if (restoring.signals >= 0) close(restoring.signals);
-    if (rc == 0)
-        report(directory, &restored);
-    else
+    if (rc != 0) {
         place_say_failure(directory, &err);
-    return rc == 0 ? EXIT_DONE : EXIT_REFUSED;
+        return EXIT_REFUSED;
+    }
+    enum exits outcome = report_restored(args, directory, &restored);
+    report_effects(directory, &restored);
+    return outcome;
 }
 
 static enum exits restore_run(struct args *args) {
@@ -365,8 +398,8 @@ static enum exits restore_run(struct args *args) {
         say("cannot open %s: %s", path, strerror(errno));
         return EXIT_USAGE;
     }
-    enum exits outcome = restore(from, from == STDIN_FILENO ? NULL : path, args->data ? args->data : usual,
-                                 args->without_files);
+    enum exits outcome =
+        restore(args, from, from == STDIN_FILENO ? NULL : path, args->data ? args->data : usual);
     if (from != STDIN_FILENO) close(from);
     return outcome;
 }

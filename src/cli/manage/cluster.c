@@ -1,4 +1,4 @@
-// The `herald cluster` commands. `status` prints:
+// The `herald cluster` commands. In a pipe, `status` prints:
 //
 //   cluster 3f0a..., epoch 1, clock 314, coordinator s1 (stable)
 //   s1  coordinator  voter    clock 314            http://192.0.2.1:3781
@@ -17,6 +17,7 @@
 #include "cli/manage/control.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/transfer.h"
+#include "cli/table.h"
 #include "render/plain.h"
 
 #include <inttypes.h>
@@ -24,6 +25,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #define CLUSTER "/v1/cluster"
 
@@ -44,16 +46,16 @@ static int add_trouble(struct buf *line, const struct value *about) {
 
 // Appends the node's HTTP address. If that address would not identify the machine, as behind a local proxy, the
 // cluster address takes its place. A wildcard keeps its port, because clients can connect to it.
-static int add_address(struct buf *line, const struct value *member) {
+static int add_address(struct buf *line, const char *before, const struct value *member) {
     struct str http = value_member_text(member, "http"), cluster = value_member_text(member, "address");
     struct str host, port, unused;
     if (address_text_is_wildcard(http)) {
         address_cut(cluster, &host, &unused);
         address_cut(http, &unused, &port);
-        return plain_append_after(line, "  ", host) || plain_append_after(line, ":", port);
+        return plain_append_after(line, before, host) || plain_append_after(line, ":", port);
     }
     bool hidden = address_text_is_loopback(http) && !address_text_is_loopback(cluster);
-    return plain_append_after(line, "  ", hidden ? cluster : http);
+    return plain_append_after(line, before, hidden ? cluster : http);
 }
 
 static bool is_away(const struct value *member) {
@@ -82,12 +84,16 @@ static int add_recovery(struct buf *line, const struct value *member) {
 
 static int add_member(struct buf *line, const struct value *member) {
     struct str state = value_member_text(member, "state"), role = value_member_text(member, "role");
+    bool as_table = isatty(STDOUT_FILENO);
     return plain_append(line, value_member_text(member, "name")) ||
-           buf_printf(line, "  %-11.*s  %-7.*s  ", (int)state.len, state.len ? state.ptr : "", (int)role.len,
-                      role.len ? role.ptr : "") ||
-           plain_append_after(line, "clock ", value_member_text(member, "clock")) ||
-           add_lag(line, value_member_text(member, "lag_ms")) || add_address(line, member) ||
-           add_trouble(line, member) || add_recovery(line, member);
+           (as_table ? plain_append_after(line, "\t", is_away(member) ? STR("offline") : state) ||
+                           plain_append_after(line, "\t", role)
+                     : buf_printf(line, "  %-11.*s  %-7.*s  ", (int)state.len, state.len ? state.ptr : "",
+                                  (int)role.len, role.len ? role.ptr : "")) ||
+           plain_append_after(line, as_table ? "\t" : "clock ", value_member_text(member, "clock")) ||
+           add_lag(line, value_member_text(member, "lag_ms")) ||
+           add_address(line, as_table ? "\t" : "  ", member) || add_trouble(line, member) ||
+           add_recovery(line, member);
 }
 
 // The web UI states the rules in the same words.
@@ -139,21 +145,32 @@ static int add_election(struct buf *out, const struct value *cluster) {
     return 0;
 }
 
+// Appends a line for each node, after a newline.
+static int add_members(struct buf *out, const struct value *cluster) {
+    struct value_walk walk = value_walk(value_member(cluster, "members"));
+    struct buf rows = {0};
+    int rc = buf_append_text(&rows, say_wording("", "\nNODE\tSTATE\tROLE\tREVISION\tADDRESS"));
+    for (const struct value *member; !rc && (member = value_next(&walk)) != NULL;)
+        rc = buf_append_text(&rows, "\n") || add_member(&rows, member) ||
+             add_replacement(&rows, cluster, member);
+    rc = rc || buf_append_text(&rows, "\n") || table_write(out, buf_str(&rows));
+    if (!rc) out->len--; // The caller ends the last line.
+    buf_free(&rows);
+    return rc;
+}
+
 int cluster_write(const struct value *cluster, struct buf *out) {
     struct str coordinator = value_member_text(cluster, "coordinator");
     int rc = plain_append_after(out, "cluster ", value_member_text(cluster, "id")) ||
              plain_append_after(out, ", epoch ", value_member_text(cluster, "epoch")) ||
-             plain_append_after(out, ", clock ", value_member_text(cluster, "clock")) ||
+             plain_append_after(out, say_wording(", clock ", ", revision "),
+                                value_member_text(cluster, "clock")) ||
              (coordinator.len > 0 ? plain_append_after(out, ", coordinator ", coordinator)
                                   : buf_append_text(out, ", no coordinator")) ||
              (value_member(cluster, "election") &&
               (plain_append_after(out, " (", value_member_text(cluster, "election")) ||
                buf_append_text(out, ")"))) ||
-             add_trouble(out, cluster);
-    struct value_walk walk = value_walk(value_member(cluster, "members"));
-    const struct value *member;
-    while (!rc && (member = value_next(&walk)))
-        rc = buf_append_text(out, "\n") || add_member(out, member) || add_replacement(out, cluster, member);
+             add_trouble(out, cluster) || add_members(out, cluster);
     struct str redundancy = value_member_text(value_member(cluster, "redundancy"), "summary");
     if (!rc && redundancy.len > 0) rc = plain_append_after(out, "\nredundancy: ", redundancy);
     return rc || add_election(out, cluster) ? -1 : 0;
@@ -293,10 +310,12 @@ static enum exits await_generation(const struct args *args) {
         uint64_t generation = number_of(response.value, "generation");
         control_response_fini(&response);
         if (there) {
-            say("the cluster was recovered from this node as generation %" PRIu64, generation);
+            outcome = output_change(
+                args, PIPE_STDERR, FACTS(FACT_BOOL("recovered", true), FACT_NUMBER("generation", generation)),
+                "the cluster was recovered from this node as generation %" PRIu64, generation);
             say("new nodes can join with cluster.token from this node's data directory; returning nodes "
                 "rejoin automatically");
-            return EXIT_DONE;
+            return outcome;
         }
         if (outcome != EXIT_DONE) return outcome;
         if (clock_monotonic_ms() > end_ms) {
@@ -324,6 +343,20 @@ static enum exits recover_run(struct args *args) {
 
 // --- conflicts ----------------------------------------------------------------------------------------------
 
+static int add_own_version(struct buf *line, const struct value *change) {
+    bool account = value_member_text(change, "login").len > 0;
+    return plain_append(line, account ? value_member_text(change, "name")
+                                      : value_member_text(value_member(change, "here"), "value"));
+}
+
+static int add_cluster_version(struct buf *line, const struct value *change) {
+    const struct value *there = value_member(change, "cluster");
+    bool account = value_member_text(change, "login").len > 0;
+    struct str name = value_member_text(there, "name");
+    return plain_append(line, value_member_text(there, account ? "login" : "value")) ||
+           (account && name.len > 0 && plain_append_after(line, " ", name));
+}
+
 // Formats one conflicting write, for example:
 // 2026-12-19T18:14:55Z  modify  alice  Alice Liddell  (in the cluster: alice Alice Hargreaves)
 static int put_change(struct buf *line, const struct value *change) {
@@ -342,18 +375,23 @@ static int put_change(struct buf *line, const struct value *change) {
     if (room.len == 0 || account) rc |= plain_append_after(line, "  ", subject);
     if (value.len > 0) rc |= plain_append_after(line, "  ", value);
     if (value_kind(there) != VALUE_OBJECT) return rc;
-    rc |= plain_append_after(line,
-                             "  (in the cluster: ", value_member_text(there, account ? "login" : "value"));
-    if (account && value_member_text(there, "name").len > 0)
-        rc |= plain_append_after(line, " ", value_member_text(there, "name"));
-    return rc | buf_append_text(line, ")");
+    return rc || buf_append_text(line, "  (in the cluster: ") || add_cluster_version(line, change) ||
+           buf_append_text(line, ")");
 }
 
 static enum exits recover_conflicts(struct args *args) {
+    static const struct table_column columns[] = {{"TIME", "at"},
+                                                  {"CHANGE", "kind"},
+                                                  {"ROOM", "room"},
+                                                  {"SUBJECT", "login app webhook key"},
+                                                  {"ON THIS NODE", NULL, add_own_version},
+                                                  {"IN THE CLUSTER", NULL, add_cluster_version},
+                                                  {0}};
     struct control_response response = {0};
     enum exits outcome = control_command(args, "cluster_conflicts", &response);
     if (outcome == EXIT_DONE)
-        outcome = output_each(args, response.parser, value_member(response.value, "changes"), put_change);
+        outcome =
+            table_each(args, response.parser, value_member(response.value, "changes"), put_change, columns);
     control_response_fini(&response);
     return outcome;
 }
@@ -375,7 +413,8 @@ static enum exits cluster_run(struct args *args) {
 
 static const struct cli_row subcommands[] = {
     {"status", "", 0, 0, "show the nodes, the coordinator and any lag", .action = status,
-     .manual = "An offline node is shown as `away`. The line `redundancy` says how many nodes hold an "
+     .manual = "An offline node is shown as `offline`, and in a pipe as `away`. The line `redundancy` says "
+               "how many nodes hold an "
                "acknowledged write, and how many more can fail. The last lines state the election rule and "
                "the values that it compares."},
     {"events", "", 0, 0, "print cluster events as they happen", .action = cluster_watch,

@@ -4,13 +4,11 @@
 #include "base/clock.h"
 #include "cli/local/place.h"
 #include "cli/manage/control.h"
+#include "cli/output.h"
 #include "store/backup/reset.h"
 
-static void report(const struct args *args, const char *directory, const char *folder) {
-    if (folder[0] == '\0') {
-        say("%s has no data to set aside", directory);
-    } else {
-        say("moved this server's database, public messages, ID and membership to %s/%s", directory, folder);
+static void advise(const struct args *args, const char *directory, const char *folder) {
+    if (folder[0] != '\0') {
         say("that folder keeps messages and accounts that are deleted later, so remove it when you no longer "
             "need it");
         say("to undo this, see docs/cluster/cluster-recovery.md#undo-a-reset");
@@ -38,11 +36,16 @@ enum exits cluster_reset_run(struct args *args) {
         place_say_failure(directory, &err);
         return EXIT_REFUSED;
     }
-    if (args->data == NULL && folder[0] == '\0' && control_needs_sudo()) {
-        say("%s has no data to set aside; for the installed service, run: sudo herald cluster reset",
-            directory);
-        return EXIT_DONE;
-    }
-    report(args, directory, folder);
-    return EXIT_DONE;
+    bool moved = folder[0] != '\0', needs_sudo = !moved && args->data == NULL && control_needs_sudo();
+    const struct output_fact *facts = FACTS(FACT_BOOL("reset", moved), FACT_TEXT("directory", directory),
+                                            FACT_TEXT("folder", moved ? folder : NULL));
+    enum exits outcome =
+        moved
+            ? output_change(args, PIPE_STDERR, facts,
+                            "moved this server's database, public messages, ID and membership to %s/%s",
+                            directory, folder)
+            : output_change(args, PIPE_STDERR, facts, "%s has no data to set aside%s", directory,
+                            needs_sudo ? "; for the installed service, run: sudo herald cluster reset" : "");
+    if (!needs_sudo) advise(args, directory, folder);
+    return outcome;
 }

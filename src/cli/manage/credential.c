@@ -4,6 +4,7 @@
 #include "cli/local/place.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/sign_in.h"
+#include "cli/table.h"
 #include "lists/decode.h"
 #include "render/plain.h"
 #include "wire/json_writer.h"
@@ -75,6 +76,14 @@ static int write_row(struct buf *out, const struct value *credential) {
 }
 
 static enum exits list(struct api *api) {
+    static const struct table_column columns[] = {{"ID", "id"},
+                                                  {"KIND", "kind"},
+                                                  {"CREATED", "created_at"},
+                                                  {"STATUS", "suspended"},
+                                                  {"ONLY FOR", "app"},
+                                                  {"FINGERPRINT", "fingerprint"},
+                                                  {"LABEL", "label"},
+                                                  {0}};
     char path[PATH_SIZE];
     const struct value *response = NULL;
     bool has_totp = false;
@@ -82,7 +91,7 @@ static enum exits list(struct api *api) {
     if (outcome == EXIT_DONE) outcome = exchange_get(api, path, "", &response);
     if (outcome != EXIT_DONE) return outcome;
     const struct value *credentials = value_member(response, "credentials");
-    outcome = output_each(api->args, api->parser, credentials, write_row);
+    outcome = table_each(api->args, api->parser, credentials, write_row, columns);
     struct value_walk walk = value_walk(credentials);
     for (const struct value *one; (one = value_next(&walk)) != NULL;)
         has_totp |= str_equal_text(value_member_text(one, "kind"), "totp");
@@ -148,8 +157,7 @@ static int read_ssh_key(const char *path, struct buf *key, struct err *err) {
 
 static enum exits show_seed(struct api *api, const struct value *challenge) {
     struct buf out = {0};
-    if (api->args->json || !isatty(STDOUT_FILENO))
-        return output_field(api->args, api->parser, challenge, "", "uri");
+    if (!output_is_for_person(api->args)) return output_field(api->args, api->parser, challenge, "", "uri");
     say("scan this QR code with your authenticator app, or enter the key");
     return output_line(&out, draw_qr_code(&out, value_member(challenge, "qr_code")) ||
                                  plain_append_after(&out, "key: ", value_member_text(challenge, "secret")));

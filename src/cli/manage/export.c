@@ -10,6 +10,7 @@
 #include "cli/manage/progress.h"
 #include "cli/manage/server_features.h"
 #include "cli/manage/user.h"
+#include "cli/output.h"
 #include "lists/row.h"
 
 #include <errno.h>
@@ -177,6 +178,10 @@ static enum exits begin(struct export *export, const char *path, enum list_forma
         say("settings cannot be exported as CSV; use JSON Lines (FILE.jsonl or --format jsonl)");
         return EXIT_USAGE;
     }
+    if (export->csv && export->api.args->json && (!path || strcmp(path, "-") == 0)) {
+        say("--json: cannot be combined with CSV on standard output; name a FILE");
+        return EXIT_USAGE;
+    }
     if (path && strcmp(path, "-") != 0 && !format) {
         say("%s: unknown file type; use --format csv or --format jsonl", path);
         return EXIT_USAGE;
@@ -185,15 +190,19 @@ static enum exits begin(struct export *export, const char *path, enum list_forma
     return outcome == EXIT_DONE ? place_output(&export->out, path) : outcome;
 }
 
-static void report(struct export *export, const char *path) {
+static enum exits report(struct export *export, const char *path) {
     struct buf line = {0};
-    uint64_t now = clock_monotonic_ms();
-    if (progress_number(&line, export->progress.count) == 0 && buf_append_text(&line, " users, ") == 0 &&
-        progress_number(&line, progress_rate(&export->progress, now)) == 0)
-        say("%s: %.*s/s", path, (int)line.len, line.data);
+    uint64_t count = export->progress.count;
+    bool failed = progress_number(&line, count) || buf_printf(&line, " user%s, ", output_plural(count)) ||
+                  progress_number(&line, progress_rate(&export->progress, clock_monotonic_ms()));
+    enum exits outcome = failed ? output_out_of_memory()
+                                : output_change(export->api.args, PIPE_STDERR,
+                                                FACTS(FACT_TEXT("wrote", path), FACT_NUMBER("users", count)),
+                                                "%s: %.*s/s", path, (int)line.len, line.data);
     if (!export->api.args->with_secrets)
         say("passwords are not exported; use --with-secrets or herald backup to include their hashes");
     buf_free(&line);
+    return outcome;
 }
 
 static void say_left_out(struct export *export) {
@@ -236,7 +245,7 @@ enum exits export_run(struct args *args) {
         outcome = write_file(&export);
         progress_hide(&export.progress);
         outcome = place_deliver(&export.out, args->with_secrets, outcome);
-        if (outcome == EXIT_DONE && export.out.path[0]) report(&export, path);
+        if (outcome == EXIT_DONE && export.out.path[0]) outcome = report(&export, path);
         if (outcome == EXIT_DONE) say_left_out(&export);
     }
     api_close(&export.api);

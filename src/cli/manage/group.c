@@ -20,7 +20,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define GROUPS "/v1/groups"
 #define NOTIFY "/v1/notify?to="
@@ -45,33 +44,33 @@ static enum exits take_uuid(const struct value *response, char uuid[64]) {
     return str_copy(value_member_text(response, "uuid"), uuid, 64) && uuid[0] ? EXIT_DONE : EXIT_REFUSED;
 }
 
-// Returns 1 if the group exists and 0 if it does not. Prints the cause and returns -1 on failure.
-static int find_group(struct talk *talk, const char *name, char uuid[64]) {
+// Sets `uuid` to the empty string if the group does not exist.
+static enum exits find_group(struct talk *talk, const char *name, char uuid[64]) {
+    const struct value *group;
     struct ask ask;
-    int found = -1;
+    uuid[0] = '\0';
     if (strcmp(name, GENERAL_ALIAS) == 0) {
         uuid_format(&room_general, uuid);
-        return 1;
+        return EXIT_DONE;
     }
     api_fill(talk->api, &ask, "GET", GROUPS "?name=", str_of(name));
-    if (api_wait(talk->api, &ask) && ask.end == ASK_ANSWERED && ask.status == 404)
-        found = 0;
-    else if (ask.end == ASK_ANSWERED && ask.status == 200)
-        found = take_uuid(api_value(talk->api, &ask), uuid) == EXIT_DONE ? 1 : -1;
-    else
-        (void)refusal_say(talk->api, &ask);
-    ask_fini(&ask);
-    return found;
+    if (api_wait(talk->api, &ask) && ask.end == ASK_ANSWERED && ask.status == 404) {
+        ask_fini(&ask);
+        return EXIT_DONE;
+    }
+    enum exits outcome = exchange_finish(talk->api, &ask, &group);
+    return outcome == EXIT_DONE ? take_uuid(group, uuid) : outcome;
 }
 
 static enum exits need_named(struct talk *talk, const char *name, char uuid[64]) {
-    int found = find_group(talk, name, uuid);
-    if (found == 0) say("group %s does not exist; herald group list shows the groups", name);
-    if (found == 0 && name[0] == '@') {
+    enum exits outcome = find_group(talk, name, uuid);
+    if (outcome != EXIT_DONE || uuid[0] != '\0') return outcome;
+    say("group %s does not exist; herald group list shows the groups", name);
+    if (name[0] == '@') {
         say("herald group does not manage user rooms; see herald room --help");
         if (subcommand_is(talk->api->args->subcommand, "promote")) say(APPOINT_MODERATOR);
     }
-    return found == 1 ? EXIT_DONE : EXIT_REFUSED;
+    return EXIT_REFUSED;
 }
 
 static enum exits need_group(struct talk *talk) {
@@ -130,17 +129,22 @@ static bool check_list(const struct args *args) {
 }
 
 static enum exits list(struct api *api) {
+    static const struct table_column groups[] = {
+        {"GROUP", "name"}, {"MEMBERS", "members"}, {"STATUS", "moderator muted"}, {0}};
+    static const struct table_column members[] = {
+        {"LOGIN", "login"}, {"STATUS", "moderator muted disabled"}, {"NAME", "name"}, {0}};
     struct talk talk = {.api = api};
     char path[160];
     if (api->args->word_count == 0)
-        return pages_print(api, GROUPS "?" PAGES_LIMIT, NULL, "groups", describe_group);
-    if (need_group(&talk) != EXIT_DONE) return EXIT_REFUSED;
+        return pages_print(api, GROUPS "?" PAGES_LIMIT, NULL, "groups", describe_group, groups);
+    enum exits outcome = need_group(&talk);
+    if (outcome != EXIT_DONE) return outcome;
     // Scripts get the released lines, and servers before 0.2.0 refuse the parameter.
-    bool with_status = !api->args->json && isatty(STDOUT_FILENO) && server_features_has(api, "rooms");
+    bool with_status = output_is_for_person(api->args) && server_features_has(api, "rooms");
     (void)snprintf(path, sizeof path, GROUPS "/%s/members?%s%s" PAGES_LIMIT, talk.uuid,
                    with_status ? "status=true&" : "",
                    args_listed(api->args, CLI_OPTION_online) ? "online=true&" : "");
-    return pages_print(api, path, NULL, "members", describe_member);
+    return pages_print(api, path, NULL, "members", describe_member, members);
 }
 
 static int note_group(void *context, struct buf *out, const struct value *group) {
@@ -207,26 +211,34 @@ static enum exits check_first_members(struct api *api) {
         return EXIT_REFUSED;
     }
     if (any || args->word_count == 1) return EXIT_DONE;
-    for (size_t i = 1; i < args->word_count && !api->interrupted; i++)
-        (void)api_find_uuid(api, args->words[i], uuid); // It prints the cause.
+    enum exits worst = EXIT_REFUSED;
+    for (size_t i = 1; i < args->word_count && worst == EXIT_REFUSED && !api->interrupted; i++) {
+        enum exits outcome = api_find_uuid(api, args->words[i], uuid); // It prints the cause.
+        if (outcome > worst) worst = outcome;
+    }
     say("the group %s was not created", args->words[0]);
-    return EXIT_REFUSED;
+    return worst;
 }
 
 static enum exits add(struct api *api) {
     struct talk talk = {.api = api};
     const char *name = api->args->words[0];
-    int found = find_group(&talk, name, talk.uuid);
-    if (found < 0) return EXIT_REFUSED;
-    if (found == 0) {
-        enum exits outcome = check_first_members(api);
+    enum exits outcome = find_group(&talk, name, talk.uuid);
+    if (outcome != EXIT_DONE) return outcome;
+    bool existed = talk.uuid[0] != '\0';
+    if (existed && api->args->word_count == 1)
+        outcome =
+            output_change(api->args, PIPE_SILENT, FACTS(FACT_TEXT("group", name), FACT_BOOL("made", false)),
+                          "%s: already exists", name);
+    if (!existed) {
+        outcome = check_first_members(api);
         if (outcome == EXIT_DONE) outcome = send_name(&talk, "POST", GROUPS, name);
         if (outcome == EXIT_DONE)
             outcome = tell(&talk, NULL, say_wording("made", "created"), "\"made\":true");
-        if (outcome != EXIT_DONE) return outcome;
     }
-    enum exits outcome = change_members(&talk, &(struct deed){"{}", false, "is a member", "\"member\":true"});
-    if (found == 1 && outcome <= EXIT_REFUSED && !api->interrupted) unix_remind(api, name);
+    if (outcome != EXIT_DONE) return outcome;
+    outcome = change_members(&talk, &(struct deed){"{}", false, "is a member", "\"member\":true"});
+    if (existed && outcome <= EXIT_REFUSED && !api->interrupted) unix_remind(api, name);
     return outcome;
 }
 
@@ -398,8 +410,13 @@ static enum exits rename_it(struct api *api) {
     enum exits outcome = need_group(&talk);
     if (outcome != EXIT_DONE) return outcome;
     (void)snprintf(path, sizeof path, GROUPS "/%s", talk.uuid);
-    outcome = send_name(&talk, "PATCH", path, api->args->words[1]);
-    return outcome == EXIT_DONE ? tell(&talk, NULL, "renamed", "\"renamed\":true") : outcome;
+    const char *old = api->args->words[0], *name = api->args->words[1];
+    outcome = send_name(&talk, "PATCH", path, name);
+    if (outcome != EXIT_DONE) return outcome;
+    if (!output_is_for_person(api->args)) return tell(&talk, NULL, "renamed", "\"renamed\":true");
+    struct buf line = {0};
+    return output_line(&line, plain_append_after(&line, "renamed ", str_of(old)) ||
+                                  plain_append_after(&line, " to ", str_of(name)));
 }
 
 // Returns NULL, and prints nothing, if the client may not read the path.
@@ -441,7 +458,9 @@ static enum exits delete_it(struct api *api) {
                  "this permanently deletes the group %s and all messages of its room", api->args->words[0]))
         return EXIT_REFUSED;
     outcome = exchange_write(api, "DELETE", path, "", NULL, NULL);
-    return outcome == EXIT_DONE ? tell(&talk, NULL, "deleted", "\"deleted\":true") : outcome;
+    if (outcome != EXIT_DONE) return outcome;
+    return tell(&talk, NULL, say_wording("deleted", "deleted the group and all its messages"),
+                "\"deleted\":true");
 }
 
 static enum exits group_run(struct args *args) {

@@ -72,6 +72,7 @@ static int add_name(struct buf *names, struct str name) {
 
 void leaver_report_add(struct leaver_report *report, const struct value *items) {
     struct value_walk facts = value_walk(items);
+    report->users++;
     report->incomplete |= items == NULL;
     for (const struct value *fact; (fact = value_next(&facts)) != NULL;) {
         struct leaver_item *item = item_for(report, fact);
@@ -93,11 +94,11 @@ static int put_text(struct buf *out, const char *before, const struct buf *text)
     return text->len > 0 && (buf_append_text(out, before) || buf_append_str(out, buf_str(text)));
 }
 
-static int put_section(struct buf *out, const struct leaver_report *report, bool remains,
-                       const char *heading) {
+static int put_section(struct buf *out, const struct leaver_report *report, bool remains, const char *heading,
+                       const struct leaver_item *omitted) {
     for (const struct leaver_item *item = report->items; item != NULL; item = item->next) {
         bool has_command = item->command.len > 0;
-        if (item->remains != remains) continue;
+        if (item->remains != remains || item == omitted) continue;
         if (buf_append_text(out, heading) || put_text(out, "  - ", &item->title) ||
             (!has_command && put_names(out, item, ": ", ", ")) || put_text(out, "\n    ", &item->advice) ||
             put_text(out, "\n      ", &item->command) || (has_command && put_names(out, item, " ", ",")) ||
@@ -110,8 +111,17 @@ static int put_section(struct buf *out, const struct leaver_report *report, bool
 
 void leaver_report_print(const struct leaver_report *report, int fd) {
     struct buf out = {0};
-    if (put_section(&out, report, false, "Herald has ended:\n") ||
-        put_section(&out, report, true, "Herald cannot end:\n") ||
+    // A sentence replaces the item about sessions, except in the standard output that scripts read.
+    const struct leaver_item *sessions = fd == STDOUT_FILENO && !isatty(fd) ? NULL : report->items;
+    while (sessions != NULL && !str_equal_text(buf_str(&sessions->kind), "sessions"))
+        sessions = sessions->next;
+    if ((sessions != NULL && buf_printf(&out,
+                                        "%s can no longer sign in. Herald's sessions, connections, and "
+                                        "unused invitation and reset links have ended.\n",
+                                        report->users == 1 ? "The user" : "These users")) ||
+        put_section(&out, report, false,
+                    sessions != NULL ? "Herald has also ended:\n" : "Herald has ended:\n", sessions) ||
+        put_section(&out, report, true, "Herald cannot end:\n", NULL) ||
         (report->incomplete && buf_append_text(&out, general_advice)))
         (void)output_out_of_memory();
     else

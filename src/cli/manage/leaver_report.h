@@ -7,6 +7,7 @@ struct leaver_item;
 
 // A report that is all zero is empty.
 struct leaver_report {
+    size_t users;
     struct leaver_item *items;
     bool remains;    // An item needs the admin's action.
     bool incomplete; // The facts about a user are missing, so the report ends with general advice.

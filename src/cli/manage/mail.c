@@ -56,7 +56,7 @@ static enum exits send_test(struct api *api) {
     ask.fails_fast = true;                       // A retry could send another e-mail.
     enum exits outcome = status ? output_out_of_memory() : exchange_send(api, &ask, NULL);
     buf_free(&body);
-    if (outcome != EXIT_DONE || args->json) return outcome;
+    if (outcome != EXIT_DONE) return outcome;
     return output_sentence(args, "to", "the mail server accepted a test e-mail for ", str_of(args->words[0]),
                            "");
 }
@@ -82,8 +82,8 @@ static int describe_status(struct buf *out, const struct value *status) {
            add_field(out, ", dropped ", missed, "dropped") ||
            add_field(out, "\nproblem:      ", missed, "trouble") ||
            add_field(out, "\nproblem:      ", status, "trouble") ||
-           add_field(out, "\nlast failure: ", failure, "at") || add_field(out, " to ", failure, "to") ||
-           add_field(out, ": ", failure, "error");
+           output_time(out, "\nlast failure: ", value_member_text(failure, "at")) ||
+           add_field(out, " to ", failure, "to") || add_field(out, ": ", failure, "error");
 }
 
 static enum exits show_status(struct api *api) {
@@ -99,7 +99,10 @@ static int describe_invitation(struct buf *out, const struct value *invitation) 
 }
 
 static enum exits list_invitations(struct api *api) {
-    return pages_print(api, "/v1/mail/invitations?" PAGES_LIMIT, NULL, "invitations", describe_invitation);
+    static const struct table_column columns[] = {
+        {"LOGIN", "login"}, {"STATE", "state"}, {"E-MAIL", "email"}, {"ERROR", "error"}, {0}};
+    return pages_print(api, "/v1/mail/invitations?" PAGES_LIMIT, NULL, "invitations", describe_invitation,
+                       columns);
 }
 
 // --- inviting a group -------------------------------------------------------------------------------------

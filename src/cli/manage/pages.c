@@ -85,19 +85,8 @@ enum exits pages_visit(struct api *api, const char *path, const char *tail, cons
                                        .context = context});
 }
 
-struct printer {
-    struct api *api;
-    output_describe *describe;
-};
-
-static int add_line(void *context, struct buf *out, const struct value *thing) {
-    const struct printer *printer = context;
-    int status = printer->api->args->json ? value_write(printer->api->parser, thing, out)
-                                          : printer->describe(out, thing);
-    return status || buf_append_text(out, "\n");
-}
-
 enum exits pages_print(struct api *api, const char *path, const char *tail, const char *things,
-                       output_describe *describe) {
-    return pages_visit(api, path, tail, things, add_line, &(struct printer){api, describe});
+                       output_describe *line, const struct table_column *columns) {
+    struct table_list list = {api->args, api->parser, line, columns};
+    return table_end(&list, pages_visit(api, path, tail, things, table_add, &list));
 }

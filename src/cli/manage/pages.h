@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/manage/api.h"
-#include "cli/output.h"
+#include "cli/table.h"
 
 #define PAGES_LIMIT "limit=1000" // things on a page
 
@@ -26,10 +26,9 @@ enum exits pages_write(const struct pages *pages);
 // Calls `add` for each entry in the field `things`, and prints what it appends. `tail` may be NULL.
 enum exits pages_visit(struct api *api, const char *path, const char *tail, const char *things,
                        int (*add)(void *context, struct buf *out, const struct value *thing), void *context);
-// Prints a line for each entry: its description, or with --json the entry itself.
+// Prints the entries as a list, in one of the forms of `struct table_list`.
 enum exits pages_print(struct api *api, const char *path, const char *tail, const char *things,
-                       output_describe *describe);
-
+                       output_describe *line, const struct table_column *columns);
 // One page: appends its rows to `out`, and makes `next` what the next one begins with (empty: it is the
 // last). -1: it was said what is wrong.
 int pages_add(const struct pages *pages, const struct value *page, struct buf *out, struct buf *next);

@@ -2,6 +2,7 @@
 #include "store/backup/shrink.h"
 #include "base/size_text.h"
 #include "cli/manage/stopped_server.h"
+#include "cli/output.h"
 
 static enum exits shrink_run(struct args *args) {
     char before[SIZE_TEXT_SIZE], after[SIZE_TEXT_SIZE];
@@ -13,9 +14,12 @@ static enum exits shrink_run(struct args *args) {
         place_say_failure(server.directory, &err);
         return EXIT_REFUSED;
     }
-    say("%s: the database had %s and now has %s", server.directory, size_text(shrunk.before, before),
-        size_text(shrunk.after, after));
-    return EXIT_DONE;
+    return output_change(args, PIPE_STDERR,
+                         FACTS(FACT_TEXT("shrunk", server.directory),
+                               FACT_NUMBER("bytes_before", shrunk.before),
+                               FACT_NUMBER("bytes", shrunk.after)),
+                         "%s: the database had %s and now has %s", server.directory,
+                         size_text(shrunk.before, before), size_text(shrunk.after, after));
 }
 
 const struct cli_row shrink_command = {

@@ -107,12 +107,26 @@ static int write_request(struct buf *out, const struct value *request) {
            write_groups(out, request);
 }
 
+static int add_approval(struct buf *out, const struct value *link) {
+    return buf_append_text(out, value_is_true(value_member(link, "needs_approval")) ? "needed" : "none");
+}
+
 static enum exits list_links(struct api *api) {
-    return pages_print(api, SIGNUPS "?" PAGES_LIMIT, NULL, "signups", write_link);
+    static const struct table_column columns[] = {{"ID", "id"},
+                                                  {"STATE", "state"},
+                                                  {"USED", "used"},
+                                                  {"LIMIT", "uses"},
+                                                  {"EXPIRES", "expires_at"},
+                                                  {"APPROVAL", NULL, add_approval},
+                                                  {"GROUPS", "groups"},
+                                                  {0}};
+    return pages_print(api, SIGNUPS "?" PAGES_LIMIT, NULL, "signups", write_link, columns);
 }
 
 static enum exits list_requests(struct api *api) {
-    return pages_print(api, REQUESTS "?" PAGES_LIMIT, NULL, "requests", write_request);
+    static const struct table_column columns[] = {
+        {"ID", "id"}, {"LOGIN", "login"}, {"E-MAIL", "email"}, {"GROUPS", "groups"}, {"NAME", "name"}, {0}};
+    return pages_print(api, REQUESTS "?" PAGES_LIMIT, NULL, "requests", write_request, columns);
 }
 
 // --- delete, approve and reject ----------------------------------------------------------------------------

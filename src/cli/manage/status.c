@@ -68,9 +68,11 @@ static int add_files(struct buf *out, const struct value *files) {
 
 static int add_backup(struct buf *out, const struct value *backup) {
     if (backup == NULL) return buf_append_text(out, "\nbackups:  off; set the server option backup_dir");
-    return add_field(out, "\nbackups:  ", backup, "directory") || add_field(out, ", last ", backup, "last") ||
-           (value_member_text(backup, "next").len > 0 ? add_field(out, ", next ", backup, "next")
-                                                      : buf_append_text(out, ", waiting for an account"));
+    return add_field(out, "\nbackups:  ", backup, "directory") ||
+           output_time(out, ", last ", value_member_text(backup, "last")) ||
+           (value_member_text(backup, "next").len > 0
+                ? output_time(out, ", next ", value_member_text(backup, "next"))
+                : buf_append_text(out, ", waiting for an account"));
 }
 
 static int add_database(struct buf *out, const struct value *database) {
@@ -104,7 +106,7 @@ static int describe(struct buf *out, const struct value *status) {
     for (const struct value *problem; !failed && (problem = value_next(&walk)) != NULL;)
         failed = add_field(out, "\n\n", problem, "severity") || add_field(out, " ", problem, "name") ||
                  add_field(out, " on ", problem, "node") || add_field(out, ": ", problem, "summary") ||
-                 add_field(out, "\n  since:  ", problem, "since") ||
+                 output_time(out, "\n  since:  ", value_member_text(problem, "since")) ||
                  add_field(out, "\n  cause:  ", problem, "cause") ||
                  add_field(out, "\n  remedy: ", problem, "remedy");
     return failed;

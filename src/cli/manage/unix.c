@@ -5,6 +5,7 @@
 #include "cli/manage/control.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/server_features.h"
+#include "cli/table.h"
 #include "render/plain.h"
 #include "wire/unix_change.h"
 
@@ -223,13 +224,21 @@ static enum exits add(struct connection *connection) {
 }
 
 static enum exits print_page(struct connection *connection, void *context) {
-    (void)context;
-    return output_each(connection->args, connection->parser, value_member(connection->result, "entries"),
-                       describe);
+    struct table_list *table = context;
+    table->parser = connection->parser;
+    return table_add_each(table, value_member(connection->result, "entries"));
 }
 
 static enum exits list(struct connection *connection) {
-    return read_pages(connection, list_request(connection->args), print_page, NULL);
+    static const struct table_column columns[] = {{"ID", "id"},
+                                                  {"NAME", "name"},
+                                                  {"HOME", "home"},
+                                                  {"SHELL", "shell"},
+                                                  {"USER", "login"},
+                                                  {"GROUP", "group"},
+                                                  {0}};
+    struct table_list table = {.args = connection->args, .line = describe, .columns = columns};
+    return table_end(&table, read_pages(connection, list_request(connection->args), print_page, &table));
 }
 
 static enum exits modify(struct connection *connection) {

@@ -161,18 +161,16 @@ static enum exits check_login(struct api *api, const char *user) {
 }
 
 static enum exits report(const struct data_export *export) {
-    struct buf line = {0};
-    if (!export->api->args->json) {
-        say("exported messages %" PRId64 ", files %" PRId64
-            "; the export has no public messages and no log lines",
-            export->messages, export->files);
-        return output_done(export->api->args, "wrote", export->directory);
-    }
-    struct json_writer json = json_begin(&line);
-    json_put_int(&json, "messages", export->messages);
-    json_put_int(&json, "files", export->files);
-    json_put_int(&json, "missing_files", export->missing_files);
-    return output_line(&line, json_end(&json));
+    const struct args *args = export->api->args;
+    if (!args->json)
+        say("exported %" PRId64 " message%s and %" PRId64
+            " file%s; the export has no public messages and no log lines",
+            export->messages, output_plural((uint64_t)export->messages), export->files,
+            output_plural((uint64_t)export->files));
+    return output_change(args, PIPE_STDOUT,
+                         FACTS(FACT_NUMBER("messages", export->messages), FACT_NUMBER("files", export->files),
+                               FACT_NUMBER("missing_files", export->missing_files)),
+                         "wrote %s", export->directory);
 }
 
 static enum exits export_data(struct api *api) {

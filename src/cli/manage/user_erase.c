@@ -14,6 +14,10 @@
 // The two arguments for %.*s.
 #define FIELD(object, name) (int)value_member_text(object, name).len, value_member_text(object, name).ptr
 
+// The three arguments for "%.*s noun%s".
+#define COUNT(object, name)                                                                                  \
+    FIELD(object, name), str_equal_text(value_member_text(object, name), "1") ? "" : "s"
+
 static enum exits find_uuid(struct api *api, const char *user, char uuid[UUID_TEXT_SIZE]) {
     enum exits outcome = lookup_user(api, user, uuid);
     if (outcome == EXIT_REFUSED && !uuid_parse(str_of(user), &(struct uuid){0}))
@@ -67,9 +71,9 @@ static void show_details(const struct api *api, const struct value *extent) {
         return;
     }
     if (erases_conversations(api) || may_have_conversations(extent))
-        say("%s: direct messages from other users %.*s, their files %.*s",
+        say("%s: %.*s direct message%s from other users, with %.*s file%s",
             erases_conversations(api) ? "also to erase" : "to keep, unless you add --conversations",
-            FIELD(extent, "received_messages"), FIELD(extent, "received_files"));
+            COUNT(extent, "received_messages"), COUNT(extent, "received_files"));
     show_room_names(extent);
 }
 
@@ -83,9 +87,9 @@ static void show_extent(const struct api *api, const struct value *extent) {
         : has_login ? ""
                     : "without a name",
         FIELD(extent, "uuid"));
-    say("to erase: room and direct messages %.*s, public messages %.*s, reactions %.*s, files %.*s",
-        FIELD(extent, "messages"), FIELD(extent, "public_messages"), FIELD(extent, "reactions"),
-        FIELD(extent, "files"));
+    say("to erase: %.*s room or direct message%s, %.*s public message%s, %.*s reaction%s and %.*s file%s",
+        COUNT(extent, "messages"), COUNT(extent, "public_messages"), COUNT(extent, "reactions"),
+        COUNT(extent, "files"));
     show_details(api, extent);
     struct value_walk predecessors = value_walk(value_member(extent, "predecessors"));
     for (const struct value *login; (login = value_next(&predecessors)) != NULL;)
@@ -158,7 +162,8 @@ static enum exits erase(struct api *api) {
         say("the erasure may be incomplete; to finish it, run: herald user erase %s%s", uuid,
             same_option(api));
     } else {
-        outcome = output_field(api->args, api->parser, extent, "erased ", "uuid");
+        outcome = output_field(api->args, api->parser, extent,
+                               say_wording("erased ", "erased the account and the data of "), "uuid");
         show_remains(api, extent, keeps_conversations);
         leaver_facts_say(api, &facts, LEAVER_IF_ACCESS_REMAINS);
     }

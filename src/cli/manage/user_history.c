@@ -8,8 +8,9 @@
 #include "render/plain.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
-#define HEADING "TIME (UTC)\tBY\tADDRESS\tEVENT\n"
+#define HEADING say_wording("TIME (UTC)\tBY\tADDRESS\tEVENT\n", "TIME\tBY\tADDRESS\tEVENT\n")
 
 // Each table ends with an empty row. A name that is in no row is printed as it is.
 struct wording {
@@ -78,9 +79,9 @@ static int add_quoted(struct buf *out, const char *before, struct str text) {
     return status;
 }
 
-// Shortens "2026-12-31T18:33:04.123Z" to "2026-12-31 18:33:04".
+// In a pipe, shortens "2026-12-31T18:33:04.123Z" to "2026-12-31 18:33:04".
 static int add_time(struct buf *out, const char *before, struct str time) {
-    if (time.len < 19) return plain_append_after(out, before, time);
+    if (time.len < 19 || isatty(STDOUT_FILENO)) return output_time(out, before, time);
     return plain_append_after(out, before, (struct str){time.ptr, 10}) ||
            plain_append_after(out, " ", (struct str){time.ptr + 11, 8});
 }
@@ -131,7 +132,7 @@ static enum exits print_history(struct api *api) {
     if (outcome == EXIT_DONE) outcome = lookup_user(api, api->args->words[0], uuid);
     if (outcome != EXIT_DONE) return outcome;
     (void)snprintf(path, sizeof path, "/v1/identities/%s/history?" PAGES_LIMIT, uuid);
-    if (api->args->json) return pages_print(api, path, NULL, "events", NULL);
+    if (api->args->json) return pages_print(api, path, NULL, "events", NULL, NULL);
     if (buf_append_text(&table, HEADING) != 0) return output_out_of_memory();
     outcome = pages_visit(api, path, NULL, "events", add_event, &table);
     if (outcome == EXIT_DONE) outcome = table_print(buf_str(&table));

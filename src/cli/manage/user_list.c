@@ -13,7 +13,6 @@
 #include "render/plain.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #define DAY_MS  UINT64_C(86400000)
 #define FILTERS "--app, --status, --inactive or --without"
@@ -23,6 +22,7 @@ struct listing {
     struct api *api;
     bool as_table;
     struct buf table;
+    struct table_list list; // without `as_table`
     size_t count;
     // The filters claim that the users were inactive from this time on. It is UINT64_MAX without such a filter.
     uint64_t inactive_from_ms;
@@ -124,13 +124,8 @@ static int add_padded(struct buf *line, struct str text, size_t columns) {
     return buf_printf(line, "%*s  ", width < columns ? (int)(columns - width) : 0, "");
 }
 
-static int mark_disabled(struct buf *out, const struct value *identity) {
-    return value_is_true(value_member(identity, "disabled")) &&
-           buf_append_text(out, say_wording("", "  (disabled)"));
-}
-
 static int add_login(struct buf *out, const struct value *identity) {
-    return plain_append(out, value_member_text(identity, "login")) || mark_disabled(out, identity);
+    return plain_append(out, value_member_text(identity, "login"));
 }
 
 static int add_uuid(struct buf *out, const struct value *identity) {
@@ -141,15 +136,20 @@ static int add_row(struct buf *out, const struct value *identity) {
     return add_padded(out, value_member_text(identity, "uuid"), 36) ||
            add_padded(out, value_member_text(identity, "created_at"), 24) ||
            add_padded(out, value_member_text(identity, "login"), 16) ||
-           plain_append(out, value_member_text(identity, "name")) || mark_disabled(out, identity);
+           plain_append(out, value_member_text(identity, "name"));
 }
 
-// Returns NULL if the first argument of `herald list` is unknown.
-static output_describe *columns_of(const struct args *args) {
-    if (args->command != CLI_list || strcmp(args->words[0], "all") == 0) return add_row;
-    return strcmp(args->words[0], "users") == 0   ? add_login
-           : strcmp(args->words[0], "uuids") == 0 ? add_uuid
-                                                  : NULL;
+// Returns a list without `line` if the first argument of `herald list` is unknown.
+static struct table_list list_of(const struct args *args) {
+    static const struct table_column all[] = {{"UUID", "uuid"},   {"CREATED", "created_at"},
+                                              {"LOGIN", "login"}, {"STATUS", "disabled"},
+                                              {"NAME", "name"},   {0}};
+    static const struct table_column logins[] = {{"LOGIN", "login"}, {"STATUS", "disabled"}, {0}};
+    static const struct table_column uuids[] = {{"UUID", "uuid"}, {0}};
+    const char *kind = args->command == CLI_list ? args->words[0] : "all";
+    if (strcmp(kind, "users") == 0) return (struct table_list){args, NULL, add_login, logins};
+    if (strcmp(kind, "uuids") == 0) return (struct table_list){args, NULL, add_uuid, uuids};
+    return (struct table_list){args, NULL, strcmp(kind, "all") == 0 ? add_row : NULL, all};
 }
 
 static int add_status(struct buf *out, const struct value *user) {
@@ -187,11 +187,8 @@ static void count_user(struct listing *listing, const struct value *user) {
 
 static int add_user(void *context, struct buf *out, const struct value *user) {
     struct listing *listing = context;
-    const struct args *args = listing->api->args;
     count_user(listing, user);
-    if (listing->as_table) return add_table_row(&listing->table, user);
-    return (args->json ? value_write(listing->api->parser, user, out) : columns_of(args)(out, user)) ||
-           buf_append_text(out, "\n");
+    return listing->as_table ? add_table_row(&listing->table, user) : table_add(&listing->list, out, user);
 }
 
 // --- the command -------------------------------------------------------------------------------------------
@@ -207,7 +204,8 @@ static enum exits print_users(struct listing *listing) {
     if (add_filters(&first, api->args) || buf_append_text(&listing->table, HEADING))
         return output_out_of_memory();
     enum exits outcome = pages_visit(api, first.path, NULL, "identities", add_user, listing);
-    if (outcome != EXIT_DONE || !listing->as_table) return outcome;
+    if (!listing->as_table) return table_end(&listing->list, outcome);
+    if (outcome != EXIT_DONE) return outcome;
     if (buf_printf(&listing->table, "%zu user%s\n", listing->count, listing->count == 1 ? "" : "s"))
         return output_out_of_memory();
     return table_print(buf_str(&listing->table));
@@ -224,9 +222,10 @@ static enum exits require_status_filter(struct api *api) {
 
 static enum exits list(struct api *api) {
     const struct args *args = api->args;
-    struct listing listing = {.api = api, .inactive_from_ms = inactive_from(args)};
+    struct listing listing = {.api = api, .list = list_of(args), .inactive_from_ms = inactive_from(args)};
+    listing.list.parser = api->parser;
     enum exits outcome = EXIT_DONE;
-    listing.as_table = args->noun == CLI_user && !args->json && isatty(STDOUT_FILENO);
+    listing.as_table = args->noun == CLI_user && output_is_for_person(args);
     if (has_filters(args)) {
         outcome = lookup_require_admin(api, FILTERS);
         if (outcome == EXIT_DONE) outcome = server_features_require(api, FEATURE_HISTORY, FILTERS);
@@ -249,7 +248,8 @@ enum exits user_list_run(struct args *args) {
         say("%s is used as a filter; to list all users, run: herald user list", args->words[0]);
     if (!check_filters(args)) return EXIT_USAGE;
     if (has_filters(args)) return exchange_run(args, args->user, CREDENTIALS_REQUIRED, list);
-    if (columns_of(args) != NULL) return exchange_run(args, args->user, user_credentials_to_read(args), list);
+    if (list_of(args).line != NULL)
+        return exchange_run(args, args->user, user_credentials_to_read(args), list);
     say("%s: unknown list; use herald list users, uuids or all", args->words[0]);
     return EXIT_USAGE;
 }

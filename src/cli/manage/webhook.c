@@ -3,6 +3,7 @@
 
 #include "cli/manage/exchange.h"
 #include "cli/manage/server_features.h"
+#include "cli/table.h"
 #include "render/plain.h"
 #include "wire/json_writer.h"
 #include "wire/webhook.h"
@@ -113,11 +114,32 @@ static int write_row(struct buf *out, const struct value *webhook) {
     return rc | buf_append_text(out, paused ? "  paused" : "");
 }
 
+static int add_kind(struct buf *out, const struct value *webhook) {
+    return buf_append_text(out, value_member_text(webhook, "url").len > 0 ? "outgoing" : "incoming");
+}
+
+static int add_room(struct buf *out, const struct value *webhook) {
+    bool of_accounts = value_member(webhook, "accounts") != NULL;
+    return plain_append(out, of_accounts ? STR("(accounts)") : name_or_deleted(webhook, "to"));
+}
+
+static int add_peer(struct buf *out, const struct value *webhook) {
+    char origin[APP_ORIGIN_MAX + 1];
+    bool outgoing = webhook_url_parse(value_member_text(webhook, "url"), origin) == NULL;
+    return plain_append(out, outgoing ? str_of(origin) : name_or_deleted(webhook, "as"));
+}
+
 static enum exits list(struct api *api) {
+    static const struct table_column columns[] = {{"NAME", "name"},
+                                                  {"KIND", NULL, add_kind},
+                                                  {"ROOM", NULL, add_room},
+                                                  {"BOT OR RECEIVER", NULL, add_peer},
+                                                  {"PROBLEM", "paused error"},
+                                                  {0}};
     const struct value *response;
     enum exits outcome = exchange_get(api, WEBHOOKS, "", &response);
     if (outcome != EXIT_DONE) return outcome;
-    return output_each(api->args, api->parser, value_member(response, "webhooks"), write_row);
+    return table_each(api->args, api->parser, value_member(response, "webhooks"), write_row, columns);
 }
 
 static enum exits resume(struct api *api) {

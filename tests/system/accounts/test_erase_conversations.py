@@ -18,7 +18,7 @@ from herald_harness.replicas import await_equal_tables
 from herald_harness.rooms import School
 from herald_harness.user_rooms import UserRoom, ask_as
 
-COUNTS = "direct messages from other users 2, their files 1"
+COUNTS = "2 direct messages from other users, with 1 file"
 
 
 def send_diagnosis(school):

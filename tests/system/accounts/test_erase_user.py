@@ -76,7 +76,7 @@ def test_an_erasure_leaves_no_name_or_text_and_keeps_the_events(start, home):
     school.say(LEAVER, "", "quorr after a restart")
     preview = school.run("user", "erase", LEAVER, status=REFUSED).stderr
     assert f"user {LEAVER} (Zelda Quorrimund-Lee), UUID {school.uuid}" in preview and "add --yes" in preview
-    assert "room and direct messages 5, public messages 2, reactions 1, files 2" in preview
+    assert "5 room or direct messages, 2 public messages, 1 reaction and 2 files" in preview
     before = everything_shown(start, school, server)
     assert routes_with_mark(before) == set(before)
     follower = follow(start, school)

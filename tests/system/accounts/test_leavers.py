@@ -63,6 +63,9 @@ def test_the_commands_name_what_remains_for_this_user(firm):
     assert "graphs" in ended and "without a logout URL: wiki\n" in remains and remains.endswith(" sudo pkill -KILL -U 23456\n")
     for app in "wiki", "cloud", "mail":
         assert re.search(f"phone or desktop apps .*: {app}\n +Disable the user in each application", remains), app
+    assert ended.startswith("Herald has ended:\n  - Signing in, ")
+    advice = ("The user can no longer sign in. Herald's sessions, connections, and unused invitation and reset links have ended.\n"
+              "Herald has also ended:\n" + advice.split("\n", 2)[2])
     assert firm.run("user disable ivo").stdout == done.stdout and firm.run("user show ivo").stderr == advice
     assert firm.run("user enable ivo").stdout == "enabled ivo\n" and firm.sign_in(ivo)
     for line, output, error in (("modify ivo --disabled yes", f"modified ivo: {ivo.uuid}\n", advice + REMINDER),

@@ -60,7 +60,9 @@ def test_an_admin_gets_an_aligned_table_on_a_terminal(office):
                             ["zoë", "-", "DATE", "yes", "totp", "Zoë Lee"], ["3 users"]]
     assert lines[0].index("NAME") == lines[3].index("Zoë")
     assert office.on_terminal("user list --app vault")[-1] == "1 user"
-    assert office.on_terminal(f"user list {as_user(office.bob)}") == office.run("list all").stdout.splitlines()
+    heading, *rows = office.on_terminal(f"user list {as_user(office.bob)}")
+    assert heading.split() == ["UUID", "CREATED", "LOGIN", "NAME"]
+    assert [row.split()[0] for row in rows] == office.run("list uuids").stdout.split()
 
 
 @pytest.mark.parametrize("filters, logins", [
@@ -170,7 +172,7 @@ def test_a_released_server_ignores_no_filter_and_its_accounts_are_not_called_unu
                  "export --format csv --columns last_active"):
         done = office.run(f"user {line}", status=REFUSED)
         assert "upgrade heraldd" in done.stderr and done.stdout == ""
-    assert office.on_terminal("user list")[0].endswith("(disabled)")
+    assert office.on_terminal("user list")[1].split()[-2:] == ["ann", "disabled"]
     done = office.run("user show ann")
     assert done.stdout.endswith("password  none\ngroups    staff\nunix      none\n") and "upgrade heraldd" in done.stderr
     assert "but not the exported user" in office.run("user export-data ann", tmp_path / "ann").stderr

@@ -1,5 +1,6 @@
 """A cluster whose majority is lost for good, members that come back to another one, and what they had: real processes."""
 
+import json
 import os
 import re
 import subprocess
@@ -9,6 +10,7 @@ import pytest
 from herald_harness import Http, admin, binary, eventually
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.cluster_admin import at_home, goes_on, recover, saved_databases, status_of
+from herald_harness.command import terminal_lines
 from herald_harness.faults import Spread
 from herald_harness.network import network
 from herald_harness.server import run
@@ -164,7 +166,8 @@ def test_what_was_accepted_elsewhere_is_listed_and_kept(cluster):
     cluster.kill(1)
     cluster.kill(2)
     cluster.back(0)
-    recover(cluster, 0)
+    eventually(lambda: "nothing was changed" in at_home(cluster, 0, "recover").stderr, "the other nodes are lost", 30)
+    assert json.loads(at_home(cluster, 0, "recover", "--yes", "--json").stdout) == {"recovered": True, "generation": 2}
     create(cluster.members[0], "carol")
     server = goes_on(cluster, 1)
     assert has(server, "carol") and not has(server, "bob")
@@ -172,6 +175,11 @@ def test_what_was_accepted_elsewhere_is_listed_and_kept(cluster):
     listed = at_home(cluster, 1, "conflicts")
     assert listed.returncode == 0
     assert [line.split()[1:3] for line in listed.stdout.splitlines()] == [["create", "bob"]]
+    heading, row = terminal_lines(cluster.folder, "cluster", "conflicts", "--data", cluster.options[1]["data"])
+    assert heading.split()[:3] == ["TIME", "CHANGE", "SUBJECT"] and row.split()[2:4] == ["create", "bob"]
+    lines = terminal_lines(cluster.folder, "cluster", "status", "--server", f"http://127.0.0.1:{server.http_port}")
+    assert ", revision " in lines[0] and lines[1].split() == ["NODE", "STATE", "ROLE", "REVISION", "ADDRESS"]
+    assert lines[2].index("coordinator") == lines[1].index("STATE") and "clock" not in "".join(lines)
     assert (cluster.options[1]["data"] / "cluster" / "abandoned-1" / "state.db").stat().st_mode & 0o777 == 0o600
     [saved] = saved_databases(cluster, 1)
     assert saved["directory"].endswith("/cluster/abandoned-1") and saved["bytes"] > 100_000 and saved["reason"] == "rejoin"

@@ -65,7 +65,7 @@ def test_it_needs_a_stopped_server_with_a_database(move, tmp_path):
     assert running.returncode == REFUSED and "stop the server first" in running.stderr and move.texts("ann") == []
     missing = herald_run(tmp_path, *move.words("--yes")[:3], HERALD_DATA=str(tmp_path / "missing"))
     assert missing.returncode == REFUSED and "has no database" in missing.stderr and not (tmp_path / "missing").exists()
-    for option in "--server=localhost", "--json", "--user=ann", "--timeout=1s":
+    for option in "--server=localhost", "--user=ann", "--timeout=1s":
         assert "is not an option of message import" in move.refuses(option, status=USAGE)
 
 

@@ -184,7 +184,8 @@ def test_members_see_who_joined_and_admins_see_who_created_a_room(start, home):
     with open(ours) as terminal, closing(Command(home, "room", "list", stdout=theirs, **as_admin)) as command:
         os.close(theirs)
         command.expect_exit(0)
-        assert terminal.readline() == f"@{room.name}: 3 members, private, created by {owner}\n"
+        assert terminal.readline().split() == ["ROOM", "MEMBERS", "STATUS", "CREATOR"]
+        assert terminal.readline().split() == [f"@{room.name}", "3", "private", owner]
 
     def herald(*words):
         return herald_run(home, "room", *words, **as_admin).stdout

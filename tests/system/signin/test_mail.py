@@ -305,6 +305,7 @@ def test_the_command_invites_users_and_groups_and_verifies_addresses(site, smtp,
     assert refused.returncode == 1 and "550 5.1.1 No such mailbox" in refused.stderr
     assert "to nobody@example.org: the mail server replied: 550" in run("mail", "status").stdout
     assert run("mail", "test", "nobody@example.org").returncode == 0 and smtp.sent_to("nobody@example.org")
+    assert run("mail", "test", "nobody@example.org", "--json").stdout == '{"to":"nobody@example.org"}\n'
     assert run("mail", "test").returncode == 2
 
 
