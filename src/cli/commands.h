@@ -36,8 +36,9 @@ struct cli_row {
     bool one_node;       // The command concerns the named node, so it must not fail over.
     bool offline; // The subcommand opens a stopped server's database, so no option for a connection applies.
 
-    const char *more;                  // the rest of the help; an indented line is an example
-    const char *manual;                // details that only herald(1) shows, with literal text in backticks
+    const char *more;                  // the rest of the help
+    const char *example; // the arguments of the help's example, which test_command_table.py runs
+    const char *manual;                // details that only herald(1) shows; backticks and indented lines are literal
     void (*appendix)(struct buf *out); // appends a table to the help
 };
 

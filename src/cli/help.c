@@ -12,7 +12,7 @@
 #define OPTION_COLUMN  30  // where the description of an option starts
 #define COMMAND_COLUMN 36  // where the summary of a subcommand starts
 #define NAME_COLUMN    18  // where the summary of a command starts
-#define OWN_MOST       4   // An option of more commands than this is listed after a command's own options.
+#define OWN_MOST       4   // An option of more commands than this is a common option.
 
 const char *cli_section_title(enum cli_section section) {
     static const char *const titles[CLI_SECTION_COUNT] = {
@@ -62,17 +62,38 @@ static bool is_common(enum cli_option option) {
     return commands_with > OWN_MOST;
 }
 
-static void help_options(enum cli_command command, const struct cli_row *sub, bool common, struct buf *out) {
+static void append_option(struct buf *out, enum cli_option which) {
+    const struct cli_option_row *option = cli_option(which);
+    size_t start = out->len;
+    buf_printf(out, "  %s", option->short_form ? option->short_form : "    ");
+    if (option->long_form) buf_printf(out, "%s%s", option->short_form ? ", " : "", option->long_form);
+    if (option->word) buf_printf(out, " %s", option->word);
+    two_columns(out, start, OPTION_COLUMN, option->help);
+}
+
+static void help_own_options(enum cli_command command, const struct cli_row *sub, struct buf *out) {
+    const char *heading = "Options:\n";
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
-        const struct cli_option_row *option = cli_option(i);
-        size_t start = out->len;
-        bool own = sub && subcommand_owns(command, sub, i);
-        if (!subcommand_uses(command, sub, i) || (!own && is_common(i)) != common) continue;
-        buf_printf(out, "  %s", option->short_form ? option->short_form : "    ");
-        if (option->long_form) buf_printf(out, "%s%s", option->short_form ? ", " : "", option->long_form);
-        if (option->word) buf_printf(out, " %s", option->word);
-        two_columns(out, start, OPTION_COLUMN, option->help);
+        if (!subcommand_uses(command, sub, i) || (is_common(i) && !(sub && subcommand_owns(command, sub, i)))) continue;
+        buf_append_text(out, heading);
+        append_option(out, i);
+        heading = "";
     }
+    if (heading[0] == '\0') buf_append_text(out, "\n");
+}
+
+// The line names -s, because it has two meanings.
+static void help_common_line(enum cli_command command, const struct cli_row *sub, struct buf *out) {
+    static const enum cli_option named[] = {CLI_OPTION_server, CLI_OPTION_url, CLI_OPTION_data, CLI_OPTION_user,
+                                            CLI_OPTION_asker, CLI_OPTION_stream_password, CLI_OPTION_json};
+    const char *before = "Common options, such as ";
+    for (size_t i = 0; i < sizeof named / sizeof *named; i++) {
+        if (!subcommand_uses(command, sub, named[i])) continue;
+        bool is_s = named[i] == CLI_OPTION_url || named[i] == CLI_OPTION_stream_password;
+        buf_printf(out, "%s%s%s", before, cli_option(named[i])->long_form, is_s ? " (-s)" : "");
+        before = ", ";
+    }
+    buf_append_text(out, ": herald help options\n");
 }
 
 static void help_subcommands(enum cli_command command, struct buf *out) {
@@ -89,7 +110,7 @@ void cli_help_overview(struct buf *out) {
     buf_append_text(
         out,
         "herald is the command-line client for Herald, a server for accounts, single sign-on and messaging.\n"
-        "use: herald COMMAND [SUBCOMMAND] [OPTION...]");
+        "Usage: herald COMMAND [SUBCOMMAND] [OPTION...]");
     for (enum cli_section section = CLI_ADMINISTRATION; section < CLI_SECTION_COUNT; section++) {
         buf_printf(out, "\n%s:\n", cli_section_title(section));
         for (unsigned i = 0; i < CLI_course; i++) {
@@ -107,47 +128,66 @@ void cli_help_overview(struct buf *out) {
 static void help_common_options(struct buf *out) {
     buf_append_text(
         out,
-        "Servers: --server, then HERALD_SERVERS (comma-separated), then 127.0.0.1, with port 3781 for\n"
-        "accounts and settings and port 3780 for messaging. A URL works for every command.\n"
-        "Credentials: --user and --password, HERALD_TOKEN or --token-file; root on the server needs none.\n"
+        "Server: --server or --data, then HERALD_SERVERS (comma-separated), then HERALD_DATA, then 127.0.0.1.\n"
+        "A URL works for every remote command, but chat and register also need the stream port (3780).\n"
+        "Credentials: --user with a saved password or a prompt, or a token in HERALD_TOKEN or --token-file.\n"
+        "Root on the server needs none.\n"
         "Exit status: 0 done, 1 refused, 2 wrong options, 3 no server reachable, 4 outcome unknown.\n\n"
-        "Prefer --server and --password to -s, which has two meanings. It is the password for chat, post,\n"
-        "follow, register and login, and without a command. Elsewhere it is the server.\n\n"
-        "Without a command:\n"
-        "use: herald [-u USER [--password PASSWORD]] [-rh HOST] [-rp PORT]\n\n");
+        "Prefer --server and --password to -s, which has two meanings.\n\n"
+        "Options of the API commands, which are all commands except those below:\n");
+    for (unsigned i = 0; i < CLI_OPTION_COUNT; i++)
+        if (is_common(i) && cli_accepts(CLI_group, i)) append_option(out, i);
+    buf_append_text(out, "\nOptions of the stream commands: chat, post, follow, register, login, logout and no command:\n");
+    for (unsigned i = 0; i < CLI_OPTION_COUNT; i++)
+        if (cli_accepts(CLI_course, i)) append_option(out, i);
+    buf_append_text(out, "\nWithout a command:\nUsage: herald [-u USER [--password PASSWORD]] [-rh HOST] [-rp PORT]\n");
+    append_wrapped(out, 0, cli_command(CLI_course)->more);
 }
 
 static void help_usage(enum cli_command command, const struct cli_row *sub, struct buf *out) {
     const struct cli_row *row = sub ? sub : cli_command(command);
     char name[SUBCOMMAND_NAME_SIZE], synonym[SUBCOMMAND_NAME_SIZE];
     subcommand_full_name(command, sub, name);
-    buf_printf(out, "herald %s: %s.\n\nuse: herald ", name, row->does);
+    buf_printf(out, "herald %s: %s.\n\nUsage: herald ", name, row->does);
     append_form(out, command, sub);
     buf_append_text(out, " [OPTION...]\n");
     if (sub && subcommand_synonym(command, sub, synonym))
-        buf_printf(out, "     herald %s %s %s [OPTION...]\n", cli_command(command)->name, synonym,
+        buf_printf(out, "       herald %s %s %s [OPTION...]\n", cli_command(command)->name, synonym,
                    row->words);
     if (cli_is_user_subcommand(command))
-        buf_printf(out, "     herald user %s %s [OPTION...]\n", row->name, row->words);
+        buf_printf(out, "       herald user %s %s [OPTION...]\n", row->name, row->words);
     if (!sub && row->long_form)
-        buf_printf(out, "     herald %s %s [OPTION...]\n     herald %s %s [OPTION...]\n", row->long_form,
+        buf_printf(out, "       herald %s %s [OPTION...]\n       herald %s %s [OPTION...]\n", row->long_form,
                    row->words, row->short_form, row->words);
     buf_append_text(out, "\n");
 }
 
+void cli_help_example(enum cli_command command, const struct cli_row *subcommand, struct buf *out) {
+    const char *arguments = (subcommand ? subcommand : cli_command(command))->example;
+    char name[SUBCOMMAND_NAME_SIZE];
+    subcommand_full_name(command, subcommand, name);
+    buf_printf(out, "herald %s%s%s", name, arguments[0] ? " " : "", arguments);
+}
+
 void cli_help(enum cli_command command, const struct cli_row *subcommand, struct buf *out) {
     const struct cli_row *row = subcommand ? subcommand : cli_command(command);
-    if (command == CLI_course)
+    if (command == CLI_course) {
         help_common_options(out);
-    else
-        help_usage(command, subcommand, out);
+        return;
+    }
+    help_usage(command, subcommand, out);
     if (row->subcommands) help_subcommands(command, out);
     if (row->more) {
         append_wrapped(out, 0, row->more);
         buf_append_text(out, "\n");
     }
-    help_options(command, subcommand, false, out);
-    help_options(command, subcommand, true, out);
+    if (row->example) {
+        buf_append_text(out, "Example:\n  ");
+        cli_help_example(command, subcommand, out);
+        buf_append_text(out, "\n\n");
+    }
+    help_own_options(command, subcommand, out);
+    help_common_line(command, subcommand, out);
     if (row->appendix) row->appendix(out);
 }
 

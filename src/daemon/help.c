@@ -80,7 +80,7 @@ void config_help(struct buf *out) {
     config_defaults(&defaults);
     buf_append_text(out,
                     "heraldd is a server for user accounts, single sign-on and messaging.\n\n"
-                    "use: heraldd [OPTION...]        defaults and permitted ranges are in parentheses\n\n");
+                    "Usage: heraldd [OPTION...]      defaults and permitted ranges are in parentheses\n\n");
     for (size_t i = 0; i < FLAG_COUNT; i++)
         if (flags[i].help) help_flag(&flags[i], out);
     for (unsigned section = 0; section < SECTION_COUNT; section++) {
