@@ -13,7 +13,7 @@ struct buf;
 // The sections of `herald --help`.
 enum cli_section { CLI_UNLISTED, CLI_ADMINISTRATION, CLI_MESSAGING, CLI_SHORT_FORMS, CLI_SECTION_COUNT };
 
-// Every row has `name`, `words` and `does`. The other pointers may be NULL.
+// Every row has `name`, `words` and `does`, and `example` or `subcommands`. The other pointers may be NULL.
 struct cli_row {
     const char *name;  // A subcommand's name may have two words, such as "token add".
     const char *words; // the arguments, as the help shows them
@@ -36,9 +36,9 @@ struct cli_row {
     bool one_node;       // The command concerns the named node, so it must not fail over.
     bool offline; // The subcommand opens a stopped server's database, so no option for a connection applies.
 
-    const char *more;                  // the rest of the help
+    const char *more;    // the rest of the help
     const char *example; // the arguments of the help's example, which test_command_table.py runs
-    const char *manual;                // details that only herald(1) shows; backticks and indented lines are literal
+    const char *manual;  // details that only herald(1) shows, with literal text in backticks
     void (*appendix)(struct buf *out); // appends a table to the help
 };
 

@@ -74,7 +74,8 @@ static void append_option(struct buf *out, enum cli_option which) {
 static void help_own_options(enum cli_command command, const struct cli_row *sub, struct buf *out) {
     const char *heading = "Options:\n";
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++) {
-        if (!subcommand_uses(command, sub, i) || (is_common(i) && !(sub && subcommand_owns(command, sub, i)))) continue;
+        if (!subcommand_uses(command, sub, i) || (is_common(i) && !(sub && subcommand_owns(command, sub, i))))
+            continue;
         buf_append_text(out, heading);
         append_option(out, i);
         heading = "";
@@ -84,8 +85,9 @@ static void help_own_options(enum cli_command command, const struct cli_row *sub
 
 // The line names -s, because it has two meanings.
 static void help_common_line(enum cli_command command, const struct cli_row *sub, struct buf *out) {
-    static const enum cli_option named[] = {CLI_OPTION_server, CLI_OPTION_url, CLI_OPTION_data, CLI_OPTION_user,
-                                            CLI_OPTION_asker, CLI_OPTION_stream_password, CLI_OPTION_json};
+    static const enum cli_option named[] = {CLI_OPTION_server, CLI_OPTION_url,   CLI_OPTION_data,
+                                            CLI_OPTION_user,   CLI_OPTION_asker, CLI_OPTION_stream_password,
+                                            CLI_OPTION_json};
     const char *before = "Common options, such as ";
     for (size_t i = 0; i < sizeof named / sizeof *named; i++) {
         if (!subcommand_uses(command, sub, named[i])) continue;
@@ -128,7 +130,8 @@ void cli_help_overview(struct buf *out) {
 static void help_common_options(struct buf *out) {
     buf_append_text(
         out,
-        "Server: --server or --data, then HERALD_SERVERS (comma-separated), then HERALD_DATA, then 127.0.0.1.\n"
+        "Server: --server or --data, then HERALD_SERVERS (comma-separated), then HERALD_DATA, then "
+        "127.0.0.1.\n"
         "A URL works for every remote command, but chat and register also need the stream port (3780).\n"
         "Credentials: --user with a saved password or a prompt, or a token in HERALD_TOKEN or --token-file.\n"
         "Root on the server needs none.\n"
@@ -137,10 +140,13 @@ static void help_common_options(struct buf *out) {
         "Options of the API commands, which are all commands except those below:\n");
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++)
         if (is_common(i) && cli_accepts(CLI_group, i)) append_option(out, i);
-    buf_append_text(out, "\nOptions of the stream commands: chat, post, follow, register, login, logout and no command:\n");
+    buf_append_text(
+        out,
+        "\nOptions of the stream commands: chat, post, follow, register, login, logout and no command:\n");
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++)
-        if (cli_accepts(CLI_course, i)) append_option(out, i);
-    buf_append_text(out, "\nWithout a command:\nUsage: herald [-u USER [--password PASSWORD]] [-rh HOST] [-rp PORT]\n");
+        if (cli_accepts(is_common(i) ? CLI_post : CLI_course, i)) append_option(out, i);
+    buf_append_text(
+        out, "\nWithout a command:\nUsage: herald [-u USER [--password PASSWORD]] [-rh HOST] [-rp PORT]\n");
     append_wrapped(out, 0, cli_command(CLI_course)->more);
 }
 

@@ -52,22 +52,16 @@ static void put_sentences(struct buf *out, const char *text) {
     }
 }
 
-// An empty line starts a paragraph, and indented lines are examples. `text` may be NULL.
+// An empty line starts a paragraph. `text` may be NULL.
 static void put_text(struct buf *out, const char *text) {
-    bool in_example = false;
     while (text != NULL && *text != '\0') {
-        size_t len = strcspn(text, "\n"), indent = strspn(text, " ");
-        if ((indent > 0) != in_example) buf_append_text(out, in_example ? ".Ed\n" : ".Bd -literal\n");
-        in_example = indent > 0;
-        if (in_example)
-            buf_printf(out, "%.*s\n", (int)(len - indent), text + indent);
-        else if (len > 0)
+        size_t len = strcspn(text, "\n");
+        if (len > 0)
             put_sentences(out, text);
-        else if (text[1] != ' ')
+        else
             buf_append_text(out, ".Pp\n");
         text += len + (text[len] == '\n');
     }
-    if (in_example) buf_append_text(out, ".Ed\n");
 }
 
 // Appends a summary as a sentence that starts with the text in `sentence`, and frees that buffer.
@@ -95,6 +89,11 @@ static void put_command(struct buf *out, enum cli_command command, const struct 
         put_text(out, row->more);
         if (row->more && row->manual) buf_append_text(out, ".Pp\n");
         put_text(out, row->manual);
+        if (row->example && row->example[0]) {
+            buf_append_text(out, ".Bd -literal\n");
+            cli_help_example(command, sub, out);
+            buf_append_text(out, "\n.Ed\n");
+        }
     }
     if (!sub && row->long_form)
         buf_printf(out, "It can also be written as\n.Fl %s\nor\n.Fl %s .\n", row->long_form + 1,

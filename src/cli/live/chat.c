@@ -520,6 +520,7 @@ const struct cli_row chat_command = {
         "the command that shows them. All of this needs the address of the HTTP API, as described "
         "under --to. `/to GROUP`, `/with LOGIN` and `/public` change to another room, a direct "
         "conversation or the public stream. After such a change, --cursor-file is no longer updated.",
+    .example = "-u alice --to staff",
 };
 
 static enum exits chat_course(struct args *args) {

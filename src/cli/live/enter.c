@@ -109,6 +109,7 @@ const struct cli_row register_command = {
     .run = enter_register,
     .more =
         "If you give no password, one is generated and printed once. --save stores it for later commands.",
+    .example = "kim --save",
 };
 
 static enum exits enter_login(struct args *args) {
@@ -138,6 +139,7 @@ const struct cli_row login_command = {
     .more = "Logs in, prints the user and the server, and logs out. The default user is anonymous.\n"
             "You do not need to run this first: every other command logs in by itself.",
     .manual = "Other commands need `-u` even after --save.",
+    .example = "alice --save",
 };
 
 static enum exits enter_logout(struct args *args) {
@@ -167,4 +169,5 @@ const struct cli_row logout_command = {
     .section = CLI_MESSAGING,
     .run = enter_logout,
     .more = "No connection stays open between commands, so this command does not contact a server.",
+    .example = "kim",
 };

@@ -174,18 +174,22 @@ static const struct cli_row subcommands[] = {
      .manual = "The file must be the user's own, or belong to a message that the user can read. `follow` "
                "also shows the IDs. PATH appears only if its checksum is right, and has mode 0600. An "
                "existing file is replaced only with --force. Standard output must not be a terminal. The "
-               "download can resume at any of the servers."},
+               "download can resume at any of the servers.",
+     .example = "7c9e6679-7425-40de-944b-e07fc1f90ae7 notes.txt -u alice"},
     {"list", "", 0, 0, "list your files, largest first, and your quota", .action = list, .more = NEEDS_USER,
-     .manual = "Each line has the ID, size, state and name. The use of the quota goes to standard error."},
+     .manual = "Each line has the ID, size, state and name. The use of the quota goes to standard error.",
+     .example = "-u alice"},
     {"delete", "ID", 1, 1, "delete one of your files", .action = delete_file, .check = check_id,
-     .more = "Its message remains.\n" NEEDS_USER, .manual = "The file's preview is deleted too."},
+     .more = "Its message remains.\n" NEEDS_USER, .manual = "The file's preview is deleted too.",
+     .example = "7c9e6679-7425-40de-944b-e07fc1f90ae7 -u alice"},
     {"usage", "", 0, 0, "show the space that each user's files take", .action = show_usage,
-     .more = NEEDS_ADMIN, .manual = "The total goes to standard error."},
+     .more = NEEDS_ADMIN, .manual = "The total goes to standard error.", .example = ""},
     {"purge", "LOGIN", 1, 1, "delete all files of a user", .action = purge, .options = "--yes",
      .more = "The messages remain. For a deleted user, give the UUID from herald file usage.\n" NEEDS_ADMIN,
-     .manual = "The command reports the number and size of the files."},
+     .manual = "The command reports the number and size of the files.", .example = "bob"},
     {"logo", "PATH", 1, 1, "set the logo of the sign-in page", .action = set_logo,
-     .more = "PATH is a PNG, JPEG, GIF or WebP image of at most 64 KiB, or '' for none.\n" NEEDS_ADMIN},
+     .more = "PATH is a PNG, JPEG, GIF or WebP image of at most 64 KiB, or '' for none.\n" NEEDS_ADMIN,
+     .example = "logo.png"},
     {0},
 };
 

@@ -411,6 +411,7 @@ const struct cli_row follow_command = {
               "command reconnects to any of the servers and replays the messages that it missed. It reports "
               "how many messages are no longer available. A deleted or edited message is reported on a line "
               "of its own. With --json, an edit is an Update whose `object` is the new content.",
+    .example = "-u alice --to staff --since 1h --count 1",
 };
 
 enum exits follow_course(struct args *args) {

@@ -321,4 +321,5 @@ const struct cli_row post_command = {
               "Invalid UTF-8 is replaced with U+FFFD. If the connection is lost while standard input is "
               "being posted, the command keeps trying to reconnect to any of the servers. It then resends "
               "unacknowledged room messages, without duplicating them.",
+    .example = "-u alice --to staff 'Lunch at noon?'",
 };

@@ -286,4 +286,5 @@ const struct cli_row history_command = {
         "are read. The default is the latest 100 messages, and with --json all of them. It needs --user.\n"
         "A reply ends with the ID of its thread, and a thread's first message with its number of replies.",
     .manual = "On a terminal, each line ends with the message's pin and reactions.",
+    .example = "-u alice --to staff --limit 20",
 };

@@ -222,24 +222,26 @@ static enum exits message_run(struct args *args) {
 static const struct cli_row subcommands[] = {
     {"edit", "ID TEXT...", 2, -1, "edit a stored room message", .action = edit_text, .check = check_ids,
      .more = "herald history shows the IDs. Only the author can edit, with --user or an access token.",
-     .manual = "The message is replaced with a note. It keeps its files, and a reply stays a reply."},
+     .manual = "The message is replaced with a note. It keeps its files, and a reply stays a reply.",
+     .example = "1799072161005123 'Lunch at one?' -u alice"},
     {"delete", "ID...", 1, -1, "delete stored room messages", .action = delete_messages, .check = check_ids,
-     .more = "herald history shows the IDs. The author, a moderator of the room or an admin can delete."},
+     .more = "herald history shows the IDs. The author, a moderator of the room or an admin can delete.",
+     .example = "1799072161005123"},
     {"purge", "", 0, 0, "delete all messages of a user or a room", .action = purge_messages,
      .check = check_purge, .options = "--by --to --yes",
      .more = "Give --by, --to, or both for that user's messages in that room.\n" NEEDS_ADMIN,
-     .manual = "This cannot be undone."},
+     .manual = "This cannot be undone.", .example = "--by bob --to staff"},
     {"import", "FILE", 1, 1, "import the history of Mattermost's bulk export", .run = history_import_run,
      .offline = true, .options = "--open --yes",
      .more =
          "FILE is the export's ZIP archive. Import its users first, stop the server, and run the command as "
          "the server's user or with sudo. Without --yes, it only prints a preview. A database takes one "
-         "import, and only a backup can undo it.\n\n"
-         "  herald message import export.zip --open staff",
+         "import, and only a backup can undo it.",
      .manual =
          "Each channel becomes a new private room, unless it is a public channel of an `--open` team. "
          "Run by root, the command acts as the database's owner. An interrupted import changes nothing. "
-         "See docs/admin/mattermost.md."},
+         "See docs/admin/mattermost.md.",
+     .example = "export.zip --open staff"},
     {0},
 };
 
@@ -302,4 +304,5 @@ const struct cli_row rooms_command = {
         "The list has your groups, user rooms, General (@general) and direct conversations. It needs --user.",
     .manual = "Unread counts stop at 100. This command, `room`, `history`, `message` and `file` also accept "
               "an access token.",
+    .example = "-u alice",
 };

@@ -13,7 +13,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 static size_t count_act_for(const struct args *args) {
     return args_count(args, CLI_OPTION_act_for) + args_count(args, CLI_OPTION_act_for_everyone);
@@ -68,53 +67,41 @@ static int describe_token(struct buf *line, const struct value *token) {
            add_users(line, token) || expires_append(line, token, "  (", " ", ")");
 }
 
-static int add_token_cells(struct buf *row, const struct value *token) {
+static int describe_rights(struct buf *cell, const struct value *token) {
     const struct value *scopes = value_member(token, "scopes");
     struct str group = value_member_text(token, "act_for");
-    char date[EXPIRY_TEXT_SIZE];
-    return plain_append(row, value_member_text(token, "id")) ||
-           plain_append_after(row, "\t", value_member_text(token, "created_at")) ||
-           buf_printf(row, "\t%s",
-                      expires_of(token) != 0 ? expiry_format(expires_of(token), date) : "never") ||
-           (value_count(scopes) > 0 ? output_names(row, "\t", scopes) : buf_append_text(row, "\tall")) ||
+    return (value_count(scopes) > 0 ? output_names(cell, "", scopes) : buf_append_text(cell, "all")) ||
            (value_is_true(value_member(token, "act_for_everyone")) &&
-            buf_append_text(row, "; acts for everyone")) ||
-           (group.len > 0 && plain_append_after(row, "; acts for the group ", group)) ||
-           plain_append_after(row, "\t", value_member_text(token, "label"));
-}
-
-static enum exits print_rows(const struct value *array, const char *heading, output_describe *add_cells) {
-    struct buf rows = {0};
-    struct value_walk walk = value_walk(array);
-    int status = buf_append_text(&rows, heading);
-    for (const struct value *element; !status && (element = value_next(&walk)) != NULL;)
-        status = add_cells(&rows, element) || buf_append_text(&rows, "\n");
-    enum exits outcome = status ? output_out_of_memory() : table_print(buf_str(&rows));
-    buf_free(&rows);
-    return outcome;
+            buf_append_text(cell, "; acts for everyone")) ||
+           (group.len > 0 && plain_append_after(cell, "; acts for the group ", group));
 }
 
 static enum exits show_list(struct parser *parser, const struct args *args, const struct value *answer) {
-    const struct value *tokens = value_member(answer, "tokens");
-    return !args->json && isatty(STDOUT_FILENO)
-               ? print_rows(tokens, "ID\tCREATED\tEXPIRES\tRIGHTS\tLABEL\n", add_token_cells)
-               : output_each(args, parser, tokens, describe_token);
+    static const struct table_column columns[] = {{"ID", "id"},
+                                                  {"CREATED", "created_at"},
+                                                  {"EXPIRES", "expires_at"},
+                                                  {"RIGHTS", NULL, describe_rights},
+                                                  {"LABEL", "label"},
+                                                  {0}};
+    return table_each(args, parser, value_member(answer, "tokens"), describe_token, columns);
 }
 
-static int add_admin_cells(struct buf *row, const struct value *admin) {
-    return plain_append(row, value_member_text(admin, "login")) ||
-           buf_printf(row, "\t%s\t%s",
-                      value_is_true(value_member(admin, "disabled")) ? "disabled" : "enabled",
-                      value_is_true(value_member(admin, "has_password")) ? "yes" : "none") ||
-           plain_append_after(row, "\t", value_member_text(admin, "name"));
+static int describe_status(struct buf *cell, const struct value *admin) {
+    return buf_printf(cell, "%s%s", value_is_true(value_member(admin, "disabled")) ? "disabled" : "enabled",
+                      value_is_true(value_member(admin, "has_password")) ? "" : ", no password");
+}
+
+static int describe_admin(struct buf *line, const struct value *admin) {
+    return plain_append(line, value_member_text(admin, "login"));
 }
 
 static enum exits show_admins(struct parser *parser, const struct args *args, const struct value *answer) {
+    static const struct table_column columns[] = {
+        {"LOGIN", "login"}, {"STATUS", NULL, describe_status}, {"NAME", "name"}, {0}};
     const struct value *admins = value_member(answer, "admins");
-    if (args->json) return output_each(args, parser, admins, NULL);
-    if (value_count(admins) == 0) control_hint(args, "this server has no admin; to create one", "admin link");
-    return print_rows(admins, isatty(STDOUT_FILENO) ? "LOGIN\tSTATUS\tPASSWORD\tNAME\n" : "",
-                      add_admin_cells);
+    if (value_count(admins) == 0 && !args->json)
+        control_hint(args, "this server has no admin; to create one", "admin link");
+    return table_each(args, parser, admins, describe_admin, columns);
 }
 
 static enum exits show_revoked(struct parser *parser, const struct args *args, const struct value *answer) {
@@ -306,32 +293,35 @@ static const struct cli_row subcommands[] = {
              "password and sessions; herald admin add keeps both. If the server has an admin and LOGIN is "
              "not one, the command asks first on a terminal.\n" RUNS_HERE,
      .manual = "The link expires in 7 days. Using the link also removes the account's second factors and app "
-               "passwords."},
+               "passwords.",
+     .example = "boss"},
     {"list", "", 0, 0, "list the admins", .request = &(const struct action){"admin_list", NULL, show_admins},
-     .more = RUNS_HERE},
+     .more = RUNS_HERE, .example = ""},
     {"add", "LOGIN", 1, 1, "make a user an admin",
-     .request = &(const struct action){"admin_add", "login", show_made}, .more = RUNS_HERE},
+     .request = &(const struct action){"admin_add", "login", show_made}, .more = RUNS_HERE, .example = "dan"},
     {"remove", "LOGIN", 1, 1, "remove the admin role from a user",
      .request = &(const struct action){"admin_remove", "login", show_unmade},
-     .more = "The last admin who has a password cannot be demoted.\n" RUNS_HERE},
+     .more = "The last admin who has a password cannot be demoted.\n" RUNS_HERE, .example = "dan"},
     {"private", "[on|off]", 0, 1, "show or change whether the server is private",
      .request = &(const struct action){"private", "value", show_privacy},
      .more = "On a private server, the command also lists self-registered accounts and federated "
              "servers.\n" RUNS_HERE,
-     .manual = "The state is the setting `herald.private`."},
+     .manual = "The state is the setting `herald.private`.", .example = "on"},
     {"token add", "LABEL", 1, 1, "create an admin token",
      .request = &(const struct action){"token_add", "label", show_added},
      .options = "--scope --act-for --act-for-everyone --expires",
      .more = "The token is shown only once. Pass it to other commands in HERALD_TOKEN or --token-file.\n"
-             "A token without --scope has full rights, even with --act-for.\n" RUNS_HERE},
+             "A token without --scope has full rights, even with --act-for.\n" RUNS_HERE,
+     .example = "prometheus --scope metrics"},
     {"token list", "", 0, 0, "list the admin tokens",
-     .request = &(const struct action){"token_list", NULL, show_list}, .more = RUNS_HERE},
+     .request = &(const struct action){"token_list", NULL, show_list}, .more = RUNS_HERE, .example = ""},
     {"token revoke", "ID", 1, 1, "revoke an admin token",
      .request = &(const struct action){"token_revoke", "id", show_revoked},
-     .more = "herald admin token list shows the IDs.\n" RUNS_HERE},
+     .more = "herald admin token list shows the IDs.\n" RUNS_HERE, .example = "3c8f1a6e"},
     {"health", "", 0, 0, "check that the server responds",
      .request = &(const struct action){"health", NULL, show_health},
-     .more = "Unlike herald status, it fails only if the server is not running or hangs.\n" RUNS_HERE},
+     .more = "Unlike herald status, it fails only if the server is not running or hangs.\n" RUNS_HERE,
+     .example = ""},
     {0},
 };
 

@@ -521,26 +521,30 @@ static const struct cli_row subcommands[] = {
      .more = "The command needs --group, --everyone or --account. A client secret is printed only "
              "once.\n" CHANGES_APP,
      .manual =
-         "The command warns about problems of the setup. A site that uses only --forward needs no secret."},
+         "The command warns about problems of the setup. A site that uses only --forward needs no secret.",
+     .example = "grafana --redirect https://grafana.example.org/login --group staff"},
     {"list", "", 0, 0, "list the applications",
-     .request = &(const struct action){"app_list", "GET", "/v1/apps", "", BODY_NONE, show_list}},
+     .request = &(const struct action){"app_list", "GET", "/v1/apps", "", BODY_NONE, show_list},
+     .example = ""},
     {"show", "NAME", 1, 1, "show an application's configuration",
      .request = &(const struct action){"app_show", "GET", "/v1/apps/", "", BODY_NONE, show_details},
      .options = "--proxy --sssd",
-     .more =
-         "With --proxy, the command prints a reverse proxy's configuration for the site of --forward.\n"
-         "With --sssd, it prints a script that connects a Debian or Ubuntu host to a --unix application."},
+     .more = "With --proxy, the command prints a reverse proxy's configuration for the site of --forward.\n"
+             "With --sssd, it prints a script that connects a Debian or Ubuntu host to a --unix application.",
+     .example = "wiki"},
     {"modify", "NAME", 1, 1, "change an application",
      .request = &(const struct action){"app_modify", "PATCH", "/v1/apps/", "", BODY_CHANGES, show_modified},
      .options = APP_OPTIONS " --unset",
-     .more = "Only the given options change. Each given list replaces the previous list.\n" CHANGES_APP},
+     .more = "Only the given options change. Each given list replaces the previous list.\n" CHANGES_APP,
+     .example = "wiki --second-factor"},
     {"secret", "NAME", 1, 1, "replace an application's client secret",
      .request =
          &(const struct action){"app_secret", "POST", "/v1/apps/", "/secret", BODY_NONE, show_new_secret},
-     .options = "--client-secret-file", .more = "A generated secret is shown only once.\n" CHANGES_APP},
+     .options = "--client-secret-file", .more = "A generated secret is shown only once.\n" CHANGES_APP,
+     .example = "wiki"},
     {"delete", "NAME", 1, 1, "delete an application",
      .request = &(const struct action){"app_delete", "DELETE", "/v1/apps/", "", BODY_NONE, show_deleted},
-     .more = CHANGES_APP},
+     .more = CHANGES_APP, .example = "forum"},
     {"claim add", "APP CLAIM [VALUE]", 2, 3, "add a claim to an application's tokens",
      .request =
          &(const struct action){"app_claim_add", "POST", "/v1/apps/", "/claims", BODY_RULE, show_rule_added},
@@ -549,18 +553,22 @@ static const struct cli_row subcommands[] = {
              "Matching arrays are merged. For other values, the first matching rule wins.\n" CHANGES_APP,
      .manual = "The claim is added to ID tokens and userinfo responses. A string needs its double quotes, as "
                "in `'\"admin\"'`, and a negative number must follow `--`. The names of registered JWT claims "
-               "and of Herald's own claims are refused, except for `groups` and `preferred_username`."},
+               "and of Herald's own claims are refused, except for `groups` and `preferred_username`.",
+     .example = "wiki full_name --from name"},
     {"claim list", "APP", 1, 1, "list an application's claim rules",
-     .request = &(const struct action){"app_show", "GET", "/v1/apps/", "", BODY_NONE, show_rules}},
+     .request = &(const struct action){"app_show", "GET", "/v1/apps/", "", BODY_NONE, show_rules},
+     .example = "wiki"},
     {"claim remove", "APP CLAIM", 2, 2, "remove the rules for a claim",
      .request = &(const struct action){"app_claim_remove", "DELETE", "/v1/apps/", "/claims", BODY_SELECTION,
                                        show_rules_removed},
-     .options = "--group", .more = "With --group, only the rules for that group are removed.\n" CHANGES_APP},
+     .options = "--group", .more = "With --group, only the rules for that group are removed.\n" CHANGES_APP,
+     .example = "wiki team"},
     {"rotate-key", "", 0, 0, "replace the key that signs tokens",
      .request = &(const struct action){"keys_rotate", "POST", "/v1/keys", "", BODY_ROTATION, show_rotated},
      .options = "--now",
      .more =
-         "The new key starts signing after two days. The old key is withdrawn 30 days later.\n" CHANGES_APP},
+         "The new key starts signing after two days. The old key is withdrawn 30 days later.\n" CHANGES_APP,
+     .example = ""},
     {"release", "LOGIN | UUID", 1, 1, "free the login or UUID of a renamed or deleted user",
      .request = &(const struct action){"login_release", "DELETE", "/v1/reserved-logins/", "", BODY_NONE,
                                        show_released},
@@ -568,7 +576,8 @@ static const struct cli_row subcommands[] = {
      .manual = "Logins are reserved only while an application exists. Even without one, herald apply does "
                "not create a former login, and an import refuses the UUID of a deleted account, until you "
                "release that account's last login. After an erasure, or if that login has a new owner, give "
-               "the UUID instead of LOGIN."},
+               "the UUID instead of LOGIN.",
+     .example = "jan"},
     {0},
 };
 

@@ -235,6 +235,7 @@ const struct cli_row backup_command = {
     .manual = "The backup is a consistent snapshot, and FILE has mode 0600. The scope `backup` is enough for "
               "the token. Files that are missing or damaged on the server cause a warning, and the exit "
               "status is still 0.",
+    .example = "today.backup",
 };
 
 // --- herald restore: creates a data directory from a backup, without a server -----------------------------
@@ -421,4 +422,5 @@ const struct cli_row restore_command = {
               "that owner. The command reports how many files are still missing. The restored server "
               "belongs to no cluster, even if the backup came from a node. With the option `cluster`, it "
               "creates a new cluster, also if its `join_file` is missing or empty.",
+    .example = "herald.backup --data restored",
 };

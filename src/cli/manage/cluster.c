@@ -416,27 +416,32 @@ static const struct cli_row subcommands[] = {
      .manual = "An offline node is shown as `offline`, and in a pipe as `away`. The line `redundancy` says "
                "how many nodes hold an "
                "acknowledged write, and how many more can fail. The last lines state the election rule and "
-               "the values that it compares."},
+               "the values that it compares.",
+     .example = ""},
     {"events", "", 0, 0, "print cluster events as they happen", .action = cluster_watch,
      .more = "Press Ctrl-C to stop.",
      .manual = "The events are nodes joining, leaving, going offline, coming back, or becoming a voter or a "
                "standby; a new coordinator or election rule; and the loss or return of quorum. Without "
-               "--json, the command also says why a node was elected, and when a node is unfit."},
+               "--json, the command also says why a node was elected, and when a node is unfit.",
+     .example = ""},
     {"token", "", 0, 0, "print a token that lets one node join", .action = token,
      .more = "Pass the token to heraldd --join-file within an hour. Run the command on a node's machine, or "
-             "use an admin's --user. An admin token works only while no application exists."},
+             "use an admin's --user. An admin token works only while no application exists.",
+     .example = ""},
     {"remove", "NODE", 1, 1, "remove a node from the cluster", .action = take_away,
      .more = "The node keeps its copy of the database and stops. To replace a node, add the new node first, "
              "because two nodes have only one voter.\n" NEEDS_ADMIN,
-     .manual = "A removal is refused unless most of the remaining voters work."},
+     .manual = "A removal is refused unless most of the remaining voters work.", .example = "node3"},
     {"transfer", "NODE", 1, 1, "make another node the coordinator", .action = transfer_run,
      .more = "The command waits for the handover.\n" NEEDS_ADMIN,
      .manual = "It reports why a handover failed. Under the election rule `stable`, the node remains the "
                "coordinator until it goes offline. Under a chain rule, the node moves to the front of the "
-               "chain. Other rules choose the coordinator automatically, so the transfer is refused."},
+               "chain. Other rules choose the coordinator automatically, so the transfer is refused.",
+     .example = "node2"},
     {"leave", "", 0, 0, "remove the node that receives the request", .action = leave, .one_node = true,
      .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN,
-     .manual = "When the last node leaves, the cluster ends, and that node restarts as a standalone server."},
+     .manual = "When the last node leaves, the cluster ends, and that node restarts as a standalone server.",
+     .example = ""},
     {"reset", "", 0, 0, "set a stopped server's data aside, to join or restore", .run = cluster_reset_run,
      .more =
          "It moves the database and the cluster membership into the folder reset-TIME of the data directory, "
@@ -447,17 +452,19 @@ static const struct cli_row subcommands[] = {
          "that "
          "only the old database names after 30 days. To start a new, empty server instead, delete the file "
          "`was_reset`. To undo the reset, also move the folder's contents back; after a failed join, reset "
-         "again first."},
+         "again first.",
+     .example = ""},
     {"recover", "", 0, 0, "restart the cluster after quorum is lost for good", .run = recover_run,
      .options = "--yes",
      .more = "Run it on a surviving node. Without --yes, it only shows which changes may be lost.\n"
              "With --yes, it restarts the cluster from this node's data.",
      .manual = "The command shows the revision of the node on this machine and the last known revisions of "
                "the others. It uses `control.sock`, like `admin`. Recovery is refused while a reachable node "
-               "has quorum or has more changes."},
+               "has quorum or has more changes.",
+     .example = ""},
     {"conflicts", "", 0, 0, "list a node's changes that the cluster lacks", .run = recover_conflicts,
      .more = "Run it on a node that rejoined after the cluster continued without it.",
-     .manual = "For each change it shows the node's version and the cluster's version."},
+     .manual = "For each change it shows the node's version and the cluster's version.", .example = ""},
     {0},
 };
 

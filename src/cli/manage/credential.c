@@ -232,7 +232,7 @@ static enum exits credential_run(struct args *args) {
 
 // Only the account itself may add a credential, so an admin token is never used.
 static enum exits run_as_owner(struct args *args) {
-    if (!args_has_password(&args->password)) args->password.ask = true;
+    if (args->user == NULL && !args_has_password(&args->password)) args->password.ask = true;
     return credential_run(args);
 }
 
@@ -255,26 +255,29 @@ static enum exits run_add(struct args *args) {
 
 static const struct cli_row subcommands[] = {
     {"list", "LOGIN", 1, 1, "list a user's second factors, app passwords and SSH keys", .action = list,
-     .more = NEEDS_OWNER},
+     .more = NEEDS_OWNER, .example = "alice"},
     {"add", "LOGIN LABEL", 2, 2, "create an app password, or add an SSH key", .action = add, .run = run_add,
      .options = "--short --app --ssh-key", .check = check_add,
      .more = "An app password is shown only once, and works for messaging, HTTP Basic and LDAP.\n"
              "With --app, it works only at that application, which needs --app-passwords or --unix.\n"
              "Only the user can run this command.",
-     .manual = "An app password cannot change the account."},
+     .manual = "An app password cannot change the account.", .example = "alice phone"},
     {"remove", "LOGIN ID", 2, 2, "remove a second factor, an app password or an SSH key",
-     .action = remove_one, .check = check_id, .more = "herald credential list shows the IDs.\n" NEEDS_OWNER},
+     .action = remove_one, .check = check_id, .more = "herald credential list shows the IDs.\n" NEEDS_OWNER,
+     .example = "alice 9b2e4d6f1a3c5870"},
     {"reset", "LOGIN", 1, 1, "remove all of a user's second factors", .action = reset,
      .more = "This removes the authenticator app, the recovery codes and the passkeys.\n" NEEDS_OWNER,
-     .manual = "Sessions that began with a passkey end, and the others count as password sign-ins."},
+     .manual = "Sessions that began with a passkey end, and the others count as password sign-ins.",
+     .example = "bob"},
     {"totp", "LOGIN", 1, 1, "set up an authenticator app", .action = add_totp, .run = run_as_owner,
      .more = "The command shows a QR code, asks for the app's code, and prints ten recovery codes.\n"
              "Only the user can run it.",
      .manual =
-         "Without a terminal, the command prints the otpauth URI and reads the code from standard input."},
+         "Without a terminal, the command prints the otpauth URI and reads the code from standard input.",
+     .example = "alice"},
     {"recovery-codes", "LOGIN", 1, 1, "replace a user's recovery codes", .action = renew_recovery_codes,
      .run = run_as_owner, .more = "Only the user can run this command.",
-     .manual = "The command prints the new codes."},
+     .manual = "The command prints the new codes.", .example = "alice"},
     {0},
 };
 

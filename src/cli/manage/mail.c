@@ -214,19 +214,22 @@ static enum exits mail_run(struct args *args) {
 
 static const struct cli_row subcommands[] = {
     {"test", "ADDRESS", 1, 1, "send a test e-mail", .action = send_test, .one_node = true,
-     .more = "If sending fails, the mail server's error is printed.\n" NEEDS_ADMIN},
+     .more = "If sending fails, the mail server's error is printed.\n" NEEDS_ADMIN,
+     .example = "alice@example.org"},
     {"status", "", 0, 0, "show the mail queue and its latest error", .action = show_status, .one_node = true,
-     .more = NEEDS_ADMIN},
+     .more = NEEDS_ADMIN, .example = ""},
     {"invite", "GROUP", 1, 1, "mail password links to a group's members", .action = invite_group,
      .options = "--unsent",
      .more = "Each member who has no password gets a link for choosing one.\n" NEEDS_ADMIN,
-     .manual = "Members who are disabled or have no e-mail address are listed and skipped."},
+     .manual = "Members who are disabled or have no e-mail address are listed and skipped.",
+     .example = "newcomers"},
     {"invitations", "", 0, 0, "list the waiting and failed invitations", .action = list_invitations,
      .one_node = true, .more = NEEDS_ADMIN,
-     .manual = "Each line has the login, the state, the address and the error."},
+     .manual = "Each line has the login, the state, the address and the error.", .example = ""},
     {"verify", "LOGIN [LINK]", 1, 2, "verify a user's e-mail address", .action = verify_address,
      .more =
-         "Without LINK, a link is mailed to the user. Open it, or pass it as LINK with the user's password."},
+         "Without LINK, a link is mailed to the user. Open it, or pass it as LINK with the user's password.",
+     .example = "alice"},
     {0},
 };
 

@@ -245,7 +245,7 @@ static enum exits list(struct api *api) {
     const struct args *args = api->args;
     struct listing listing = {.api = api};
     const char *prefix = args->word_count > 0 ? args->words[0] : "";
-    enum exits outcome = !args->json && isatty(STDOUT_FILENO)
+    enum exits outcome = output_is_for_person(args)
                              ? setting_print_table(api, prefix, &listing.printed)
                              : pages_visit(api, SETTINGS_PATH "?" PAGES_LIMIT "&prefix=", prefix, "settings",
                                            add_row, &listing);
@@ -345,21 +345,24 @@ static enum exits setting_run(struct args *args) {
 static const struct cli_row subcommands[] = {
     {"get", "KEY", 1, 1, "print the value of a setting", .action = get,
      .manual = "The value is printed unchanged. If the key is not set, the exit status is 1, and the message "
-               "names the default."},
+               "names the default.",
+     .example = "herald.name"},
     {"set", "KEY [VALUE]", 1, 2, "create or change a setting", .action = set,
      .options = "--file --expect --yes",
      .more = "A value can have up to 64 KiB. Instead of VALUE, use --file FILE, or - for standard "
-             "input.\n" NEEDS_ADMIN},
+             "input.\n" NEEDS_ADMIN,
+     .example = "herald.history.age 1y"},
     {"delete", "KEY", 1, 1, "delete a setting", .action = erase, .options = "--expect --yes",
-     .more = NEEDS_ADMIN},
+     .more = NEEDS_ADMIN, .example = "herald.files.max"},
     {"list", "[PREFIX]", 0, 1, "list the settings", .action = list,
      .more = "A terminal gets all of Herald's settings with their values in force. A pipe and --json get the "
              "keys that are set, with their versions.",
-     .manual = "With PREFIX, only the keys that start with it are listed."},
+     .manual = "With PREFIX, only the keys that start with it are listed.", .example = ""},
     {"watch", "[PREFIX]", 0, 1, "print changes to settings as they happen", .action = watch,
      .more = "The command reconnects automatically and misses no change. Press Ctrl-C to stop.",
      .manual = "With PREFIX, only the keys that start with it are watched. The command can reconnect to any "
-               "of the servers."},
+               "of the servers.",
+     .example = "herald."},
     {0},
 };
 

@@ -33,4 +33,5 @@ const struct cli_row shrink_command = {
     .manual =
         "The command prints the database's size before and after. Run by root, the command acts as the "
         "database's owner. The database keeps its contents, owner and mode, even after an interruption.",
+    .example = "",
 };

@@ -222,20 +222,21 @@ static enum exits signup_run(struct args *args) {
 
 static const struct cli_row subcommands[] = {
     {"add", "", 0, 0, "create a sign-up link, and print it once", .check = check_options, .action = add,
-     .options = "--group --uses --expires --approve",
-     .more = "  herald signup add --group choir --uses 30\n\n" NEEDS_ADMIN,
+     .options = "--group --uses --expires --approve", .more = NEEDS_ADMIN,
      .manual =
          "The link ends when the token that created it expires or is revoked, or when its admin is demoted, "
-         "disabled, deleted or given a new password."},
-    {"list", "", 0, 0, "list the links and their uses", .action = list_links, .more = NEEDS_ADMIN},
+         "disabled, deleted or given a new password.",
+     .example = "--group staff --uses 30"},
+    {"list", "", 0, 0, "list the links and their uses", .action = list_links, .more = NEEDS_ADMIN,
+     .example = ""},
     {"delete", "ID", 1, 1, "delete a link", .check = check_ids, .action = delete_link,
-     .more = "Its accounts and its waiting requests remain.\n" NEEDS_ADMIN},
+     .more = "Its accounts and its waiting requests remain.\n" NEEDS_ADMIN, .example = "5f3a9c1e0b7d2468"},
     {"requests", "", 0, 0, "list the requests that await approval", .action = list_requests,
-     .more = NEEDS_ADMIN},
+     .more = NEEDS_ADMIN, .example = ""},
     {"approve", "LOGIN|ID...", 1, -1, "create the accounts of these requests", .check = check_ids,
-     .action = approve_requests, .more = NEEDS_ADMIN},
+     .action = approve_requests, .more = NEEDS_ADMIN, .example = "henry"},
     {"reject", "LOGIN|ID...", 1, -1, "delete these requests", .check = check_ids, .action = reject_requests,
-     .more = NEEDS_ADMIN},
+     .more = NEEDS_ADMIN, .example = "ivy"},
     {0},
 };
 

@@ -237,4 +237,5 @@ const struct cli_row status_command = {
     .manual = "The command also shows a summary of the server. --data names its data directory. The scope "
               "`metrics` is enough for a token. The exit status is 3 if root names no server and finds no "
               "control socket.",
+    .example = "",
 };

@@ -208,4 +208,5 @@ const struct cli_row top_command = {
     .more = "Press q to stop. If the output is not a terminal, one sample of one second is printed.",
     .manual = "The statistics cover messages, deliveries, clients, the slowest client, database changes, "
               "sign-ins, disk space and cluster nodes.",
+    .example = "",
 };

@@ -324,18 +324,20 @@ static enum exits unix_run(struct args *args) {
 static const struct cli_row subcommands[] = {
     {"add", "[LOGIN]", 0, 1, "give a user, or a group and its members, Unix names",
      .request = &(const struct action){add}, .options = FIELD_OPTIONS,
-     .more = "  herald unix add --group devs\n\nRepeat that command after you have added members to the "
-             "group.\n" WHO_MAY,
+     .more = "Repeat the command for a group after you have added members to it.\n" WHO_MAY,
      .manual =
-         "A member whose login is no valid or free Unix name is skipped, and the exit status is then 1."},
+         "A member whose login is no valid or free Unix name is skipped, and the exit status is then 1.",
+     .example = "--group devs"},
     {"list", "[LOGIN]", 0, 1, "list the Unix accounts and groups", .request = &(const struct action){list},
-     .options = "--group"},
+     .options = "--group", .example = ""},
     {"modify", "[LOGIN]", 0, 1, "change a Unix account or group", .request = &(const struct action){modify},
      .options = FIELD_OPTIONS,
-     .more = "Files on the hosts keep their paths and their numeric owners.\n" WHO_MAY},
+     .more = "Files on the hosts keep their paths and their numeric owners.\n" WHO_MAY,
+     .example = "alice --shell /bin/zsh"},
     {"delete", "[LOGIN]", 0, 1, "remove a user or group from the hosts",
      .request = &(const struct action){delete_entry}, .options = "--group",
-     .more = "The name, ID and home directory stay reserved, and herald unix add restores them.\n" WHO_MAY},
+     .more = "The name, ID and home directory stay reserved, and herald unix add restores them.\n" WHO_MAY,
+     .example = "bob"},
     {0},
 };
 

@@ -15,12 +15,11 @@ static const struct cli_row subcommands[] = {
          "Run it on the server, or use an admin token or an admin's --user, unless registration is open.\n"
          "--new-password sets the new user's password. Without --user, --password does the same. With "
          "--user, --password is the admin's password.\n"
-         "If the new user gets no password, the command shows how to create a link for choosing one.\n\n"
-         "  herald user add bob Bob Stone --email bob@example.org --user admin\n"
-         "  herald user add bob --name 'Bob Stone' --group staff --new-password",
+         "If the new user gets no password, the command shows how to create a link for choosing one.",
      .manual = "The full name defaults to the first and last name, or is empty. Only an admin can change or "
                "delete an account that has no password. The command fails if the login is taken, whereas "
-               "`user import` skips existing users. --group needs an admin, and the group must exist."},
+               "`user import` skips existing users. --group needs an admin, and the group must exist.",
+     .example = "carol 'Carol Reed' --email carol@example.org --group staff"},
     {"list", "[WORD...]", 0, -1, "list users, or find who has access or is inactive", .run = user_list_run,
      .options = "--app --status --inactive --without",
      .more = "On a terminal, an admin gets a table with the last activity, passwords and second factors. "
@@ -28,20 +27,19 @@ static const struct cli_row subcommands[] = {
              "first.\n"
              "Each WORD filters by the start of the login or of a word in the full name, ignoring case and "
              "accents. "
-             "The other filters need an admin. A user must match all filters.\n\n"
-             "  herald user list --without activity                  users who never signed in\n"
-             "  herald user list --status disabled\n"
-             "  herald user list --app wiki --without second_factor",
-     .manual = "With an admin's filter, --json adds `last_active`, `has_password` and `second_factors`."},
+             "The other filters need an admin. A user must match all filters.",
+     .manual = "With an admin's filter, --json adds `last_active`, `has_password` and `second_factors`.",
+     .example = "--without second_factor"},
     {"show", "LOGIN | UUID", 1, 1, "show a user", .run = user_show_run, .options = "--full",
      .more = "Admins also see whether there is a password, and the second factors, last activity, groups, "
              "applications and Unix account. --json has these details only with --full.",
-     .manual = "An argument in the form of a UUID is never taken for a login."},
+     .manual = "An argument in the form of a UUID is never taken for a login.", .example = "alice"},
     {"history", "LOGIN | UUID", 1, 1, "show an account's sign-ins and changes, newest first",
      .run = user_history_run,
      .more = "Except on the server, it needs the user's password, an admin token, or an admin's --user and "
              "--password.",
-     .manual = "In the column BY, `user` is anyone who had the account's own credentials."},
+     .manual = "In the column BY, `user` is anyone who had the account's own credentials.",
+     .example = "alice"},
     {"modify", "LOGIN [NEW LOGIN]", 1, 2, "change a user's login, name, password, e-mail, avatar or status",
      .section = CLI_SHORT_FORMS, .run = account_modify, .long_form = "--modify", .short_form = "-m",
      .more =
@@ -52,39 +50,45 @@ static const struct cli_row subcommands[] = {
          "other credentials, which the command lists. Only admins can change the first and last name.",
      .manual =
          "Changing the login or the password, or disabling the account, closes the user's stream "
-         "connections. An admin's account can be changed by an admin user, but not with an admin token."},
+         "connections. An admin's account can be changed by an admin user, but not with an admin token.",
+     .example = "bob --name 'Bob Stone'"},
     {"disable", "LOGIN...", 1, -1, "block users, and list the access that Herald cannot end",
      .run = user_disable_run,
      .more = "The accounts and their data stay. Run the command again to see what still remains. If one user "
              "is refused, the others are still disabled.\n" NEEDS_ADMIN,
      .manual = "A UUID can replace a login. Several users get one summary. With --json, each user's line has "
-               "the field `access` instead, unless the server is too old."},
+               "the field `access` instead, unless the server is too old.",
+     .example = "dan"},
     {"enable", "LOGIN...", 1, -1, "let disabled users sign in again", .run = user_enable_run,
-     .more = NEEDS_ADMIN},
+     .more = NEEDS_ADMIN, .example = "dan"},
     {"delete", "LOGIN", 1, 1, "delete a user account", .section = CLI_SHORT_FORMS, .run = account_delete,
      .long_form = "--delete", .short_form = "-d",
      .more = "Except on the server, herald user delete needs the user's password (it prompts if none is "
              "given), an admin token, or an "
              "admin's --user and --password. The user's messages and files stay; herald user erase removes "
-             "them too."},
+             "them too.",
+     .example = "erin"},
     {"erase", "LOGIN | UUID", 1, 1, "delete a user with all messages, reactions, files and names",
      .run = user_erase_run, .options = "--conversations --yes",
      .more =
          "The command shows what it will remove, and asks for a confirmation. Without a terminal, it erases "
          "only "
          "with --yes. Give the UUID to erase a deleted account's data, or to finish an interrupted erasure. "
-         "Admins cannot be erased.\n" NEEDS_ADMIN},
+         "Admins cannot be erased.\n" NEEDS_ADMIN,
+     .example = "frank"},
     {"link", "LOGIN", 1, 1, "create a link to set or reset a user's password", .run = account_link,
      .more = "The link works once and expires in 7 days. Run it on the server, or use an admin token, or an "
              "admin's "
              "--user and --password. An admin token cannot create a link for an admin. --mail sends the link "
              "to the user.",
      .manual = "The link starts with the server's `address` option, or else with the address that the "
-               "request was sent to."},
+               "request was sent to.",
+     .example = "bob"},
     {"token", "LOGIN", 1, 1, "create an access token for a user", .run = user_token_run,
      .more = "The token is limited to messaging, and cannot send or read direct messages. The command needs "
              "an admin token created with --act-for.",
-     .manual = "An admin token with --act-for-everyone also works."},
+     .manual = "An admin token with --act-for-everyone also works.",
+     .example = "alice --ttl 15m --token-file shop.token"},
     {"import", "FILE | -", 1, 1, "create users from a file", .section = CLI_SHORT_FORMS, .run = import_run,
      .appendix = append_columns,
      .more =
@@ -92,10 +96,7 @@ static const struct cli_row subcommands[] = {
          "Authelia's YAML. Existing users with the same login and name are skipped. To resume an interrupted "
          "import, run the same command again. Except on the server, a large import needs an admin token, "
          "or an "
-         "admin's --user and --password.\n\n"
-         "  herald user import people.csv --dry-run                    preview the changes\n"
-         "  herald user import people.csv --passwords logins.csv       create accounts and a password list\n"
-         "  herald user import next.csv --update --disable-missing     add, update and disable users",
+         "admin's --user and --password.",
      .manual = "See IMPORT FILES. Requests are sent concurrently, and a progress bar appears on a terminal. "
                "If the login already exists, the record is skipped when the name matches and refused when it "
                "differs. Refused lines are reported, and the other lines are still imported.\n\n"
@@ -105,7 +106,8 @@ static const struct cli_row subcommands[] = {
                "To start again from the first line instead of resuming, add --forget. Requests that fail "
                "temporarily or get no response are retried until there has been no progress for --timeout. "
                "The import waits for a rate limit however long that takes. A retry never creates a user "
-               "twice. Users who were deleted or renamed since an earlier import are created again."},
+               "twice. Users who were deleted or renamed since an earlier import are created again.",
+     .example = "users.csv --dry-run"},
     {"export", "[FILE.csv | FILE.jsonl]", 0, 1, "write all users to a file", .section = CLI_SHORT_FORMS,
      .run = export_run,
      .more =
@@ -117,7 +119,8 @@ static const struct cli_row subcommands[] = {
          "has a value for them. "
          "For admins, --columns can also name `last_active`, `has_password` and `second_factors`, which an "
          "import skips. "
-         "The command reports what the file leaves out. The file appears only when it is complete."},
+         "The command reports what the file leaves out. The file appears only when it is complete.",
+     .example = "all-users.csv"},
     {"export-data", "LOGIN|UUID DIR", 2, 2, "write one user's account, messages and files to a new folder",
      .run = user_data_export_run,
      .more = "The folder gets account.txt, messages.txt, the files, and all records as JSON in data.jsonl. "
@@ -128,7 +131,8 @@ static const struct cli_row subcommands[] = {
      .manual = "The server's audit log names the user. The scope `backup` is enough for the token. DIR gets "
                "mode 0700, and is removed after a "
                "failure. Files "
-               "that are missing on the server cause a warning, and the exit status is still 0."},
+               "that are missing on the server cause a warning, and the exit status is still 0.",
+     .example = "alice alice-data"},
     {0},
 };
 
@@ -160,6 +164,7 @@ const struct cli_row create_command = {
             "change or delete it. The command fails if the login is taken. In a script that may run again, "
             "use herald user import, which skips existing users.",
     .manual = "The command prints the name that it took from the Unix user.",
+    .example = "gina 'Gina Park' --password 'correct horse'",
 };
 
 const struct cli_row lookup_command = {
@@ -172,6 +177,7 @@ const struct cli_row lookup_command = {
     .run = user_show_run,
     .long_form = "--lookup",
     .short_form = "-l",
+    .example = "alice",
 };
 
 const struct cli_row reverse_lookup_command = {
@@ -184,6 +190,7 @@ const struct cli_row reverse_lookup_command = {
     .run = user_show_by_uuid,
     .long_form = "--reverse-lookup",
     .short_form = "-r",
+    .example = "7c9e6679-7425-40de-944b-e07fc1f90ae7",
 };
 
 const struct cli_row list_command = {
@@ -198,4 +205,5 @@ const struct cli_row list_command = {
     .short_form = "-g",
     .more =
         "Each WORD filters by the start of the login or of a word in the full name: herald list users car",
+    .example = "users",
 };

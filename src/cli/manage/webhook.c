@@ -172,16 +172,16 @@ static enum exits webhook_run(struct args *args) {
 static const struct cli_row subcommands[] = {
     {"add", "NAME", 1, 1, "add a webhook, and print its URL or secret once", .action = add,
      .options = "--to --as --url --accounts",
-     .more = "  herald webhook add alerts --to ops --as monitoring    incoming: prints the URL\n"
-             "  herald webhook add log --to ops --url URL             outgoing: prints the signing secret\n"
-             "  herald webhook add sync --accounts --url URL          outgoing, for account "
-             "events\n\n" NEEDS_ADMIN,
-     .manual = "Other programs post to the secret URL of an incoming webhook."},
+     .more = "--to and --as create an incoming webhook, and print its URL. --url with --to or --accounts "
+             "creates an outgoing webhook, and prints its signing secret.\n" NEEDS_ADMIN,
+     .manual = "Other programs post to the secret URL of an incoming webhook.",
+     .example = "alerts --to staff --as monitoring"},
     {"list", "", 0, 0, "list the webhooks and their errors", .action = list, .more = NEEDS_ADMIN,
-     .manual = "Without --json, the list shows only the scheme, host and port of a URL."},
-    {"resume", "NAME", 1, 1, "resume a paused webhook", .action = resume, .more = NEEDS_ADMIN},
+     .manual = "Without --json, the list shows only the scheme, host and port of a URL.", .example = ""},
+    {"resume", "NAME", 1, 1, "resume a paused webhook", .action = resume, .more = NEEDS_ADMIN,
+     .example = "archive"},
     {"delete", "NAME", 1, 1, "delete a webhook", .action = delete_webhook,
-     .more = "Its bot and the messages that it posted remain.\n" NEEDS_ADMIN},
+     .more = "Its bot and the messages that it posted remain.\n" NEEDS_ADMIN, .example = "builds"},
     {0},
 };
 

@@ -425,4 +425,5 @@ const struct cli_row mirror_command = {
               "`app%2Ftheme`. A replaced file keeps its owner, group and mode. New files have mode 0600. "
               "Damaged or deleted files are written again. An error at startup ends the command. Later "
               "errors, such as an unreachable server or a full disk, are reported and retried.",
+    .example = "accounts --once",
 };

@@ -304,4 +304,5 @@ const struct cli_row apply_command = {
               "`disabled: yes`. With --json, each change has `kind`, `name` and "
               "`action`, and may have `member` "
               "or `was`, which has the former values, or null for a secret. The last line has `changed`.",
+    .example = "site.yaml --dry-run",
 };

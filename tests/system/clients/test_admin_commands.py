@@ -86,14 +86,14 @@ def test_admins_and_tokens_are_listed_without_an_http_port(start, home):
     server.stop()
     server = start(data=server.directory, http="off")
     data = "--data", server.directory
-    rows = [[boss["login"], "enabled", "yes"], ["new", "enabled", "none"]]
-    assert [row[:3] for row in cells(herald_run(home, "admin", "ls", *data).stdout.splitlines())] == rows
-    assert [row[:3] for row in cells(terminal_lines(home, "admin", "list", *data))] == [["LOGIN", "STATUS", "PASSWORD"], *rows]
+    rows = [[boss["login"], "enabled"], ["new", "enabled, no password"]]
+    assert herald_run(home, "admin", "ls", *data).stdout.splitlines() == [boss["login"], "new"]
+    assert [row[:2] for row in cells(terminal_lines(home, "admin", "list", *data))] == [["LOGIN", "STATUS"], *rows]
     assert json.loads(herald_run(home, "admin", "list", "--json", *data).stdout.splitlines()[0])["uuid"] == boss["uuid"]
     herald_run(home, "admin", "token", "add", "nightly", "--scope", "backup", *data)
     heading, token = cells(terminal_lines(home, "admin", "token", "list", *data))
-    assert (heading[2:], token[2:]) == (["EXPIRES", "RIGHTS", "LABEL"], ["never", "backup", "nightly"])
-    assert herald_run(home, "admin", "token", "list", *data).stdout == f"{token[0]}  {token[1]}  nightly  (only backup)\n"
+    assert (heading[2:], token[2:]) == (["RIGHTS", "LABEL"], ["backup", "nightly"])
+    assert re.fullmatch(rf"{token[0]}  \S+Z  nightly  \(only backup\)\n", herald_run(home, "admin", "token", "list", *data).stdout)
     status, shown = link(home, server, "y", "ida")
     assert status == REFUSED and "has no web UI" in shown and QUESTION not in shown, shown
 

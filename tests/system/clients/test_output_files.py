@@ -5,7 +5,7 @@ import uuid
 
 import pytest
 from herald_harness import admin, data_names
-from herald_harness.command import DONE, REFUSED, Command, herald_run, url
+from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.server import ROOT, binary
 
 REFUSAL = "is one of a server's own files"
@@ -43,11 +43,7 @@ def test_every_command_with_an_output_file_refuses_the_files_of_a_server(run, sh
                       ["mirror", path, "--once"], ["file", "get", uuid.uuid4(), path, "--force"],
                       ["user", "import", "-", "--format", "csv", "--passwords", path]):
             assert_refused(run(*words, input="login\nbea\n"))
-    follow = Command(home, "follow", "--server", shared.address, "--cursor-file", stopped / "lock", "--count", 1).ready()
-    herald_run(home, "post", "hello", "--server", shared.address)
-    follow.expect_exit(REFUSED)
-    follow.wait_err(REFUSAL)
-    follow.close()
+    assert_refused(herald_run(home, "follow", "--server", shared.address, "--cursor-file", stopped / "lock"))
     assert state_of(stopped) == before and (shared.directory / "state.db").stat().st_ino == database
 
 

@@ -53,8 +53,8 @@ def test_the_main_help_is_short_and_has_one_line_for_each_command(home):
 
 def test_the_help_gives_both_meanings_of_the_short_option_s(home):
     assert "-s, which has two meanings" in herald_run(home, "help", "options").stdout
-    assert "-s is not the server here" in herald_run(home, "help", "post").stdout
-    assert "-s, --server" in herald_run(home, "help", "user", "show").stdout
+    assert "--password (-s)" in herald_run(home, "help", "post").stdout
+    assert "--server (-s)" in herald_run(home, "help", "user", "show").stdout
 
 
 def test_an_empty_list_of_settings_points_a_person_to_the_help(site):

@@ -26,7 +26,7 @@ from herald_harness.server import ROOT
 
 FOLDER = ROOT / "docs" / "man"
 MANUALS = sorted(path.name for path in FOLDER.iterdir())
-STREAM = ["options", "register", "login", "post", "follow", "chat", "logout"]
+STREAM = ["register", "login", "post", "follow", "chat", "logout"]
 ALL = {("-h", "--help"), ("--version",)}
 
 
@@ -285,12 +285,12 @@ def described():
 
 
 def test_herald_1_has_every_command_with_its_arguments_and_no_other(helps):
-    usages = [re.search(r"(?m)^use: herald (.*) \[OPTION...\]$", text)[1] for name, text in helps.items() if name != "options"]
+    usages = [re.search(r"(?m)^Usage: herald (.*) \[OPTION...\]$", text)[1] for name, text in helps.items() if name != "options"]
     assert sorted(described()) == sorted(usages)
 
 
 def test_herald_1_has_every_spelling_of_a_command_as_an_option(helps):
-    said = {name: tuple(found) for name, text in helps.items() if (found := re.findall(r"(?m)^     herald (-\S+) ", text))}
+    said = {name: tuple(found) for name, text in helps.items() if (found := re.findall(r"(?m)^       herald (-\S+) ", text))}
     written = {tag.split()[0]: match.groups() for tag, body in described().items()
                if (match := re.search(r"written as (--\S+) or (-\w)", body))}
     assert said and written == said
@@ -302,10 +302,10 @@ def test_herald_1_has_every_option_and_no_other(helps, kind):
     manual = parts("herald.1")
     lines = manual["OPTIONS/Options of both kinds of commands"] + manual[f"OPTIONS/Options of the {kind} commands"]
     written = [(forms(tag), body.lower()) for tag, body in items(lines, "-")]
-    said = set()
+    said = set(told_options(helps["options"].split("\nOptions of the ")[2 if kind == "stream" else 1]))
+    assert ALL < {one for one, _, _ in said}
     for name, text in helps.items():
-        if (name in STREAM) == (kind == "stream"):
-            assert ALL < {one for one, _, _ in told_options(text)}, name
+        if name != "options" and (name in STREAM) == (kind == "stream"):
             said.update(told_options(text))
     assert {tag for tag, _ in written} == {(one, word) for one, word, _ in said}
     for one, word, words in said:

@@ -318,7 +318,7 @@ static void every_command_with_a_password_accepts_both_spellings(void **state) {
                        least > 1   ? "x y"
                        : least > 0 ? "x"
                                    : "");
-        bool http = CLI_IN_PASSWORD;
+        bool http = CLI_IN_HTTP;
         if (!http && !cli_in_session(command)) continue;
         (void)snprintf(line, sizeof line, "herald %s hush %s %s", option, row->name, word);
         parse(line);
@@ -372,7 +372,7 @@ static void assert_help_fits(enum cli_command command, const struct cli_row *sub
     assert_ptr_equal(args.subcommand, sub);
     cli_help(command, sub, &text);
     buf_append(&text, "", 1);
-    (void)snprintf(line, sizeof line, "\nuse: herald %s", name);
+    (void)snprintf(line, sizeof line, "\nUsage: herald %s", name);
     assert_non_null(strstr(text.data, line));
     for (const char *at = text.data; *at; at = strchr(at, '\n') + 1) {
         size_t width = plain_width((struct str){at, strcspn(at, "\n")});
