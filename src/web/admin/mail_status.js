@@ -136,7 +136,7 @@ export function mailStatus(herald) {
         make(
           "p",
           "soft",
-          `E-mail is off. Set the server options “smtp” and “mail_from” for password resets and invitations. ${seeManual("admin/mail.md")}`,
+          `E-mail is off. Set the server options “smtp” and “mail_from” to send password resets and invitations. ${seeManual("admin/mail.md")}`,
         ),
       enabled &&
         make(

@@ -60,7 +60,7 @@ const part = (title, { works, trouble }, text, lines, ...more) =>
 function mailPart(herald, mail) {
   const todo = mail.isOn
     ? "E-mail is configured. Send a test e-mail to check it."
-    : "E-mail is off. Password resets and invitations need it.";
+    : "E-mail is off, so Herald cannot send password resets or invitations.";
   return part(
     "E-mail",
     mail,

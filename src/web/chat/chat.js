@@ -214,8 +214,11 @@ class ChatView {
     hasDrawer.addEventListener("change", () => this.#showDrawer(false), { signal });
     this.#main.addEventListener("focusin", () => (this.#isInThread = false));
     // A link to the current address fires no hashchange, but must still close the drawer or scroll to its message.
-    this.#root.onclick = ({ target, defaultPrevented, detail }) => {
-      const link = /** @type {Element} */ (target).closest("a");
+    this.#root.onclick = (event) => {
+      const link = /** @type {Element} */ (event.target).closest("a");
+      // Alt+click marks a conversation. On any other entry, the browser would download this page.
+      if (event.altKey && this.#sidebar.element.contains(link)) event.preventDefault();
+      const { defaultPrevented, detail } = event;
       this.#isFromSidebar = !defaultPrevented && this.#sidebar.element.contains(link);
       // The second click of a double click would leave the mark that the first one has shown and cleared.
       if (this.#isFromSidebar && detail > 1) return;

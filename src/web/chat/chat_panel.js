@@ -162,14 +162,16 @@ export class SidePanel {
   }
 
   close() {
-    const { kind } = this;
+    const { kind } = this,
+      hadResults = this.element.querySelector("li");
     if (kind === "members") return this.showMembers(false);
     if (kind === "search") this.search?.stop();
     this.reset();
     if (kind === "pins") return this.#host.focusOpener(kind);
     if (this.search?.showsMentions) return this.#host.focusOpener("mentions");
     if (this.search?.showsSaved) return this.#host.focusOpener("saved");
-    this.#searchField.value = "";
+    // Results that cover the field hide a mistake in the text, which the user may now correct.
+    if (wide.matches || hadResults) this.#searchField.value = "";
     // On a phone, the focused field and the keyboard would cover the conversation again.
     if (!hasTouchKeyboard()) this.#searchField.focus();
   }

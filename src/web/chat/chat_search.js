@@ -24,6 +24,11 @@ const NO_SAVED = t("Messages that you save for later appear here. The list is pr
 const NO_AUTHOR = t("No user has the name after “from:”. Check its spelling.");
 const SEVERAL_AUTHORS = t("Several users have this name. Choose one, or type more of the name.");
 const SEVERAL_ROOMS = t("Several conversations have this name. Choose one, or type more of the name.");
+/** @param {string} filter */
+const unknownFilter = (filter) =>
+  filter.endsWith(":")
+    ? t("“{filter}” was searched as text. For a filter, leave out the space after the colon.", { filter })
+    : t("“{filter}” is not a filter, so it was searched as text.", { filter });
 const NO_FILE_FILTER = t("“has:file” works once every server of this site has been upgraded.");
 
 // Returns the folded words and quoted phrases of a query.
@@ -324,8 +329,7 @@ export class Search {
       else if (this.showsSaved) fill(this.#status, count === 0 && NO_SAVED);
       else if (this.showsMentions) fill(this.#status, count === 0 && NO_MENTIONS);
       else fill(this.#status, count ? tn("{count} result", "{count} results", count) : NO_RESULTS);
-      for (const filter of new Set(unknown))
-        this.#status.append(make("p", {}, t("“{filter}” is not a filter, so it was searched as text.", { filter })));
+      for (const filter of new Set(unknown)) this.#status.append(make("p", {}, unknownFilter(filter)));
       if (hadFocus) list.children[shown]?.querySelector("a")?.focus();
     } catch (why) {
       if (run !== this.#run) return;

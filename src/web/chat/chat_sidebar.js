@@ -363,7 +363,8 @@ export function findConversation(state, sidebar) {
   /** @param {string} href */
   const go = (href) => () => {
     dialog.close();
-    location.hash = href;
+    if (location.hash === href) dispatchEvent(new HashChangeEvent("hashchange"));
+    else location.hash = href;
   };
   /** @param {{room: Room, news: News}} entry */
   const listedChoice = ({ room, news }) => {
@@ -396,7 +397,9 @@ export function findConversation(state, sidebar) {
     /** @param {ChatUser} user */
     const isMe = (user) => Number(user.uuid === herald.me?.uuid);
     const users = people.all
-      .filter((user) => state.direct !== "off" && matchesUser(user, text) && !finder?.hides(user))
+      .filter(
+        (user) => state.direct !== "off" && (matchesUser(user, text) || (isMe(user) && text === "me")) && !finder?.hides(user),
+      )
       .sort((a, b) => isMe(a) - isMe(b) || byName(a.name || a.login, b.name || b.login))
       .map((user) => ({
         exact: user === people.named(text),

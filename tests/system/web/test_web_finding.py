@@ -50,6 +50,8 @@ def test_go_to_finds_the_conversation_with_oneself(team, chat):
     assert team.history("ann", "ann") == [("ann", "Call the venue")]
     chat.offers({"Pinned messages"}, {"Block user…"})
     chat.check_screen("own-conversation")
+    chat.keys("Control+k", "me")
+    chat.wait(f"{OFFERED}.includes('Ann Lee')")
 
 
 def test_the_user_follows_namesakes_and_is_not_offered_among_several_users(team, chat):

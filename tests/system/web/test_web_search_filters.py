@@ -104,7 +104,8 @@ def test_the_status_names_a_filter_that_is_not_understood(team, chat):
     chat.visit("ann", "7b")
     for text in "has:link", "before:soon", "after:2027-02-30", "after:2027-1-5", "before:2027":
         assert f"“{text}”" in search(chat, f"error {text}")
-    for text in "is:saved", "-in:7b", "in:":
+    assert "leave out the space" in search(chat, "error in: 7b")
+    for text in "is:saved", "-in:7b":
         assert f"“{text}” is not a filter" in search(chat, f"error {text}")
     assert len(search(chat, "error:timeout")) == 1 and "“error:timeout” is not a filter" in status(chat)
     for text in "https://example.org", "12:30", "Note: log", '"log in:there"':
@@ -172,3 +173,13 @@ def test_hints_name_the_filters_and_complete_them(team, chat):
     chat.click(FIELD)
     chat.keys("in")
     assert chat.run(f"return {HINTS}") == ""
+
+
+@pytest.mark.long
+def test_a_phone_keeps_a_search_without_results_for_correction(team, chat):
+    team.post("bob", "7b", "lunch")
+    chat.visit("ann", "7b").look(360, 700)
+    for text, kept in ("lunch after:soon", "lunch after:soon"), ("lunch", ""):
+        search(chat, text)
+        chat.click("[aria-label='Close search results']")
+        chat.wait("document.querySelector('.chat-panel').hidden && document.querySelector(a[0]).value === a[1]", FIELD, kept)

@@ -36,6 +36,12 @@ def test_a_mark_is_cleared_by_the_button_esc_posting_and_the_rooms_entry(team, c
         chat.counts()
         has_mark(team, "7b", None)
     chat.is_new_from("text 30")
+    mark(team, "7b", ids[30])
+    chat.counts(_7b=90)
+    chat.keys("Control+k", "7b")
+    chat.find(".finder [role=option]")
+    chat.keys("Enter")
+    has_mark(team, "7b", None)
 
 
 @pytest.mark.long
@@ -78,6 +84,10 @@ def test_the_sidebar_marks_the_newest_message_that_exists(team, chat):
     chat.keys("Alt+Shift+Down")
     chat.is_new_from("new")
     chat.counts(Bob_Stone=1)
+    # A click that the page leaves to the browser downloads the link's target.
+    chat.run("addEventListener('click', (event) => { window.downloads = !event.defaultPrevented; event.preventDefault() })")
+    chat.alt_click(".sidebar a[href*=threads]")
+    chat.wait("window.downloads === false")
 
 
 @pytest.mark.long
