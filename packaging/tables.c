@@ -277,6 +277,8 @@ static void fish_transition(const struct program *program, const struct state *s
     printf("            case '%s'", state->name);
     if (state->sub && subcommand_synonym(state->command, state->sub, synonym))
         printf(" '%s %s'", cli_command(state->command)->name, synonym);
+    if (state->sub && subcommand_abbreviation(state->command, state->sub, synonym))
+        printf(" '%s %s'", cli_command(state->command)->name, synonym);
     printf("; set command '%s'\n", state->name);
 }
 

@@ -48,7 +48,7 @@ static bool parse(struct str text, const struct unit *unit, uint64_t *number) {
     if (!unit->names) return false;
     uint64_t part = fraction * unit->factor / scale;
     *number = whole > (UINT64_MAX - part) / unit->factor ? UINT64_MAX : whole * unit->factor + part;
-    return true;
+    return *number > 0 || fraction == 0; // 0 often means "off", so nothing is rounded down to it.
 }
 
 bool quantity_parse_size(struct str text, uint64_t *bytes) {

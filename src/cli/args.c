@@ -239,7 +239,7 @@ int args_parse(struct args *args, int argc, char **argv, const char *servers,
     }
     args->subcommand = subcommand_find(args->noun, walk.words, walk.word_count);
     if (args->help || args->version) return 0;
-    if (args->data != NULL || (servers != NULL && servers[0] == '\0')) servers = NULL;
+    if ((args->data && args->command != CLI_cluster) || (servers && servers[0] == '\0')) servers = NULL;
     bool is_named = args->server_count > 0 || walk.host || walk.port || walk.numport || args->discover;
     args->source = is_named     ? SOURCE_OPTION
                    : args->data ? SOURCE_DATA_OPTION

@@ -65,6 +65,7 @@ struct args {
     // comma-separated and NUL-terminated, or empty.
     struct buf api_urls;
     bool api_responded; // The server of one of these URLs has responded.
+    bool guesses_port;  // None has reported its stream port, so `servers` may name other servers.
     bool may_use_http;  // `post`, `follow` or `login` may use api_urls if the stream port is unusable,
     bool falls_back;    // and now does.
     // 1-based index of a server argument that has no dot or port and so may be a password, or 0.
@@ -75,7 +76,7 @@ struct args {
     // The default token that an anonymous messaging command leaves unused.
     enum default_token unused_token;
     bool has_secret, ask_secret, made_secret;
-    bool secret_is_saved; // No server has accepted the saved password in `secret` yet.
+    bool secret_is_saved; // `secret` is a saved password, so a terminal prompts if the server refuses it.
     // The password is the first line of standard input.
     bool secret_on_stdin;
     const char *secret_option; // "--secret" or "--password", as it was typed
@@ -87,8 +88,8 @@ struct args {
     const char *token_file, *ca, *data, *exec, *passwords;
     const char *to, *with, *since, *cursor_file; // NULL if not given
     const char *fingerprint; // the TLS key that every server must have (implies TLS), or NULL
-    char local_key
-        [HTTP_KEY_SIZE]; // If it is not empty, the control socket has supplied `fingerprint`, which is not saved.
+    // If it is not empty, the control socket has supplied `fingerprint`, which is not saved.
+    char local_key[HTTP_KEY_SIZE];
     enum list_format format;
     const char *encoding, *columns; // options of import, or NULL if not given
     struct columns_choice chosen;   // the parsed form of `columns`

@@ -52,6 +52,7 @@ const struct openapi_parameter core_parameters[] = {
      "already verified them."},
     {"options", "query", "{type: boolean, default: false}",
      "Also return the options `self_service`, `password_min` and `web`."},
+    {"stream_key", "query", "{type: boolean, default: false}", "Also return the field `stream_key`."},
     {"status", "query", "{type: boolean, default: false}",
      "Add the field `disabled` to each disabled member."},
     {"details", "query", "{type: boolean, default: false}",

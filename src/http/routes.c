@@ -261,8 +261,9 @@ static const struct route routes[] = {
      .operation = "document", .tag = "health", .summary = "Get the OpenAPI document",
      .about = "Returns this document.", .gives = "200 Document"},
 
-    {METHOD_GET, "/v1/about", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = about_get, .query = "options",
-     .operation = "about", .tag = "health", .summary = "Get public server information",
+    {METHOD_GET, "/v1/about", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = about_get,
+     .query = "options stream_key", .operation = "about", .tag = "health",
+     .summary = "Get public server information",
      .about = "Returns the server's name, version and public options. No authentication is required.",
      .gives = "200 About,400,503"},
 

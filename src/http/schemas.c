@@ -406,6 +406,7 @@ const char *const core_schemas[] = {
     "        public_stream: {type: boolean, description: Present only while `herald.public_stream` is off.}",
     "        stream_port: {type: integer, format: int32, description: The TCP port of the stream protocol.}",
     "        stream_tls: {type: boolean, description: Whether that port accepts TLS.}",
+    "        stream_key: {type: string, description: That port's key fingerprint. Only with `tls = auto`.}",
     "        version: {type: string}",
     "        registration: {enum: [open, admin], description: \"The value of the option `registration`.\"}",
     "        anonymous: {enum: [accept, refuse]}",

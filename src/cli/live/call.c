@@ -94,6 +94,10 @@ static enum exits find_secret(struct args *args, bool registers) {
     if (args_uses_http(args)) return EXIT_DONE; // api_identify finds the password.
     int found = saved_load(args, &err);
     if (found < 0) say("%s", err.text);
+    if (found == 0 && !password_can_prompt())
+        say("no password of %s is saved for this server; save one with herald login --save, or create the "
+            "account with herald register",
+            args->user);
     return found > 0 ? EXIT_DONE : found == 0 ? ask(args, false) : EXIT_USAGE;
 }
 
@@ -240,8 +244,8 @@ static enum exits open_session(struct live_call *call, struct args *args, const 
         enum herald_kind kind = await_login(call);
         bool failed = kind == HERALD_LOST || kind == HERALD_ENDED;
         if (failed && is_port_unusable(&call->first) && locate_fall_back(args)) {
-            args->has_secret &=
-                !args->secret_is_saved; // api_identify decides which saved password the URL may get.
+            // api_identify decides which saved password the URL may get.
+            args->has_secret &= !args->secret_is_saved;
         } else if (kind == HERALD_ENDED && may_prompt && strstr(call->first.text, WRONG_PASSWORD)) {
             saved_say_refused(args);
             args->secret_is_saved = false;
@@ -269,7 +273,6 @@ bool call_open(struct live_call *call, struct args *args, const struct call_plan
     }
     buf_free(&since);
     if (*outcome != EXIT_DONE) call_close(call);
-    args->secret_is_saved &= !call->logged_in;
     return *outcome == EXIT_DONE;
 }
 

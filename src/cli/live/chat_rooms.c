@@ -243,6 +243,7 @@ struct chat_room *chat_room_open(struct chat *chat, struct str name, bool direct
     if (room != NULL) {
         room->call.signals = -1;
         room->args = *chat->args;
+        room->args.secret_is_saved = false; // The chat's screen has no place for a prompt.
         room->args.to = name.len > 0 && !direct ? room->name.name : NULL;
         room->args.with = direct ? room->name.name : NULL;
         // A position belongs to the room that the command line has named.

@@ -149,6 +149,8 @@ static enum exits enter_logout(struct args *args) {
         return EXIT_USAGE;
     }
     int forgotten = saved_forget(args, &err);
+    if (forgotten > 0 && args->source == SOURCE_DATA_VARIABLE && args->api_urls.len == 0)
+        say("HERALD_DATA gives no address, so this is the password for %s", args->servers[0]);
     if (forgotten > 0)
         return output_sentence(args, "removed",
                                say_wording("forgot the secret of ", "removed the saved password of "),
@@ -168,6 +170,6 @@ const struct cli_row logout_command = {
     .does = "forget a saved password",
     .section = CLI_MESSAGING,
     .run = enter_logout,
-    .more = "No connection stays open between commands, so this command does not contact a server.",
+    .more = "No connection stays open between commands, so there is no session to end.",
     .example = "kim",
 };

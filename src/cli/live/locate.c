@@ -25,9 +25,11 @@ struct lookup {
     struct args request; // the settings for asking one server
     char streams[ARGS_SERVERS][ARGS_SERVER_MAX + 1];
     size_t count;
+    uint64_t deadline_ms;
     bool last_round;
-    unsigned plain_port; // a stream port that was skipped because it lacks TLS, or 0
-    struct buf failures; // errors of this pass over the servers, shown to the user
+    bool is_behind_proxy; // A proxy has responded that its server is stopped.
+    unsigned plain_port;  // a stream port that was skipped because it lacks TLS, or 0
+    struct buf failures;  // errors of this pass over the servers, shown to the user
 };
 
 static struct str host_of(const char *url, struct str *port) {
@@ -45,13 +47,17 @@ static const char *add_stream(struct lookup *lookup, const char *url, unsigned p
     return stream;
 }
 
-// A server uses one certificate for its HTTP and messaging ports, so a TLS key that is pinned for the URL
-// also applies to the messaging port.
-static void inherit_key(const struct api *api, const char *stream) {
-    char key[HTTP_KEY_SIZE];
+// The verified response names the self-signed key of the stream port, which differs from a proxy's key. Otherwise the server
+// uses one certificate for both ports, so a key that is pinned for the URL also applies to the stream port.
+static void inherit_key(const struct api *api, const char *stream, struct str reported) {
+    char key[HTTP_KEY_SIZE] = "", wanted[HTTP_KEY_SIZE];
     struct err err = {0};
-    const char *pinned = api->servers.list[0].key;
-    if (stream && pinned[0] && known_find(stream, key, &err) == 0) (void)known_add(stream, pinned, &err);
+    bool is_reported = str_starts_with(reported, "SHA256:") && str_copy(reported, wanted, sizeof wanted) &&
+                       strpbrk(wanted, " \r\n") == NULL;
+    const char *right = is_reported ? wanted : api->servers.list[0].key;
+    int found = stream != NULL && right[0] != '\0' ? known_find(stream, key, &err) : -1;
+    if (found == 0 || (found == 1 && is_reported && strcmp(key, right) != 0))
+        (void)known_add(stream, right, &err);
 }
 
 // Returns the port from the response, or 0 if it has none.
@@ -70,7 +76,13 @@ static void take_response(struct lookup *lookup, struct api *api, const struct a
     unsigned port = read_port(about);
     bool https = strncmp(url, "https://", 8) == 0;
     bool lacks_tls = port > 0 && !value_is_true(value_member(about, "stream_tls"));
-    lookup->args->api_responded |= ask->end == ASK_ANSWERED;
+    bool is_stopped = ask->end == ASK_ANSWERED && ask->status >= 502 && ask->status <= 504;
+    lookup->args->api_responded |= ask->end == ASK_ANSWERED && !is_stopped;
+    lookup->is_behind_proxy |= is_stopped;
+    if (is_stopped && clock_monotonic_ms() < lookup->deadline_ms) {
+        lookup->last_round = false; // Only the running server can say whether the command must use HTTP.
+        return;
+    }
     if (https && lacks_tls && !known_nodes_is_here(url)) {
         lookup->plain_port = port;
         lookup->last_round = true;
@@ -81,12 +93,20 @@ static void take_response(struct lookup *lookup, struct api *api, const struct a
     if (port == 0 && (http_port.len == 0 || str_equal_text(http_port, "3781"))) port = STREAM_PORT;
     if (port > 0) {
         const char *stream = add_stream(lookup, url, port);
-        if (https && answered && !lacks_tls) inherit_key(api, stream);
+        if (https && answered && !lacks_tls) inherit_key(api, stream, value_member_text(about, "stream_key"));
     } else if (ask->end != ASK_ANSWERED && ask->why.len > 0) {
         (void)buf_printf(&lookup->failures, "%s; ", ask->why.data);
     } else {
-        (void)buf_printf(&lookup->failures, "%s: it does not report its stream port; ", url);
+        (void)buf_printf(&lookup->failures, "%s: %s; ", url,
+                         is_stopped ? "the proxy cannot reach the server"
+                                    : "it does not report its stream port");
     }
+}
+
+static bool ask_about(struct api *api, struct ask *ask, const char *path, uint64_t timeout_ms) {
+    api_fill(api, ask, "GET", path, (struct str){0});
+    ask->timeout_ms = timeout_ms > 0 && timeout_ms < ASK_MS ? (unsigned)timeout_ms : ASK_MS;
+    return api_wait(api, ask) && ask->end != ASK_DISTRUSTED;
 }
 
 static enum exits ask_server(struct lookup *lookup, const char *url) {
@@ -105,9 +125,11 @@ static enum exits ask_server(struct lookup *lookup, const char *url) {
     (void)str_copy(str_of(url), request->servers[0], sizeof request->servers[0]);
     if (!api_open(&api, request, &outcome)) return outcome;
     api.servers.clock = (struct stamp){0}; // The port does not depend on the database revision.
-    api_fill(&api, &ask, "GET", "/v1/about", (struct str){0});
-    ask.timeout_ms = args->timeout_ms > 0 && args->timeout_ms < ASK_MS ? (unsigned)args->timeout_ms : ASK_MS;
-    bool usable = api_wait(&api, &ask) && ask.end != ASK_DISTRUSTED;
+    bool usable = ask_about(&api, &ask, https ? "/v1/about?stream_key=true" : "/v1/about", args->timeout_ms);
+    if (usable && https && ask.status == 400) { // An earlier release refuses the parameter.
+        ask_fini(&ask);
+        usable = ask_about(&api, &ask, "/v1/about", args->timeout_ms);
+    }
     if (usable) take_response(lookup, &api, &ask);
     outcome = usable ? EXIT_DONE : refusal_say(&api, &ask);
     if (outcome == EXIT_DONE && lookup->count == 0 && !lookup->last_round && api_rest(&api, PAUSE_MS)) {
@@ -123,6 +145,7 @@ static enum exits ask_all(struct lookup *lookup) {
     const struct args *args = lookup->args;
     enum exits outcome = EXIT_DONE;
     buf_truncate(&lookup->failures, 0);
+    lookup->is_behind_proxy = false;
     for (size_t i = 0; i < args->server_count && outcome == EXIT_DONE; i++) {
         if (args_is_url(args->servers[i]))
             outcome = ask_server(lookup, args->servers[i]);
@@ -132,10 +155,12 @@ static enum exits ask_all(struct lookup *lookup) {
     return outcome;
 }
 
+#define CAN_USE_HTTP (CLI_IN(post) | CLI_IN(follow) | CLI_IN(login) | CLI_IN(logout))
+
 // The password must not travel over plain HTTP if the stream would have had TLS.
 static bool can_use_http(const struct args *args) {
     enum cli_command command = args->command;
-    return (CLI_IN(post) | CLI_IN(follow) | CLI_IN(login) | CLI_IN(logout)) && args->api_urls.len > 0 &&
+    return CAN_USE_HTTP && args->api_urls.len > 0 &&
            (!(args->tls || args->ca) || strstr(args->api_urls.data, "http://") == NULL);
 }
 
@@ -152,10 +177,14 @@ bool locate_fall_back(struct args *args) {
 }
 
 void locate_advise(const struct args *args) {
-    say("%s needs the server's stream port, which a reverse proxy does not forward; an admin can open it "
-        "with "
-        "listen = 0.0.0.0:3780 and tls = auto in herald.conf, and in the firewall",
-        args->command == CLI_course ? "herald without a command" : cli_command(args->command)->name);
+    enum cli_command command = args->command;
+    if (CAN_USE_HTTP) {
+        say("the stream port cannot be reached, and --tls rules out an http URL; use an https URL");
+        return;
+    }
+    say("%s needs the server's stream port, which a reverse proxy does not forward; an admin can open "
+        "it in the firewall, and in herald.conf with tls = auto and the host 0.0.0.0 in the option listen",
+        command == CLI_course ? "herald without a command" : cli_command(command)->name);
     say("herald post and herald follow work without that port");
 }
 
@@ -172,20 +201,27 @@ static enum exits report_no_port(const struct lookup *lookup) {
 
 static enum exits locate(struct lookup *lookup) {
     struct args *args = lookup->args;
-    const uint64_t deadline_ms = clock_monotonic_ms() + args->timeout_ms;
+    bool waits = args->source == SOURCE_OPTION || known_nodes_is_here(args->servers[0]);
     enum exits outcome;
+    lookup->deadline_ms = clock_monotonic_ms() + args->timeout_ms;
     do {
-        lookup->last_round = args->source != SOURCE_OPTION || clock_monotonic_ms() >= deadline_ms;
+        lookup->last_round = !waits || clock_monotonic_ms() >= lookup->deadline_ms;
         outcome = ask_all(lookup);
     } while (outcome == EXIT_DONE && lookup->count == 0 && !lookup->last_round);
     if (outcome != EXIT_DONE) return outcome;
     // If only the stream port may come up within --timeout, the command keeps trying that port.
-    args->may_use_http = can_use_http(args) && (args->api_responded || args->timeout_ms == 0);
+    if (lookup->is_behind_proxy && !args->api_responded)
+        args->timeout_ms = 0; // The lookup has used up that time.
+    args->may_use_http =
+        can_use_http(args) && (args->api_responded || (args->timeout_ms == 0 && !lookup->is_behind_proxy));
     if (lookup->count == 0 && lookup->plain_port != 0 && locate_fall_back(args)) return EXIT_DONE;
-    // Existing scripts rely on the default port of the hosts in HERALD_SERVERS.
-    bool use_default = lookup->count == 0 && lookup->plain_port == 0 && args->source != SOURCE_OPTION;
-    for (size_t i = 0; use_default && i < args->server_count; i++)
-        (void)add_stream(lookup, args->servers[i], STREAM_PORT);
+    // Existing scripts rely on the default port of the hosts in HERALD_SERVERS, whose HTTP port may be firewalled. On this
+    // machine, a server that does not respond is stopped, and the default port belongs to another server.
+    args->guesses_port = lookup->count == 0 && lookup->plain_port == 0 && args->source != SOURCE_OPTION;
+    args->may_use_http &= !args->guesses_port;
+    for (size_t i = 0; args->guesses_port && i < args->server_count; i++)
+        if (args->api_responded || !known_nodes_is_here(args->servers[i]))
+            (void)add_stream(lookup, args->servers[i], STREAM_PORT);
     if (lookup->count == 0) return report_no_port(lookup);
     memcpy(args->servers, lookup->streams, sizeof args->servers);
     args->server_count = lookup->count;

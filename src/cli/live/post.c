@@ -211,7 +211,8 @@ static enum exits conclude(struct post *post, const struct herald_event *ended) 
     if (keyed && outcome == EXIT_UNKNOWN)
         say("run the same command again; a server that stores messages posts it only once");
     else if (outcome == EXIT_UNKNOWN)
-        say("check with herald follow --since 5m which messages arrived, and post the others again");
+        say("check with herald follow --since 5m%s which messages arrived, and post the others again",
+            post->args->to || post->args->with ? ", with the same user and room," : "");
     if (outcome == EXIT_UNKNOWN && post->by_lines) say("%llu %s read", lines, lines_were(lines));
     if (post->call.http != NULL && post->by_lines && outcome != EXIT_DONE && post->feed.given > 0)
         say("posting stopped at line %llu; later lines were not posted",
@@ -219,7 +220,9 @@ static enum exits conclude(struct post *post, const struct herald_event *ended) 
     else if (outcome == EXIT_UNREACHABLE && post->by_lines && post->call.logged_in)
         say("%llu %s read; the end of that input was not posted", lines, lines_were(lines));
     uint64_t count = post->by_lines ? post->feed.posted : 1;
-    if (outcome == EXIT_DONE) outcome = message_report_post(post->args, count, count == 1 ? post->id : 0);
+    bool has_failed = count == 0 && (post->feed.failed || post->interrupted || post->feed.missing > 0);
+    if (outcome == EXIT_DONE && !has_failed)
+        outcome = message_report_post(post->args, count, count == 1 ? post->id : 0);
     if (outcome != EXIT_DONE || !post->by_lines) return outcome; // an interrupt came too late
     if (post->feed.failed)
         say("earlier lines were posted; that line and later lines were not");

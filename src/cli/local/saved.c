@@ -38,7 +38,7 @@ static bool address_at(const struct args *args, size_t index, char address[ADDRE
         snprintf(address, ADDRESS_SIZE, "%s%s", server, port.len > 0 || args_is_url(server) ? "" : ":3780");
         return true;
     }
-    const char *url = args->api_urls.len > 0 ? args->api_urls.data : NULL;
+    const char *url = args->api_urls.len > 0 && !args->guesses_port ? args->api_urls.data : NULL;
     for (index -= args->server_count; url != NULL && index > 0; index--)
         if ((url = strchr(url, ',')) != NULL) url++;
     return url != NULL && str_copy((struct str){url, strcspn(url, ",")}, address, ADDRESS_SIZE);
@@ -97,8 +97,12 @@ int saved_load(struct args *args, struct err *err) {
 }
 
 void saved_say_refused(const struct args *args) {
-    say("the server has refused the saved password of %s; replace it with herald login --password --save",
-        args->user);
+    if (args->command == CLI_login && args->save)
+        say("the server has refused the saved password of %s", args->user);
+    else
+        say("the server has refused the saved password of %s; replace it with herald login %s --password "
+            "--save",
+            args->user, args->user);
 }
 
 static struct str host_of(struct str address) {

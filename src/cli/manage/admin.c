@@ -216,6 +216,8 @@ static enum exits send_action(const struct args *args, const char *argument, con
                      : subcommand_length(args->subcommand) == 1 ? "admin list"
                                                                 : "admin token list");
     if (outcome == EXIT_DONE && done) say("%s %s", argument, done);
+    if (outcome == EXIT_REFUSED && done)
+        control_hint(args, "to check whether the account has already become an admin", "admin list");
     if (outcome == EXIT_DONE) outcome = action->show(response.parser, args, response.value);
     buf_free(&line);
     control_response_fini(&response);

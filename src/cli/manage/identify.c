@@ -115,7 +115,7 @@ static int find_saved(const struct args *args, struct buf *password, struct err 
                             .fingerprint = args->fingerprint};
     const char *servers = args->source == SOURCE_VARIABLE ? getenv("HERALD_SERVERS") : NULL;
     if (args_settle_servers(stream, NULL, NULL, NULL, servers, err) == 0 &&
-        locate_streams(stream) == EXIT_DONE)
+        locate_streams(stream) == EXIT_DONE && !stream->guesses_port)
         found = saved_find(stream, password, err);
     args_fini(stream);
     free(stream);
@@ -126,15 +126,15 @@ static bool is_app_password(struct str password) {
     return str_starts_with(password, APP_PASSWORD_PREFIX) || short_password_is_well_formed(password);
 }
 
-// The server refuses an app password for anything but messaging, so a terminal prompts at once.
-static bool take_saved(struct api *api, bool can_prompt) {
+// The server refuses an app password for anything but messaging, so a command that can prompt or work anonymously skips it.
+static bool take_saved(struct api *api, bool has_other_way) {
     struct args *args = api->args;
     struct buf password = {0};
     struct err err;
     int found = find_saved(args, &password, &err);
     if (found < 0) say("warning: cannot use a saved password: %s", err.text);
     bool taken = found > 0 && strchr(args->user, ':') == NULL &&
-                 (!can_prompt || is_messaging(args->command) || !is_app_password(buf_str(&password))) &&
+                 (!has_other_way || is_messaging(args->command) || !is_app_password(buf_str(&password))) &&
                  args_set_password(&args->password, buf_str(&password)) == 0 &&
                  basic_header(&api->authorization, str_of(args->user), buf_str(&password)) == 0;
     buf_wipe(&password);
@@ -157,7 +157,7 @@ static bool is_refused(struct api *api) {
 static bool identify_user(struct api *api, bool must) {
     struct args *args = api->args;
     bool can_prompt = password_can_prompt();
-    api->has_saved_password = take_saved(api, can_prompt);
+    api->has_saved_password = take_saved(api, can_prompt || !must);
     if (api->has_saved_password) {
         if ((must && !can_prompt) || !is_refused(api)) return true;
         saved_say_refused(args);

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 // An import sends thousands of requests a second. They share a token for less time than a restart takes.
@@ -77,7 +78,8 @@ static int await_offer(struct local_admin *local, const struct args *args) {
     return 0;
 }
 
-// Released versions accept --data with `cluster` also from a user who cannot open the socket.
+// Released versions accept --data with `cluster` also from a user who cannot open the socket. HERALD_SERVERS or the
+// default address then names the node.
 static bool insists(const struct args *args) {
     return args->source == SOURCE_DATA_OPTION && args->command != CLI_cluster;
 }
@@ -86,6 +88,7 @@ static bool insists(const struct args *args) {
 static bool may_use_default(const struct local_admin *local, const struct args *args) {
     if (args->source == SOURCE_DEFAULT) return true;
     if (insists(args)) return false;
+    if (args->data != NULL && str_of(getenv("HERALD_SERVERS")).len > 0) return true;
     if (control_is_stopped(local->unreachable)) return args->command == CLI_logout;
     return local->unreachable != 0 || local->refusal.code == ERR_VERSION;
 }

@@ -73,13 +73,14 @@ static unsigned need_of_command(const struct args *args) {
     }
 }
 
-// The options for TLS show that the user means to connect as a remote client does.
+// Without --data, the options for TLS show that the user means to connect as a remote client does.
 static bool brings_credentials(const struct args *args) {
     // For a new account, --password without --user is not a credential.
     bool creates = args->command == CLI_create || (args->command == CLI_user && is_among(args, "add"));
-    return args->tls || args->ca || args->user || args->token_file || args_has_password(&args->code) ||
+    return args->user || args->token_file || args_has_password(&args->code) ||
            (args_has_password(&args->password) && !creates) ||
-           (args->source != SOURCE_DATA_OPTION && access_token_find_default() != NO_DEFAULT_TOKEN);
+           (args->source != SOURCE_DATA_OPTION &&
+            (args->tls || args->ca || access_token_find_default() != NO_DEFAULT_TOKEN));
 }
 
 unsigned local_need(const struct args *args) {

@@ -50,7 +50,10 @@ const char *refusal_words(struct parser *parser, const struct ask *ask, struct b
     // For an invalid field, its name says more than the title.
     if (ask->status == 422 && for_people(field).len > 0 && detail.len > 0) title = field;
     int status;
-    if (title.len == 0)
+    if (title.len == 0 && ask->status / 100 == 3)
+        status =
+            buf_printf(room, "HTTP status %u redirects elsewhere; try the server's https URL", ask->status);
+    else if (title.len == 0)
         status = buf_printf(room, "unexpected HTTP status %u; this may not be a Herald server", ask->status);
     else
         status = buf_append_str(room, title) || lookup_append_missing(room, ask, problem) ||
@@ -130,6 +133,8 @@ static void advise_forbidden(const struct api *api, const struct ask *ask, const
         say("use an admin's --user LOGIN --password instead of the token");
     else if (api->args->command == CLI_group && !api->is_admin)
         say("for user rooms, see herald room --help");
+    else if (has_admin_token && api->args->command == CLI_rooms)
+        say("an admin token has no rooms; use --user LOGIN");
     else if (api->args->command == CLI_token || (has_admin_token && for_people(detail).len == 0))
         advise_token(api, ask);
     else if (for_people(detail).len == 0)
@@ -190,6 +195,12 @@ enum exits refusal_say(const struct api *api, const struct ask *ask) {
     const char *why = ask->why.len > 0 ? ask->why.data : "";
     switch (ask->end) {
     case ASK_ANSWERED:
+        if ((ask->status == 502 || ask->status == 504) && !str_starts_with(buf_str(&ask->answer), "{")) {
+            say("cannot connect to %s: the reverse proxy cannot reach the server; check that heraldd runs "
+                "there",
+                api->urls[ask->server]);
+            return EXIT_UNREACHABLE;
+        }
         say("refused: %s", refusal_words(api->parser, ask, &words));
         buf_free(&words);
         say_next(api, ask);

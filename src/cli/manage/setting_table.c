@@ -1,6 +1,7 @@
 // `herald settings list` on a terminal: Herald's own settings with the values in force, and then the other keys.
 #include "cli/manage/setting.h"
 
+#include "base/size_text.h"
 #include "cli/manage/exchange.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/privacy.h"
@@ -34,8 +35,11 @@ void setting_say_default(struct api *api, const struct known_setting *setting) {
     const struct value *in_force;
     (void)fetch_in_force(api, &in_force);
     struct str value = default_of(setting, in_force);
-    say("%s is not set; %s is %.*s", setting->key,
-        in_force ? "the default in force" : "a new server's default", (int)value.len, value.ptr);
+    if (setting->fallback[0] == '\0' && value_member_text(in_force, setting->key).len == 0)
+        say("%s is not set, and has no default", setting->key);
+    else
+        say("%s is not set; %s is %.*s", setting->key,
+            in_force ? "the default in force" : "a new server's default", (int)value.len, value.ptr);
 }
 
 struct listing {
@@ -63,9 +67,12 @@ static int add_row(struct buf *table, const struct known_setting *setting, const
                line = STR("");
     bool valid = stored && known_setting_is_valid(setting, typed);
     const char *source = valid ? "set" : stored ? "default (the set value is invalid)" : "default";
-    (void)text_line(&typed, &line);
+    char size[SIZE_TEXT_SIZE];
+    (void)text_line(&(struct str){typed.ptr, typed.len}, &line);
     if (strcmp(setting->key, PRIVACY_SETTING) == 0 && value_member(in_force, PRIVACY_SETTING))
         source = "option private";
+    else if (valid && setting->type == KNOWN_SIZE && known_setting_limit(setting, typed) != UINT64_MAX)
+        value = str_of(size_text_exact(known_setting_limit(setting, typed), size));
     else if (valid && line.len > 0)
         value = line;
     return buf_printf(table, "%s\t%s\t", setting->key, source) || plain_append(table, value) ||

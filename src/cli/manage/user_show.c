@@ -51,9 +51,9 @@ static int describe(struct buf *line, const struct value *identity) {
            plain_append_after(line, "\nname      ", value_member_text(identity, "name")) ||
            add_attribute_lines(line, identity) ||
            plain_append_after(line, "\nuuid      ", value_member_text(identity, "uuid")) ||
-           plain_append_after(line, "\ncreated   ", value_member_text(identity, "created_at")) ||
+           output_time(line, "\ncreated   ", value_member_text(identity, "created_at")) ||
            (from.len > 0 && plain_append_after(line, " from ", from)) ||
-           plain_append_after(line, "\nmodified  ", value_member_text(identity, "modified_at")) ||
+           output_time(line, "\nmodified  ", value_member_text(identity, "modified_at")) ||
            add_own(line, identity);
 }
 

@@ -9,6 +9,7 @@
 #include "http/ops/problem_checks.h"
 #include "http/ops/site_name.h"
 #include "http/server_private.h"
+#include "net/tls_certificate.h"
 #include "serve/conn_limits.h"
 #include "store/files/avatars.h"
 #include "wire/value.h"
@@ -34,9 +35,9 @@ void about_get(struct call *call) {
     struct store_meta meta;
     struct avatar logo;
     struct err err;
-    char site_name[SITE_NAME_MAX + 1];
-    bool with_options;
-    if (!call_switch(call, "options", &with_options)) return;
+    char site_name[SITE_NAME_MAX + 1], key[TLS_FINGERPRINT_SIZE];
+    bool with_options, with_key;
+    if (!call_switch(call, "options", &with_options) || !call_switch(call, "stream_key", &with_key)) return;
     int has_admin = store_has_admin(worker_store(worker), &err);
     int has_logo = store_avatar(worker_store(worker), LOGO_OWNER, &logo, &err);
     if (has_admin < 0 || has_logo < 0 || store_meta(worker_store(worker), &meta, &err) != 0) {
@@ -65,6 +66,8 @@ void about_get(struct call *call) {
                      has_admin ? "true" : "false");
     rc |= buf_printf(body, ",\"stream_port\":%u,\"stream_tls\":%s", (unsigned)stream_port(worker->stream),
                      settings->tls != NULL ? "true" : "false");
+    if (with_key && settings->tls_self_signed && tls_context_fingerprint(settings->tls, key) == 0)
+        rc |= buf_printf(body, ",\"stream_key\":\"%s\"", key);
     if (with_options)
         rc |= buf_printf(body, ",\"self_service\":\"%s\",\"web\":\"%s\",\"password_min\":%u",
                          settings->self_service == SELF_SERVICE_ALL ? "all" : "password",

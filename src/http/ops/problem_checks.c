@@ -198,7 +198,7 @@ static void check_history(struct problem_checks *checks) {
     (void)snprintf(cause, sizeof cause,
                    "the users with the most data lose their oldest messages, %" PRIu64
                    " so far, to keep the history within %s",
-                   history.evicted, size_text_exact(limits.size, limit));
+                   history.evicted, size_text(limits.size, limit));
     if (wanted && evicts) name_largest_authors(checks->store, cause);
     report(LISTED_EVICTION, wanted && evicts, cause, remedy);
     (void)snprintf(cause, sizeof cause, "room messages use %s of %s (%.0f%%)", size_text(history.bytes, used),
@@ -218,7 +218,7 @@ static void check_file_space(const struct problem_checks *checks) {
     double percent = limits.files.size > 0 ? 100 * (double)history.file_bytes / (double)limits.files.size : 0;
     bool near = percent >= (problem_list_has(LISTED_FILE_SPACE) ? 88 : 90);
     (void)snprintf(cause, sizeof cause, "files use %s of %s (%.0f%%), and uploads beyond that are refused",
-                   size_text(history.file_bytes, used), size_text_exact(limits.files.size, limit), percent);
+                   size_text(history.file_bytes, used), size_text(limits.files.size, limit), percent);
     report(LISTED_FILE_SPACE, near && !is_ignored(checks, LISTED_FILE_SPACE), cause,
            "delete files, or raise their size limit or set an age limit in Settings, or run herald settings "
            "set herald.files.size SIZE" LISTED_AS_ADMIN

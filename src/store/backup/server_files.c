@@ -7,6 +7,7 @@
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -69,12 +70,23 @@ static bool leads_to_server_file(struct str base, const char *relative, unsigned
     return false;
 }
 
+// After a link, ".." leads to the parent of the link's target, which only the kernel's result shows.
+static bool is_in_server_folder(const char *path) {
+    const char *slash = strrchr(path, '/');
+    char folder[PATH_MAX], resolved[PATH_MAX];
+    if (slash == NULL || !str_copy((struct str){path, (size_t)(slash + 1 - path)}, folder, sizeof folder) ||
+        realpath(folder, resolved) == NULL)
+        return false;
+    return snprintf(folder, sizeof folder, "%s%s", resolved, slash) < PATH_MAX &&
+           leads_to_server_file(STR(""), folder, &(unsigned){0});
+}
+
 int server_files_protect(const char *path, struct err *err) {
     char here[PATH_MAX + 1];
     unsigned links = 0;
     size_t len = getcwd(here, PATH_MAX) != NULL ? strlen(here) : 0;
     if (len > 0) here[len++] = '/';
-    if (!leads_to_server_file((struct str){here, len}, path, &links)) return 0;
+    if (!leads_to_server_file((struct str){here, len}, path, &links) && !is_in_server_folder(path)) return 0;
     return err_set(err, ERR_INVALID, "%s is one of a server's own files; choose another name or directory",
                    path);
 }

@@ -7,7 +7,7 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 from herald_harness.client_libraries import Setup
-from herald_harness.command import DONE, UNREACHABLE, USAGE, Command, herald_run, terminal_lines
+from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, herald_run, terminal_lines
 from herald_harness.mattermost import Export, Move
 from herald_harness.places import FakeTime
 
@@ -189,6 +189,10 @@ def test_a_terminal_shows_every_time_in_the_local_zone(site):
     for line, column in ("list all", "CREATED"), ("user history ann", "TIME"), ("ann: room joins lunch", "TIME"):
         shown = datetime.strptime(site.table(line, TZ="XYZ-9")[0][column] + " +0900", "%Y-%m-%d %H:%M:%S %z")
         assert abs(datetime.now(timezone.utc) - shown) < timedelta(minutes=10), line
+
+
+def test_a_post_that_fails_before_its_first_message_reports_no_success(site):
+    assert site.pipe("post --raw --json -", input="{\n", status=REFUSED).stdout == ""
 
 
 @pytest.mark.parametrize("line", ["list 7b", "add 7b ann", "remove 7b ann", "rename 7b 8b", "delete 7b", "mute 7b ann",

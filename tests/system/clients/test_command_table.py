@@ -146,6 +146,9 @@ def test_a_stopped_server_gives_status_3_and_the_offline_commands_work(start, ho
         assert done.returncode == DONE and isinstance(json.loads(done.stdout), dict), (row.name, done.stdout, done.stderr)
 
 
+WRITE_FILES = {"backup", "export", "user export", "file get"}
+
+
 @beside_another_server
 def test_no_path_of_an_example_can_replace_the_database(start, home):
     site = ExampleSite(start, home)
@@ -156,10 +159,12 @@ def test_no_path_of_an_example_can_replace_the_database(start, home):
         words = site.words(row)
         if re.search("FILE|PATH|DIR", row.usage) and row.name != "post":
             path = next(word for word in words if re.search(r"\.[a-z]+$|^(alice-data|accounts)$", word))
-            force = ["--force"] * (row.name == "file get")
+            force = ["--force"] * (row.name == "file get") + ["--format", "csv"] * row.name.endswith("export")
             done = herald_run(home, *(database if word == path else word for word in words), *force, "-y", under=site.inside,
                               HERALD_DATA=str(site.server.directory))
             assert done.returncode in (REFUSED, USAGE) and database.stat().st_ino == before, done
+            assert database.read_bytes().startswith(b"SQLite format 3"), row.name
+            assert "a server's own files" in done.stderr or row.name not in WRITE_FILES, done
 
 
 @beside_another_server

@@ -1,8 +1,10 @@
 """How `herald` finds the server of a data directory, and the password of --user. test_command_table.py covers each command."""
 
+import http.server
 import json
 import socket
 import subprocess
+import threading
 
 import pytest
 from herald_harness import eventually, needs
@@ -73,7 +75,7 @@ def test_a_directory_that_gives_no_address_leads_to_the_default_address(start, h
 @pytest.mark.long
 def test_a_running_server_of_the_last_release_is_found_as_before(start, home):
     def check():
-        named = with_ann(start(listen="127.0.0.1:3780", program=earlier(LEVEL_28)), home)
+        named = with_ann(start(listen="127.0.0.1:3780", data=home.parent / "old", program=earlier(LEVEL_28)), home)
         succeeds(home, "post", *ANN, "--to", "@general", "hello", **named)
         assert "hello" in succeeds(home, "history", *ANN, "--to", "@general", **named).stdout
     apart(home, check)
@@ -97,7 +99,47 @@ def test_a_command_with_a_time_limit_and_a_resumed_mirror_wait_for_a_stopped_ser
     apart(home, check)
 
 
+def test_a_stopped_server_on_this_machine_does_not_lead_to_the_default_port(start, home):
+    def check():
+        server = start(listen="127.0.0.1:4000")
+        named = {"HERALD_SERVERS": url(server)}
+        with_ann(server, home)
+        succeeds(home, "login", *ANN, "--save", **named)
+        server.stop()
+        with_ann(start(listen="127.0.0.1:3780"), home)
+        for words in ["post", "-u", "ann", "--to", "@general", "secret"], ["post", "secret"], ["login", *ANN, "--save"]:
+            assert herald_run(home, *words, **named).returncode == UNREACHABLE
+    apart(home, check)
+
+
+def test_cluster_commands_use_the_named_node_if_the_directory_gives_none(start, home):
+    server = start()
+    done = herald_run(home, "cluster", "status", "--data", home / "absent", HERALD_SERVERS=url(server))
+    assert "ignores --data" in done.stderr and "This server is not part of a cluster" in done.stderr
+
+
 # --- the password ---
+
+def test_a_guessed_port_shares_no_password_with_a_url(start, home):
+    def check():
+        with_ann(start(listen="127.0.0.1:3780"), home)
+        with http.server.HTTPServer(("127.0.0.1", 8080), Stranger) as stranger:
+            threading.Thread(target=stranger.serve_forever, daemon=True).start()
+            named = {"HERALD_SERVERS": "http://127.0.0.1:8080"}
+            assert succeeds(home, "login", *ANN, "--save", **named).stdout.startswith("logged in as ann at 127.0.0.1:3780")
+            assert ":8080" not in (home / ".config/herald/secrets").read_text()
+            assert "--user is ignored" in herald_run(home, "lookup", "ann", "-u", "ann", **named).stderr
+            stranger.shutdown()
+        assert set(seen) == {None}
+
+    class Stranger(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            seen.append(self.headers["Authorization"])
+            self.send_error(404)
+
+    seen = []
+    apart(home, check)
+
 
 def test_a_refused_saved_password_leads_to_a_prompt_or_names_the_remedy(start, home):
     server = start()
@@ -126,6 +168,7 @@ def test_a_terminal_prompts_for_an_admin_command_if_an_app_password_is_saved(sta
     password = site.add(user, site.sign_in(user), "app_password", label="chat")["password"]
     succeeds(home, "login", "ann", "--password", password, "--save", **named)
     assert at_a_terminal(home, ["rooms", "-u", "ann"], **named)[0] == DONE
+    assert "--user is ignored" in succeeds(home, "mirror", home / "copy", "--once", "-u", "ann", **named).stderr
     assert at_a_terminal(home, ["group", "add", "staff", "-u", "ann"], [("ann: ", user.password + "\r")], **named)[0] == DONE
 
 

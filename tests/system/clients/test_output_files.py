@@ -57,8 +57,8 @@ def test_links_and_relative_paths_do_not_hide_a_file_of_a_server(run, stopped, h
     for name, target in links.items():
         (home / name).symlink_to(target)
     before = state_of(stopped)
-    for path in ("data/state.db", "a", "etcd/new", "etcd/../../reel", "data/./tls_key.pem.new", "data//restoring/x",
-                 f"volume/{uuid.uuid4()}"):
+    for path in ("data/state.db", "a", "etcd/new", "etcd/../../reel", "etcd/../new", "data/./tls_key.pem.new",
+                 "data//restoring/x", f"volume/{uuid.uuid4()}"):
         assert_refused(run("backup", path))
     assert_refused(run("backup", "lock", cwd=stopped))
     assert_refused(run("backup", "new", cwd=stopped / "cluster/etcd"))

@@ -106,6 +106,18 @@ def test_a_user_logs_in_posts_and_follows_through_a_restart_and_an_admin_manages
     assert "ida@" not in (laptop.home / ".config/herald/secrets").read_text()
 
 
+def test_a_stopped_server_behind_the_proxy_gives_status_3_or_is_awaited(laptop):
+    laptop.set_up()
+    laptop.server.stop()
+    ida = "-u", "ida", "--password", PASSWORD
+    for words in ["post", "--to", "team", "lost"], ["follow"], ["login", "--timeout", "300ms"], ["rooms", "--timeout", "300ms"]:
+        assert "needs the server's stream port" not in laptop(*words, *ida, status=UNREACHABLE).stderr
+    post = laptop.background("post", *ida, "--to", "team", "kept", "--timeout", "1m")
+    laptop.server = laptop.start.restart(laptop.server, **laptop.options)
+    post.expect_exit(DONE)
+    assert laptop("history", *ida, "--to", "team").stdout.endswith(" ida: kept\n")
+
+
 def test_chat_says_how_to_open_the_stream_port(laptop):
     laptop.set_up()
     for status, options in (REFUSED, {}), (UNREACHABLE, {"tls": "auto"}):
@@ -125,6 +137,19 @@ def test_a_url_leads_to_a_stream_port_with_tls_and_to_http_while_that_port_is_cl
     assert laptop(*login).stdout == f"logged in as ida at {URL}\n"
     laptop("post", "-u", "ida", "--to", "team", "over HTTP", "--server", URL, "--timeout", "20s")
     assert laptop("follow", "-u", "ida", "--to", "team", "--since", "1h", "-n", "1").stdout.endswith(" ida: over HTTP\n")
+
+
+@pytest.mark.parametrize("trust", [{}, {"SSL_CERT_FILE": None}], ids=["trusted proxy", "pinned proxy"])
+def test_the_url_vouches_for_the_key_of_the_stream_port_also_after_a_new_key(laptop, trust):
+    laptop.set_up(listen="0.0.0.0:3780", http="127.0.0.1:3781", tls="auto")
+    for _ in range(2):
+        done = laptop("login", "ida", "--password", PASSWORD, **trust)
+        assert done.stdout == f"logged in as ida at {HOME}:3780\n" and f"first connection to {HOME}:3780" not in done.stderr
+        laptop.server.stop()
+        for file in laptop.server.directory.glob("tls_*.pem"):
+            file.unlink()
+        laptop.server = laptop.start.restart(laptop.server, **laptop.options)
+    assert (laptop.home / ".config/herald/known_servers").read_text().count(":3780 ") == 1
 
 
 def test_an_anonymous_user_of_an_open_server_can_follow_and_is_told_why_posting_needs_a_user(laptop):
