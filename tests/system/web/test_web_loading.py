@@ -218,6 +218,7 @@ def test_a_tab_does_not_take_a_module_from_a_node_of_another_version(start, team
     older = start()
     chat.visit("root")
     chat.press("Settings")
+    chat.wait("!document.querySelector('.chat').checkVisibility()")  # The chat has a form too.
     chat.type("#page > :not([hidden]) form input", "unsaved")
 
     def balance(request):
