@@ -1,5 +1,6 @@
 // Formats the help from the rows of the commands and options. See help.h.
 #include "cli/help.h"
+#include "cli/output.h"
 
 #include "base/buf.h"
 #include "cli/habits.h"
@@ -7,6 +8,8 @@
 #include "wire/known_settings.h"
 
 #include <string.h>
+
+#define USAGE say_wording("use: herald", "Usage: herald") // Scripts cut the usage out of the help.
 
 #define WIDTH          100 // of a line
 #define OPTION_COLUMN  30  // where the description of an option starts
@@ -109,10 +112,11 @@ static void help_subcommands(enum cli_command command, struct buf *out) {
 }
 
 void cli_help_overview(struct buf *out) {
-    buf_append_text(
+    buf_printf(
         out,
         "herald is the command-line client for Herald, a server for accounts, single sign-on and messaging.\n"
-        "Usage: herald COMMAND [SUBCOMMAND] [OPTION...]");
+        "%s COMMAND [SUBCOMMAND] [OPTION...]",
+        USAGE);
     for (enum cli_section section = CLI_ADMINISTRATION; section < CLI_SECTION_COUNT; section++) {
         buf_printf(out, "\n%s:\n", cli_section_title(section));
         for (unsigned i = 0; i < CLI_course; i++) {
@@ -145,26 +149,26 @@ static void help_common_options(struct buf *out) {
         "\nOptions of the stream commands: chat, post, follow, register, login, logout and no command:\n");
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++)
         if (cli_accepts(is_common(i) ? CLI_post : CLI_course, i)) append_option(out, i);
-    buf_append_text(
-        out, "\nWithout a command:\nUsage: herald [-u USER [--password PASSWORD]] [-rh HOST] [-rp PORT]\n");
+    buf_printf(out, "\nWithout a command:\n%s [-u USER [--password PASSWORD]] [-rh HOST] [-rp PORT]\n",
+               USAGE);
     append_wrapped(out, 0, cli_command(CLI_course)->more);
 }
 
 static void help_usage(enum cli_command command, const struct cli_row *sub, struct buf *out) {
     const struct cli_row *row = sub ? sub : cli_command(command);
+    const char *also = say_wording("     herald", "       herald");
     char name[SUBCOMMAND_NAME_SIZE], synonym[SUBCOMMAND_NAME_SIZE];
     subcommand_full_name(command, sub, name);
-    buf_printf(out, "herald %s: %s.\n\nUsage: herald ", name, row->does);
+    buf_printf(out, "herald %s: %s.\n\n%s ", name, row->does, USAGE);
     append_form(out, command, sub);
     buf_append_text(out, " [OPTION...]\n");
     if (sub && subcommand_synonym(command, sub, synonym))
-        buf_printf(out, "       herald %s %s %s [OPTION...]\n", cli_command(command)->name, synonym,
-                   row->words);
+        buf_printf(out, "%s %s %s %s [OPTION...]\n", also, cli_command(command)->name, synonym, row->words);
     if (cli_is_user_subcommand(command))
-        buf_printf(out, "       herald user %s %s [OPTION...]\n", row->name, row->words);
+        buf_printf(out, "%s user %s %s [OPTION...]\n", also, row->name, row->words);
     if (!sub && row->long_form)
-        buf_printf(out, "       herald %s %s [OPTION...]\n       herald %s %s [OPTION...]\n", row->long_form,
-                   row->words, row->short_form, row->words);
+        buf_printf(out, "%s %s %s [OPTION...]\n%s %s %s [OPTION...]\n", also, row->long_form, row->words,
+                   also, row->short_form, row->words);
     buf_append_text(out, "\n");
 }
 

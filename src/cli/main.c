@@ -1,10 +1,10 @@
 // herald: the command line read, one command run, its outcome the exit status.
 #include "cli/args.h"
 #include "cli/help.h"
-#include "cli/live/locate.h"
 #include "cli/local/access_token.h"
 #include "cli/local/place.h"
 #include "cli/manage/discover.h"
+#include "cli/manage/locate.h"
 
 #include <signal.h>
 #include <stdlib.h>

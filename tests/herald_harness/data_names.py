@@ -23,7 +23,7 @@ def entries(directory: Path) -> set[str]:
 
 def check(names: set[str], program: Path) -> None:
     """Tests create files there too. A name is the server's if its program has the part before the first digit as a string."""
-    for name in sorted(names):
+    for name in sorted(names - {"members", "servers"}):  # The client keeps these files in the default data directory.
         if any(fnmatch.fnmatchcase(name.removesuffix(".new"), pattern) for pattern in patterns()):
             continue
         stem = re.split(rb"\d", os.fsencode(name))[0]

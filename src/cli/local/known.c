@@ -93,12 +93,9 @@ struct meeting {
 
 static int add(void *context, struct str old, struct buf *fresh) {
     const struct meeting *meeting = context;
-    struct line line;
-    for (struct str text; text_line(&old, &text);)
-        if (!(read_line(text, &line) && strcasecmp(line.name, meeting->name) == 0) &&
-            (buf_append_str(fresh, text) || buf_append_text(fresh, "\n")))
-            return -1;
-    return buf_printf(fresh, "%s %s\n", meeting->name, meeting->key);
+    bool open_line = old.len > 0 && old.ptr[old.len - 1] != '\n';
+    return buf_append_str(fresh, old) ||
+           buf_printf(fresh, "%s%s %s\n", open_line ? "\n" : "", meeting->name, meeting->key);
 }
 
 int known_add(const char *server, const char *key, struct err *err) {

@@ -16,6 +16,6 @@ int known_find(const char *server, char key[HTTP_KEY_SIZE], struct err *err);
 // What `take` returns, when not 0, ends it and is returned; -1 also when the file cannot be used.
 int known_each(int (*take)(void *context, const char *server, const char *key), void *context,
                struct err *err);
-// Replaces any earlier key of the server. Returns 0 or -1.
+// 0, or -1.
 int known_add(const char *server, const char *key, struct err *err);
 int known_path(char *path, struct err *err); // PLACE_MAX bytes

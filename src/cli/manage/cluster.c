@@ -243,10 +243,6 @@ static enum exits token_here(const struct args *args) {
 static enum exits token(struct api *api) {
     struct ask ask;
     const struct value *answer;
-    // The socket also works without an HTTP port, and where a saved admin token may not create join tokens.
-    if (!api->local.gives_token && control_is_chosen(api->args) && getenv("HERALD_TOKEN") == NULL &&
-        control_is_reachable(api->args))
-        return token_here(api->args);
     api_fill(api, &ask, "POST", CLUSTER "/tokens", (struct str){0});
     ask.changes = true;
     enum exits outcome = exchange_send(api, &ask, &answer);
@@ -407,7 +403,10 @@ static enum exits run_action(struct api *api) {
 }
 
 static enum exits cluster_run(struct args *args) {
-    if (args->data != NULL && args->subcommand->action == token) return token_here(args);
+    // The socket also works without an HTTP port, and where a saved admin token may not create join tokens.
+    if (args->subcommand->action == token &&
+        (args->data || (control_is_chosen(args) && !getenv("HERALD_TOKEN") && control_is_reachable(args))))
+        return token_here(args);
     return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, run_action);
 }
 

@@ -1,18 +1,18 @@
 // Chooses the credentials of a command that uses the HTTP API. api.h declares these functions. The order is:
 //
 //  1. A password or a code that an option gives.
-//  2. A token, unless the command has --user and is one of those in user_beats_token.
+//  2. A token, unless the command has --user and is one of those in acts_as_user.
 //  3. The saved password of --user.
 //  4. A prompt, for --user or for the account that the command names.
 #include "cli/manage/api.h"
 
 #include "ask/basic.h"
 #include "base/secret.h"
-#include "cli/live/locate.h"
 #include "cli/local/access_token.h"
 #include "cli/local/password.h"
 #include "cli/local/place.h"
 #include "cli/local/saved.h"
+#include "cli/manage/locate.h"
 #include "cli/manage/sign_in.h"
 #include "wire/short_password.h"
 #include "wire/signin_change.h"
@@ -73,9 +73,8 @@ static bool is_messaging(enum cli_command command) {
 }
 
 // These commands act as a user, or make changes that no admin token may make.
-static bool user_beats_token(const struct args *args) {
-    enum cli_command command = args->command;
-    return args->user != NULL && (is_messaging(command) || (CLI_IN(credential) | CLI_IN(app) | CLI_IN(unix)));
+static bool acts_as_user(enum cli_command command) {
+    return is_messaging(command) || (CLI_IN(credential) | CLI_IN(app) | CLI_IN(unix));
 }
 
 static bool identify_password(struct api *api, const char *login) {
@@ -88,7 +87,7 @@ static bool identify_password(struct api *api, const char *login) {
         say("%s: a login with a colon cannot be used with a password over HTTP; use an admin token", login);
     } else if (buf_printf(&question, "password for %s: %c", login, 0) == 0) {
         done = password_settle(password, "--password", question.data, false);
-        if (!done && !password->file && !password->line && !user_beats_token(api->args))
+        if (!done && !password->file && !password->line && !acts_as_user(api->args->command))
             say("if the account has no password, use an admin token (--token-file, HERALD_TOKEN)");
         done = done && basic_header(&api->authorization, str_of(login), str_of(password->text.data)) == 0;
     }
@@ -176,7 +175,7 @@ bool api_identify(struct api *api, const char *login, bool must) {
     const struct args *args = api->args;
     if (args_has_password(&args->password) || args_has_password(&args->code))
         return identify_password(api, login);
-    if (user_beats_token(args)) return identify_user(api, true);
+    if (args->user != NULL && acts_as_user(args->command)) return identify_user(api, true);
     if (!api_identify_token(api)) return false;
     if (api->is_token) {
         if (args->user != NULL && isatty(STDERR_FILENO))

@@ -586,8 +586,8 @@ def test_an_import_tells_on_a_terminal_that_no_server_answers(start, home, tmp_p
     window.wait(r"^created 1,000, unchanged 0, refused 0; ", seconds=60)
 
 
-def test_the_help_of_import_says_how_long_it_waits(run):
-    assert re.search(r"--timeout TIME +total time limit.*import: 30s", run("import", "--help").stdout)
+def test_the_help_says_how_long_an_import_waits(run):
+    assert re.search(r"--timeout TIME +total time limit.*import: 30s", run("help", "options").stdout)
 
 
 # --- export -----------------------------------------------------------------------------------------------------

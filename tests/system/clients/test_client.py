@@ -72,8 +72,9 @@ def test_help_and_version_may_be_asked_for_as_words(run):
 def test_the_options_of_a_command_s_own_come_first(run):
     for command, own, common in (("follow", "--count", "--server"), ("post", "--raw", "--tls"), ("modify", "--name", "--ca"),
                                  ("import", "--columns", "--timeout")):
-        options = re.findall(r"(?m)^ .{5}(--[\w-]+)", run("help", command).stdout)
-        assert options.index(own) < options.index(common) < options.index("--help"), options
+        text = run("help", command).stdout
+        assert own in re.findall(r"(?m)^ .{5}(--[\w-]+)", text) and text.index(own) < text.index("herald help options"), text
+        assert not re.search(rf"(?m)^ .{{5}}{common} ", text) and common in run("help", "options").stdout
 
 
 def test_version(run):

@@ -99,7 +99,7 @@ def test_a_command_with_a_time_limit_and_a_resumed_mirror_wait_for_a_stopped_ser
     apart(home, check)
 
 
-def test_a_stopped_server_on_this_machine_does_not_lead_to_the_default_port(start, home):
+def test_the_saved_password_of_a_stopped_server_does_not_go_to_the_default_port(start, home):
     def check():
         server = start(listen="127.0.0.1:4000")
         named = {"HERALD_SERVERS": url(server)}
@@ -107,8 +107,8 @@ def test_a_stopped_server_on_this_machine_does_not_lead_to_the_default_port(star
         succeeds(home, "login", *ANN, "--save", **named)
         server.stop()
         with_ann(start(listen="127.0.0.1:3780"), home)
-        for words in ["post", "-u", "ann", "--to", "@general", "secret"], ["post", "secret"], ["login", *ANN, "--save"]:
-            assert herald_run(home, *words, **named).returncode == UNREACHABLE
+        done = herald_run(home, "post", "-u", "ann", "--to", "@general", "secret", **named)
+        assert done.returncode == USAGE and "trying the default port 3780" in done.stderr, done
     apart(home, check)
 
 

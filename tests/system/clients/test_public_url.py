@@ -140,16 +140,10 @@ def test_a_url_leads_to_a_stream_port_with_tls_and_to_http_while_that_port_is_cl
 
 
 @pytest.mark.parametrize("trust", [{}, {"SSL_CERT_FILE": None}], ids=["trusted proxy", "pinned proxy"])
-def test_the_url_vouches_for_the_key_of_the_stream_port_also_after_a_new_key(laptop, trust):
+def test_the_url_vouches_for_the_key_of_the_stream_port(laptop, trust):
     laptop.set_up(listen="0.0.0.0:3780", http="127.0.0.1:3781", tls="auto")
-    for _ in range(2):
-        done = laptop("login", "ida", "--password", PASSWORD, **trust)
-        assert done.stdout == f"logged in as ida at {HOME}:3780\n" and f"first connection to {HOME}:3780" not in done.stderr
-        laptop.server.stop()
-        for file in laptop.server.directory.glob("tls_*.pem"):
-            file.unlink()
-        laptop.server = laptop.start.restart(laptop.server, **laptop.options)
-    assert (laptop.home / ".config/herald/known_servers").read_text().count(":3780 ") == 1
+    done = laptop("login", "ida", "--password", PASSWORD, **trust)
+    assert done.stdout == f"logged in as ida at {HOME}:3780\n" and f"first connection to {HOME}:3780" not in done.stderr
 
 
 def test_an_anonymous_user_of_an_open_server_can_follow_and_is_told_why_posting_needs_a_user(laptop):

@@ -1,5 +1,6 @@
 // The command line of the commands for identities: the course's forms, servers as URLs, passwords.
 #include "cli/habits.h"
+#include "cli/output.h"
 #include "parsing.h"
 
 #include "cli/help.h"
@@ -372,7 +373,7 @@ static void assert_help_fits(enum cli_command command, const struct cli_row *sub
     assert_ptr_equal(args.subcommand, sub);
     cli_help(command, sub, &text);
     buf_append(&text, "", 1);
-    (void)snprintf(line, sizeof line, "\nUsage: herald %s", name);
+    (void)snprintf(line, sizeof line, "\n%s herald %s", say_wording("use:", "Usage:"), name);
     assert_non_null(strstr(text.data, line));
     for (const char *at = text.data; *at; at = strchr(at, '\n') + 1) {
         size_t width = plain_width((struct str){at, strcspn(at, "\n")});

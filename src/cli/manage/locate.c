@@ -3,7 +3,7 @@
 // A server that is offline or too old does not report its port. The default port is then assumed only where
 // it is the obvious one, because a wrong guess would send the password and the messages to a different
 // server.
-#include "cli/live/locate.h"
+#include "cli/manage/locate.h"
 
 #include "base/address.h"
 #include "base/clock.h"
@@ -55,9 +55,7 @@ static void inherit_key(const struct api *api, const char *stream, struct str re
     bool is_reported = str_starts_with(reported, "SHA256:") && str_copy(reported, wanted, sizeof wanted) &&
                        strpbrk(wanted, " \r\n") == NULL;
     const char *right = is_reported ? wanted : api->servers.list[0].key;
-    int found = stream != NULL && right[0] != '\0' ? known_find(stream, key, &err) : -1;
-    if (found == 0 || (found == 1 && is_reported && strcmp(key, right) != 0))
-        (void)known_add(stream, right, &err);
+    if (stream && right[0] && known_find(stream, key, &err) == 0) (void)known_add(stream, right, &err);
 }
 
 // Returns the port from the response, or 0 if it has none.
@@ -201,11 +199,10 @@ static enum exits report_no_port(const struct lookup *lookup) {
 
 static enum exits locate(struct lookup *lookup) {
     struct args *args = lookup->args;
-    bool waits = args->source == SOURCE_OPTION || known_nodes_is_here(args->servers[0]);
     enum exits outcome;
     lookup->deadline_ms = clock_monotonic_ms() + args->timeout_ms;
     do {
-        lookup->last_round = !waits || clock_monotonic_ms() >= lookup->deadline_ms;
+        lookup->last_round = args->source != SOURCE_OPTION || clock_monotonic_ms() >= lookup->deadline_ms;
         outcome = ask_all(lookup);
     } while (outcome == EXIT_DONE && lookup->count == 0 && !lookup->last_round);
     if (outcome != EXIT_DONE) return outcome;
@@ -215,13 +212,14 @@ static enum exits locate(struct lookup *lookup) {
     args->may_use_http =
         can_use_http(args) && (args->api_responded || (args->timeout_ms == 0 && !lookup->is_behind_proxy));
     if (lookup->count == 0 && lookup->plain_port != 0 && locate_fall_back(args)) return EXIT_DONE;
-    // Existing scripts rely on the default port of the hosts in HERALD_SERVERS, whose HTTP port may be firewalled. On this
-    // machine, a server that does not respond is stopped, and the default port belongs to another server.
+    // Existing scripts rely on the default port of the hosts in HERALD_SERVERS.
     args->guesses_port = lookup->count == 0 && lookup->plain_port == 0 && args->source != SOURCE_OPTION;
     args->may_use_http &= !args->guesses_port;
+    if (args->guesses_port)
+        say("warning: %.*strying the default port %u", (int)lookup->failures.len,
+            lookup->failures.len > 0 ? lookup->failures.data : "", STREAM_PORT);
     for (size_t i = 0; args->guesses_port && i < args->server_count; i++)
-        if (args->api_responded || !known_nodes_is_here(args->servers[i]))
-            (void)add_stream(lookup, args->servers[i], STREAM_PORT);
+        (void)add_stream(lookup, args->servers[i], STREAM_PORT);
     if (lookup->count == 0) return report_no_port(lookup);
     memcpy(args->servers, lookup->streams, sizeof args->servers);
     args->server_count = lookup->count;
