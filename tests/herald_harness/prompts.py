@@ -16,7 +16,7 @@ from .server import REPORTS
 
 def at_a_terminal(home: Path, words: Iterable[object], answers: Iterable[tuple[str, str]] = (), under: Iterable[str] = (),
                   **changes: str | None) -> tuple[int, str]:
-    """Returns the exit status and the output. Each answer is a pair of a prompt, as a regular expression, and the keys to type."""
+    """Returns the exit status and the output. Each answer is a prompt, as a regular expression, and the keys to type."""
     terminal, theirs = pty.openpty()
     process = subprocess.Popen([*under, "setsid", "--ctty", str(herald()), *map(str, words)], stdin=theirs, stdout=theirs,
                                stderr=theirs, env=command_environment(home, **changes), cwd=home)

@@ -6,8 +6,8 @@
 // A preview takes the same path, but copies no file and does not commit.
 #pragma once
 
-#include "cli/history/spool.h"
 #include "cli/args.h"
+#include "cli/history/spool.h"
 #include "cli/manage/progress.h"
 #include "cli/say.h"
 #include "store/messages/history_import.h"

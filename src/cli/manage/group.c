@@ -340,7 +340,9 @@ static enum exits options(struct api *api) {
         return EXIT_USAGE;
     }
     char spelling[QUANTITY_TEXT_SIZE];
-    if (age != NULL && (age = retention_read_room_age(age, spelling)) == NULL) return EXIT_USAGE;
+    const char *typed = age;
+    if (typed != NULL) age = retention_read_room_age(typed, spelling);
+    if (typed != NULL && age == NULL) return EXIT_USAGE;
     enum exits outcome = need_group(&talk);
     if (outcome != EXIT_DONE) return outcome;
     (void)snprintf(path, sizeof path, GROUPS "/%s", talk.uuid);

@@ -64,7 +64,8 @@ def test_the_commands_name_what_remains_for_this_user(firm):
     for app in "wiki", "cloud", "mail":
         assert re.search(f"phone or desktop apps .*: {app}\n +Disable the user in each application", remains), app
     assert ended.startswith("Herald has ended:\n  - Signing in, ")
-    advice = ("The user can no longer sign in. Herald's sessions, connections, and unused invitation and reset links have ended.\n"
+    advice = ("The user can no longer sign in. Herald's sessions, connections, "
+              "and unused invitation and reset links have ended.\n"
               "Herald has also ended:\n" + advice.split("\n", 2)[2])
     assert firm.run("user disable ivo").stdout == done.stdout and firm.run("user show ivo").stderr == advice
     assert firm.run("user enable ivo").stdout == "enabled ivo\n" and firm.sign_in(ivo)

@@ -93,7 +93,8 @@ def test_admins_and_tokens_are_listed_without_an_http_port(start, home):
     herald_run(home, "admin", "token", "add", "nightly", "--scope", "backup", *data)
     heading, token = cells(terminal_lines(home, "admin", "token", "list", *data))
     assert (heading[2:], token[2:]) == (["RIGHTS", "LABEL"], ["backup", "nightly"])
-    assert re.fullmatch(rf"{token[0]}  \S+Z  nightly  \(only backup\)\n", herald_run(home, "admin", "token", "list", *data).stdout)
+    assert re.fullmatch(rf"{token[0]}  \S+Z  nightly  \(only backup\)\n",
+                        herald_run(home, "admin", "token", "list", *data).stdout)
     status, shown = link(home, server, "y", "ida")
     assert status == REFUSED and "has no web UI" in shown and QUESTION not in shown, shown
 

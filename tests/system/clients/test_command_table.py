@@ -88,7 +88,8 @@ def test_on_a_terminal_a_change_reports_itself_in_one_line_and_a_list_has_a_head
     site.run("login", "alice", "--password", PASSWORD, "--save")
     for row in walk(without=NOT_ON_A_RUNNING_SERVER | NO_JSON):
         before = revision(site.server)
-        lines = terminal_lines(home, *on_the_server(site, row), "--yes", under=site.inside, HERALD_DATA=str(site.server.directory))
+        lines = terminal_lines(home, *on_the_server(site, row), "--yes", under=site.inside,
+                               HERALD_DATA=str(site.server.directory))
         assert lines, row.name
         if is_list(row):
             assert lines[0].isupper() and (len(lines) > 1 or row.name in EMPTY), (row.name, lines)
@@ -140,7 +141,7 @@ def test_a_stopped_server_gives_status_3_and_the_offline_commands_work(start, ho
         for words in [site.words(row)] + [as_its_user(site, row)] * ("--user" in row.common and row.name not in NO_PASSWORD):
             if row.name not in OFFLINE | NO_SERVER:
                 done = herald_run(home, *words, "-y", *["--timeout", "1ms"] * (row.name == "apply"), **named)
-                assert done.returncode == UNREACHABLE and "the server is not running" in done.stderr, (row.name, done.stdout, done.stderr)
+                assert done.returncode == UNREACHABLE and "the server is not running" in done.stderr, (row.name, done.stderr)
     for row in sorted((row for row in rows() if row.name in OFFLINE), key=lambda row: row.name == "cluster reset"):
         done = herald_run(home, *site.words(row), "-y", "--json", **named)
         assert done.returncode == DONE and isinstance(json.loads(done.stdout), dict), (row.name, done.stdout, done.stderr)

@@ -5,7 +5,7 @@ import uuid
 
 import pytest
 from herald_harness import admin, data_names
-from herald_harness.command import DONE, REFUSED, herald_run, url
+from herald_harness.command import DONE, herald_run, url
 from herald_harness.server import ROOT, binary
 
 REFUSAL = "is one of a server's own files"

@@ -43,7 +43,8 @@ class Laptop:
         commands = "".join(step.text for steps in page_sections().values() for step in steps)
         site = re.search(r"(?ms)^\$DOMAIN \{\n(.*?)^\}$", commands)[1]
         file = self.home.parent / "Caddyfile"
-        file.write_text(f"{{\nadmin off\nauto_https off\ndefault_sni {HOME}\n}}\n{URL} {{\ntls {self.certificate} {self.key}\n{site}}}\n")
+        file.write_text(f"{{\nadmin off\nauto_https off\ndefault_sni {HOME}\n}}\n"
+                        f"{URL} {{\ntls {self.certificate} {self.key}\n{site}}}\n")
         return subprocess.Popen([needs.program("caddy"), "run", "--adapter", "caddyfile", "--config", file],
                                 env={"HOME": str(self.home.parent)}, stderr=subprocess.DEVNULL)
 

@@ -32,7 +32,7 @@ def reports(chat, text):
 
 
 def saved_unread(team, chat):
-    """Returns the server's count for 7b. A marker of 7b can wait for the previous one, so this saves two of another room first."""
+    """Returns the server's count for 7b. A marker can wait for the previous one, so this saves two of another room first."""
     for text in "read next", "read last":
         team.post("bob", "10a", text)
         chat.enter("10a")

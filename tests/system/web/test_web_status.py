@@ -26,7 +26,8 @@ SKIP_TIME = """{
         for (const timer of [...long]) if (timer[0] <= Date.now() && long.delete(timer)) timer[1]();
     };
 }"""
-# `due` counts the notifications whose delay, SEEN_MS in chat_alerts.js, has passed, and `decided` those that were then shown or dropped.
+# `due` counts the notifications whose delay, SEEN_MS in chat_alerts.js, has passed.
+# `decided` counts those that were then shown or dropped.
 COUNT_DUE = """{
     const set = setTimeout;
     window.due = 0;
