@@ -25,6 +25,9 @@ struct store {
     uint64_t wal_bytes;      // the writer's: size of the write-ahead log after the last commit
     struct scrub scrub;      // the writer's
     struct file_id files[2]; // the database and its write-ahead log as they were opened; zeros if unknown
+    // Any thread: whether the file system has aborted, and the monotonic time at which store_trouble checks again.
+    _Atomic bool aborted;
+    _Atomic uint64_t abort_check_ms;
     // The writer's, within a transaction: the row of `meta`, which is written back at its end.
     struct store_meta meta;
     bool changed;                         // it, and hence the state, in this transaction

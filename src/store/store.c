@@ -20,13 +20,16 @@
 #include "store/signin/signups_private.h"
 
 #include "base/atomic_file.h"
+#include "base/clock.h"
 #include "store/backup/shrink.h"
 #include "store/wal_buffer.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,6 +48,7 @@
 #define READER_PRAGMAS     "PRAGMA query_only = ON; PRAGMA cell_size_check = ON"
 #define READER_PATIENCE_MS 250
 #define ROOM_LEAST         (1u << 20) // bytes that are free on a disk that is not full
+#define ABORT_CHECK_MS     1000       // limits the cost of store_trouble on hot paths
 
 // --- the directory ----------------------------------------------------------------------------------------
 
@@ -373,10 +377,26 @@ bool store_room(const char *path, struct store_room *room) {
     return true;
 }
 
-const char *store_trouble(const struct store *store) {
+// On recent kernels, an ext4 that has turned read-only after an error still reports that it is mounted writable, but
+// refuses to open a file for writing. Opening changes nothing on the disk. Closing one of the database's files would
+// release SQLite's locks, so this uses the lock file, whose flock belongs to the writer's own descriptor.
+static bool has_aborted(struct store *store) {
+    char path[PATH_MAX];
+    uint64_t now_ms = clock_monotonic_ms();
+    if (now_ms < atomic_load(&store->abort_check_ms)) return atomic_load(&store->aborted);
+    (void)snprintf(path, sizeof path, "%s/" LOCK_FILE, store->directory);
+    int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    bool aborted = fd < 0 && errno == EROFS;
+    if (fd >= 0) close(fd);
+    atomic_store(&store->aborted, aborted);
+    atomic_store(&store->abort_check_ms, now_ms + ABORT_CHECK_MS);
+    return aborted;
+}
+
+const char *store_trouble(struct store *store) {
     struct store_room room;
     if (disk_lost_files(store)) return DISK_LOST_FILES;
     if (!store_room(store->directory, &room)) return NULL;
-    if (room.read_only) return "the disk is read-only";
+    if (room.read_only || has_aborted(store)) return "the disk is read-only";
     return room.free < ROOM_LEAST ? "the disk is full" : NULL;
 }

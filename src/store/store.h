@@ -161,9 +161,9 @@ struct answer {
     struct room_ref message_room;
 };
 
-// What keeps the disk from taking changes, as far as can be seen without trying: "the disk is full"; NULL: nothing.
-// For strangers, too. Any thread.
-const char *store_trouble(const struct store *store);
+// Returns why the disk rejects writes, such as "the disk is full", or NULL. Unauthenticated clients may see the text.
+// Any thread may call this. It writes nothing, and notices an aborted file system up to a second late.
+const char *store_trouble(struct store *store);
 
 // Was this request done before? 1: the answer is REPEATED or KEY_REUSED; 0: it is new, or too long ago; -1.
 // Asked before anything costly is made for a change; store_apply decides it again.

@@ -67,6 +67,15 @@ class Volume(Tmpfs):
         self.run("mount", "--no-mtab", "-t", "tmpfs", "-o", "mode=755", "tmpfs", directory)
         return Path(f"/proc/{self._keeper.pid}/root{directory}")
 
+    @contextlib.contextmanager
+    def aborted(self):
+        """Imitates an ext4 that has aborted under a data directory: the mount stays writable, but opening the lock file for
+        writing fails. Files that are already open still accept writes, unless the test also uses a FailingDatabase."""
+        lock = self.directory / "lock"
+        self.run("mount", "--no-mtab", "--bind", "-o", "ro", lock, lock)
+        yield
+        self.run("umount", "--no-mtab", "--lazy", lock)
+
     def close(self):
         self._keeper.communicate()
 

@@ -24,13 +24,9 @@
 #include "store/messages/missed_mail.h"
 #include "store/send_cursors.h"
 #include "store/signin/push_subscriptions.h"
-#include "stream/links/server_id.h"
 #include "wire/known_settings.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -335,22 +331,10 @@ static void report_loss(const struct problem_checks *checks, const struct store_
     problem_list_set(LISTED_WRITES, cause, remedy);
 }
 
-// On recent kernels, an ext4 that has turned read-only after an error still reports that it is mounted writable. Opening
-// a file changes nothing on the disk. Closing one of the database's files would release SQLite's locks.
-static const char *disk_trouble(const struct problem_checks *checks) {
-    char path[PATH_MAX];
-    const char *trouble = store_trouble(checks->store);
-    (void)snprintf(path, sizeof path, "%s/" SERVER_ID_FILE, checks->server->on.directory);
-    int fd = trouble == NULL ? open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK) : -1;
-    if (trouble == NULL && fd < 0 && errno == EROFS) trouble = "the disk is read-only";
-    if (fd >= 0) close(fd);
-    return trouble;
-}
-
 static void check_writes(struct problem_checks *checks) {
     struct store_loss loss;
     struct proposer *proposer = checks->server->on.proposer;
-    const char *disk = disk_trouble(checks);
+    const char *disk = store_trouble(checks->store);
     struct proposer_counts counts;
     char why[240];
     proposer_counts(proposer, &counts);

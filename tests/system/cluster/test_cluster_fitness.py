@@ -6,7 +6,7 @@ import itertools
 import pytest
 from herald_harness import Http, admin, binary, eventually
 from herald_harness.clock import Deadline
-from herald_harness.cluster import ask, await_health, needs_etcd
+from herald_harness.cluster import Cluster, ask, await_health, needs_etcd
 from herald_harness.cluster_admin import await_status, upgrade
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.earlier import LEVEL_23, earlier
@@ -15,6 +15,7 @@ from herald_harness.failing_database import FailingNodes
 from herald_harness.lifetimes import DAY
 from herald_harness.logouts import LogoutReceiver
 from herald_harness.openid import Provider, sid_of
+from herald_harness.places import Volume
 from herald_harness.replicas import reports
 
 pytestmark = needs_etcd
@@ -170,3 +171,17 @@ def test_fitness_decides_no_election_until_the_last_node_of_0_4_0_is_upgraded(st
         await_coordinator(cluster, "s2", seconds=REPLACEMENT_S)
     for node in cluster.members:
         await_health(node, 200)
+
+
+@pytest.mark.long
+def test_an_idle_standby_on_an_aborted_file_system_is_unfit(start, tmp_path):
+    cluster, disk = Cluster(lambda **options: start(voters=1, **options), tmp_path), start.keep(Volume(tmp_path / "disk", "400m"))
+    first = cluster.found()
+    standby = cluster.join(data=disk.directory, under=disk.under)
+    cluster.await_ready()
+    assert cluster.role(1) == "standby"
+    with disk.aborted():
+        await_health(standby, 503, "the disk is read-only")
+        eventually(lambda: fitness_of(first, "s2") == "failing", "the other node knows that the standby is unfit")
+        assert cluster.is_ready(first)
+    cluster.await_ready()

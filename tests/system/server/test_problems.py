@@ -11,10 +11,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from herald_harness import Http, control, eventually, needs, new_name, reserve_port
-from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.cluster import Cluster, ask, await_health, needs_etcd
 from herald_harness.command import herald_run, url
 from herald_harness.disk import SlowDisk
 from herald_harness.earlier import LEVEL_6, earlier
+from herald_harness.failing_database import FailingDatabase
 from herald_harness.files import Files, path_on_disk
 from herald_harness.mail_server import SENDER, MailServer
 from herald_harness.places import Tmpfs, Volume, WallClock
@@ -483,10 +484,23 @@ def test_the_checks_run_without_http(start):
 def test_an_idle_server_notices_a_disk_that_refuses_writes_but_reports_a_writable_mount(start, tmp_path):
     disk = start.keep(Volume(tmp_path / "disk", "20m"))
     server = start(data=disk.directory, under=disk.under)
-    disk.run("mount", "--no-mtab", "--bind", "-o", "ro", *[disk.directory / "server.id"] * 2)
-    server.wait_log('problem=writes why="the disk is read-only"')
-    disk.run("umount", "--no-mtab", disk.directory / "server.id")
+    with disk.aborted():
+        server.wait_log('problem=writes why="the disk is read-only"')
     server.wait_log("problem=writes", msg="problem resolved")
+
+
+def test_a_server_on_an_aborted_file_system_is_not_ready_and_names_the_disk_when_it_refuses_a_write(start, tmp_path):
+    disk, database = start.keep(Volume(tmp_path / "disk", "20m")), FailingDatabase(tmp_path)
+    # Each worker keeps its own result for a second, so the test uses one worker.
+    server = start(data=disk.directory, under=disk.under, env=database.env, shards=1)
+    with Http(server) as http:
+        assert b"\nherald_ready 1\n" in http.get("/metrics").body
+        with disk.aborted(), database.read_only():
+            await_health(server, 503, "the disk is read-only")
+            assert b"\nherald_ready 0\n" in http.get("/metrics").body
+            status, refusal = ask(server, "POST", "/v1/identities", {"login": "ann"})
+            assert status == 503 and refusal["detail"].startswith("the disk is read-only: nothing was changed")
+        await_health(server, 200, "ready")
 
 
 def test_a_federated_server_lists_its_missing_parent_unless_that_is_in_its_own_tree(start):
