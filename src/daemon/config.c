@@ -123,6 +123,17 @@ void config_diff(const struct config *old, struct config *fresh, bool changed[OP
     }
 }
 
+void config_apply(struct config *config, const struct config *fresh) {
+    for (unsigned i = 0; i < OPTION_COUNT; i++) {
+        if (!option_of((enum option_id)i)->reloads) continue;
+        option_copy(config, fresh, (enum option_id)i);
+        config->origin[i] = fresh->origin[i];
+    }
+    memcpy(config->smtp.password, fresh->smtp.password, sizeof config->smtp.password);
+    memcpy(config->smtp.site, fresh->smtp.site, sizeof config->smtp.site);
+    config->secret_made = fresh->secret_made;
+}
+
 void config_make_secret(struct config *config, struct settings *settings) {
     secret_token(config->stream.tree.secret);
     memcpy(settings->stream.tree.secret, config->stream.tree.secret, sizeof settings->stream.tree.secret);

@@ -112,6 +112,10 @@ bool config_has_local_proxy(const struct config *config); // whether forwarded_f
 // Marks the options in which `fresh` differs. One that needs a restart is put back in `fresh`.
 void config_diff(const struct config *old, struct config *fresh, bool changed[OPTION_COUNT]);
 
+// Copies the reloadable options, with their origins and the values derived from them. It writes no other field, so
+// other threads may keep pointers to options that need a restart, such as `data` and `cluster.etcd`.
+void config_apply(struct config *config, const struct config *fresh);
+
 // What each part is told: every 0 decided, with a copy of the secret (wipe).
 struct settings {
     unsigned workers; // threads that serve connections, at least 1

@@ -88,7 +88,6 @@ struct daemon {
         *tick; // resumes a stalled log, checks the certificate and the workers, and updates the status line
     struct startup startup;
     struct data_lock lock;
-    char directory[CONFIG_PATH_MAX + 1]; // Other threads use this copy, because a reload overwrites `config`.
     bool started, reload_pending, stopping;
 };
 
@@ -230,8 +229,8 @@ static void say_secret(const struct config *config, const struct stream_settings
 // What every protocol stands on.
 static int open_serving(struct daemon *daemon, const struct settings *settings, struct err *err) {
     struct serving *on = &daemon->on;
-    *on =
-        (struct serving){.loop = daemon->loop, .proposer = daemon->proposer, .directory = daemon->directory};
+    *on = (struct serving){
+        .loop = daemon->loop, .proposer = daemon->proposer, .directory = daemon->config->data};
     input_budget_configure(settings->stream.max_message);
     on->workers = workers_open(settings->workers, err);
     if (on->workers) on->visitors = conn_limits_open(&settings->visitors, err);
@@ -389,7 +388,7 @@ static int open_cache(struct daemon *daemon, struct err *err) {
 // Runs on the startup thread.
 static int open_proposer(void *context, struct err *err) {
     struct daemon *daemon = context;
-    const char *data = daemon->directory;
+    const char *data = daemon->config->data;
     struct buf token = {0};
     bool is_open = start_check(daemon->config, &daemon->lock, &token, err) == 0 &&
                    rooms_import_prepare(data, err) == 0 && file_volume_watch(data, err) == 0 &&
@@ -441,7 +440,7 @@ static int open_storage(struct daemon *daemon, struct settings *settings, struct
 // A single server first disables the accounts that expired while it was stopped. A node only blocks them for now.
 static int open_expiry(struct daemon *daemon, struct err *err) {
     daemon->expiry =
-        expiry_schedule_open(daemon->directory, daemon->proposer, daemon->member, daemon->mailbox, err);
+        expiry_schedule_open(daemon->config->data, daemon->proposer, daemon->member, daemon->mailbox, err);
     if (!daemon->expiry) return -1;
     expiry_schedule_tick(daemon->expiry);
     uint64_t until_ms = clock_monotonic_ms() + EXPIRY_START_MS;
@@ -475,7 +474,6 @@ struct daemon *daemon_open(struct config *config, const struct machine *machine,
         return NULL;
     }
     daemon->config = config;
-    (void)str_copy(str_of(config->data), daemon->directory, sizeof daemon->directory);
     daemon->machine = machine;
     daemon->lock.fd = -1;
     systemd_meet();

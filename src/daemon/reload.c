@@ -110,7 +110,7 @@ static int load_certificate_and_mail(const struct reload_parts *parts, const str
 }
 
 static void apply(const struct reload_parts *parts, const struct config *fresh, struct settings *settings) {
-    *parts->config = *fresh;
+    config_apply(parts->config, fresh);
     log_configure(fresh->log_level, fresh->log_format);
     conn_limits_set_limits(parts->on->visitors, &settings->visitors);
     desk_reload(parts->on->desk, &settings->desk);

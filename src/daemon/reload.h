@@ -10,7 +10,7 @@
 #include "stream/stream.h"
 
 struct reload_parts {
-    struct config *config; // replaced if the new configuration is valid
+    struct config *config; // gets the reloadable options if the new configuration is valid
     const struct machine *machine;
     const struct serving *on;
     struct certificate *certificate; // NULL if TLS is off

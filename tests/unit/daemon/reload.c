@@ -140,6 +140,55 @@ static void every_option_obeys_its_column(void **state) {
     }
 }
 
+static void a_reload_writes_only_the_reloadable_options(void **state) {
+    (void)state;
+    for (unsigned i = 0; i < OPTION_COUNT; i++) {
+        const struct option *option = option_of((enum option_id)i);
+        struct config config, fresh;
+        config_defaults(&config);
+        config_defaults(&fresh);
+        ((char *)&fresh)[option->offset] ^= 1;
+        fresh.origin[i].line = 7;
+        config_apply(&config, &fresh);
+        assert_int_equal(((char *)&config)[option->offset] == ((char *)&fresh)[option->offset],
+                         option->reloads);
+        assert_int_equal(config.origin[i].line, option->reloads ? 7 : 0);
+    }
+}
+
+static void reload_file(struct told *told, const char *text) {
+    struct config fresh;
+    struct changes changes;
+    write_file("herald.conf", text, 0600);
+    assert_int_equal(hang_up(told, &fresh, &changes), 0);
+    config_apply(&told->config, &fresh);
+}
+
+static void a_reload_updates_the_values_that_are_derived_from_options(void **state) {
+    (void)state;
+    struct told told;
+    struct settings settings;
+    const struct config *config = &told.config;
+    write_file("herald.conf", "", 0600);
+    write_file("password", "hunter2\n", 0600);
+    tell(&told, "-c", "herald.conf", NULL);
+    config_make_secret(&told.config, &settings);
+    reload_file(&told, "secret = given\nconnect = a:1,b:2\naddress = https://example.org\n"
+                       "smtp = smtps://ann@example.org\nsmtp_password_file = password\n"
+                       "mail_from = ann@example.org\n");
+    assert_false(config->secret_made);
+    assert_prints(&told.config, OPTION_connect, "a:1, b:2");
+    assert_string_equal(config->smtp.password, "hunter2");
+    assert_string_equal(config->smtp.site, "https://example.org");
+    reload_file(&told, "");
+    assert_true(config->secret_made);
+    assert_string_equal(config->stream.tree.secret, "given");
+    assert_int_equal(config->stream.tree.connect_count, 0);
+    assert_string_equal(config->smtp.password, "");
+    assert_string_equal(config->smtp.site, "");
+    told_free(&told);
+}
+
 // --- settings ----------------------------------------------------------------------------------------------
 
 static void the_machine_decides_every_zero(void **state) {
@@ -256,6 +305,8 @@ int main(void) {
         cmocka_unit_test(a_secret_that_was_made_is_kept_until_one_is_given),
         cmocka_unit_test(a_secret_file_is_read_again_even_when_a_flag_names_it),
         cmocka_unit_test(every_option_obeys_its_column),
+        cmocka_unit_test(a_reload_writes_only_the_reloadable_options),
+        cmocka_unit_test(a_reload_updates_the_values_that_are_derived_from_options),
         cmocka_unit_test(the_machine_decides_every_zero),
         cmocka_unit_test(what_is_given_is_not_decided_again),
         cmocka_unit_test(more_connections_than_open_files_are_refused_with_the_limit),
