@@ -14,7 +14,6 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "etcd/etcd.h"
 #include "etcd/process.h"
 #include "wire/message.h"
 #include "wire/value.h"
@@ -185,12 +184,18 @@ static void start(struct child *child, int wait_ms, uint64_t now_ms) {
     str_copy(str_of(err.text), child->why, sizeof child->why);
 }
 
+int child_socket(const char *directory, char socket[ETCD_SOCKET_MAX + 1], struct err *err) {
+    if (snprintf(socket, ETCD_SOCKET_MAX + 1, "%s/etcd.sock", directory) <= ETCD_SOCKET_MAX) return 0;
+    return err_set(
+        err, ERR_INVALID,
+        "a path is too long for etcd's Unix socket: at most %zu bytes fit, so choose a shorter data "
+        "directory: %s",
+        ETCD_SOCKET_MAX - strlen("/etcd.sock"), directory);
+}
+
 static int check(const struct child_settings *settings, struct err *err) {
     struct stat about;
-    size_t most = ETCD_SOCKET_MAX - strlen("/etcd.sock");
-    if (strlen(settings->directory) > most)
-        return err_set(err, ERR_INVALID, "the path %s is too long for etcd's Unix socket: at most %zu bytes",
-                       settings->directory, most);
+    if (child_socket(settings->directory, (char[ETCD_SOCKET_MAX + 1]){0}, err) != 0) return -1;
     if (stat(settings->directory, &about) != 0)
         return err_system(err, errno, "cannot use %s", settings->directory);
     if (!S_ISDIR(about.st_mode) || (about.st_mode & 077) != 0)

@@ -6,6 +6,7 @@
 
 #include "base/err.h"
 #include "base/text.h"
+#include "etcd/etcd.h"
 #include "etcd/find_program.h"
 
 #include <stdbool.h>
@@ -39,6 +40,9 @@ enum child_state {
     CHILD_OTHER,
     CHILD_ABSENT, // no supported etcd is installed; child_why says what to install
 };
+
+// Writes the path of etcd's socket in `directory`. Fails with ERR_INVALID if it is too long.
+int child_socket(const char *directory, char socket[ETCD_SOCKET_MAX + 1], struct err *err);
 
 struct child;
 // Copies the settings and begins to check etcd's version. child_step then starts etcd, or reports CHILD_OTHER or

@@ -220,6 +220,19 @@ static int is_log(const struct dirent *entry) {
     return len > 4 && strcmp(entry->d_name + len - 4, ".wal") == 0;
 }
 
+bool wal_exists(const char *directory) {
+    char path[4400];
+    (void)snprintf(path, sizeof path, "%s/member/wal", directory);
+    DIR *folder = opendir(path);
+    if (folder == NULL) return errno != ENOENT;
+    const struct dirent *entry;
+    errno = 0;
+    while ((entry = readdir(folder)) != NULL && !is_log(entry)) continue; // NOLINT(concurrency-mt-unsafe)
+    bool exists = entry != NULL || errno != 0;
+    closedir(folder);
+    return exists;
+}
+
 static int map_file(const char *directory, const char *name, struct str *file, struct err *err) {
     char path[4400];
     struct stat stat;

@@ -13,6 +13,9 @@ struct wal_batch {
     struct str bytes; // the batch, not copied; empty if it is damaged
 };
 
+// Returns false if the data directory certainly has no write-ahead log. A failing disk leaves that open.
+bool wal_exists(const char *directory);
+
 // Calls `each` for every batch of database changes in etcd's write-ahead log, in order, until it returns
 // non-zero. `directory` is etcd's data directory. The log may be truncated anywhere, and ends at zeros or at
 // the end of its file. Damaged records before the end are skipped. A damaged record that is still
