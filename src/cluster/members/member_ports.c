@@ -126,40 +126,44 @@ static void read_status(struct parser *parser, const struct client_request *requ
 
 // Rule 1. A probe that was not sent has no fault, and an unreadable certificate says nothing about the port.
 static bool has_failed(const struct client_request *request) {
-    return !request->began_handshake &&
-           (request->fault == HTTP_NOBODY || request->fault == HTTP_LATE || request->fault == HTTP_NO_NAME);
+    return request->fault == HTTP_NOBODY || request->fault == HTTP_LATE || request->fault == HTTP_NO_NAME;
 }
 
-// Rules 2 and 3. Returns a bit for each blocked port of the node.
+// Rules 2 and 3. Returns a bit for each broken port of the node.
 static unsigned judge_node(struct member *member, size_t at) {
     struct port_check *check = &member->ports;
     struct probed_node *node = &check->nodes[at];
     const struct roster *roster = &member->view.roster;
     const struct roster_member *online = roster_at(roster, node->address, member->view.there);
-    unsigned required = node->etcd_runs ? NODE_PORTS : required_ports(online, online != NULL), blocked = 0;
+    unsigned required = node->etcd_runs ? NODE_PORTS : required_ports(online, online != NULL), broken = 0;
     uint64_t limit_ms = BLOCKED_MS + (online && roster_is_slowed(roster, online) ? PRESENCE_SLOWED_MS : 0);
     uint64_t began_ms = check->round->began_ms;
     for (unsigned port = 0; port < NODE_PORTS; port++) {
-        bool fails = port < required && has_failed(&check->round->probes[at][port].request);
+        const struct client_request *probe = &check->round->probes[at][port].request;
+        // An etcd that has started without quorum accepts connections of clients, but does not serve them yet.
+        bool fails =
+            port < required && has_failed(probe) && !(port == 2 && !online && probe->began_handshake);
         if (!fails || node->failing_ms[port] == 0) node->failing_ms[port] = fails ? began_ms : 0;
-        if (fails && began_ms >= node->failing_ms[port] + limit_ms) blocked |= 1u << port;
+        if (!fails) node->silent &= ~(1u << port);
+        if (fails && probe->began_handshake) node->silent |= 1u << port;
+        if (fails && began_ms >= node->failing_ms[port] + limit_ms) broken |= 1u << port;
         check->is_failing |= fails;
     }
-    return blocked;
+    return broken;
 }
 
 // Appends a text such as "s2 (10.0.0.2) on ports 3782, 3783".
-static int add_blocked(struct buf *list, const struct member *member, const char *address, unsigned blocked) {
+static int add_ports(struct buf *list, const struct member *member, const char *address, unsigned ports) {
     const struct roster_member *node = roster_at(&member->view.roster, address, member->view.there);
     if (node == NULL) node = roster_at(&member->view.roster, address, NULL);
-    const char *before = (blocked & (blocked - 1)) != 0 ? " on ports " : " on port ";
+    const char *before = (ports & (ports - 1)) != 0 ? " on ports " : " on port ";
     char host[ADDRESS_HOST_MAX + 1];
     uint16_t first;
-    if (list->len > LIST_MOST || !address_split(str_of(address), host, &first)) return 0;
+    if (ports == 0 || list->len > LIST_MOST || !address_split(str_of(address), host, &first)) return 0;
     int rc = buf_append_text(list, list->len > 0 ? " or " : "");
     rc |= node != NULL ? buf_printf(list, "%s (%s)", node->name, host) : buf_append_text(list, host);
     for (unsigned port = 0; port < NODE_PORTS; port++) {
-        if ((blocked & 1u << port) == 0) continue;
+        if ((ports & 1u << port) == 0) continue;
         rc |= buf_printf(list, "%s%u", before, first + port);
         before = ", ";
     }
@@ -168,25 +172,35 @@ static int add_blocked(struct buf *list, const struct member *member, const char
 
 static void judge_round(struct member *member) {
     struct port_check *check = &member->ports;
-    struct buf list = {0};
+    struct buf blocked = {0}, silent = {0};
     char text[ROSTER_TROUBLE] = "";
     int rc = 0;
-    check->is_failing = check->is_peer_port_blocked = false;
+    check->is_failing = check->is_peer_port_blocked = check->is_peer_port_silent = false;
     for (size_t i = 0; i < check->count; i++) {
-        read_status(member->parser, &check->round->probes[i][0].request, &check->nodes[i]);
-        unsigned blocked = judge_node(member, i);
-        check->is_peer_port_blocked |= (blocked & 1u << 1) != 0;
-        if (blocked != 0) rc |= add_blocked(&list, member, check->nodes[i].address, blocked);
+        struct probed_node *node = &check->nodes[i];
+        read_status(member->parser, &check->round->probes[i][0].request, node);
+        unsigned broken = judge_node(member, i);
+        check->is_peer_port_blocked |= (broken & ~node->silent & 1u << 1) != 0;
+        check->is_peer_port_silent |= (broken & node->silent & 1u << 1) != 0;
+        rc |= add_ports(&blocked, member, node->address, broken & ~node->silent) |
+              add_ports(&silent, member, node->address, broken & node->silent);
     }
-    if (list.len > 0)
-        (void)snprintf(text, sizeof text,
-                       "%s cannot reach %.*s, so %s: allow the cluster port and the next two TCP ports "
-                       "between all nodes, in both directions",
-                       member->state.name[0] ? member->state.name : "this node", (int)list.len, list.data,
-                       check->is_peer_port_blocked ? "the cluster may not survive a failure"
-                                                   : "messages, files or standby nodes can be cut off");
+    const struct buf *list = blocked.len > 0 ? &blocked : &silent;
+    if (list->len > 0)
+        (void)snprintf(
+            text, sizeof text, "%s %s %.*s, so %s: %s",
+            member->state.name[0] ? member->state.name : "this node",
+            blocked.len > 0 ? "cannot reach" : "gets no response from", (int)list->len, list->data,
+            check->is_peer_port_blocked || check->is_peer_port_silent
+                ? "the cluster may not survive a failure"
+                : "messages, files or standby nodes can be cut off",
+            blocked.len > 0
+                ? "allow the cluster port and the next two TCP ports between all nodes, in both directions"
+                : "check for an overloaded or stopped process there, and for a wrong MTU that drops large "
+                  "packets");
     if (rc == 0) (void)member_trouble(member, TROUBLE_PORTS, text);
-    buf_free(&list);
+    buf_free(&blocked);
+    buf_free(&silent);
 }
 
 // --- the interface ----------------------------------------------------------------------------------------

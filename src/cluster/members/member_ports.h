@@ -3,10 +3,11 @@
 // thread of their own, because an iteration of the cluster thread takes seconds while etcd does not respond.
 //
 // Rules:
-//  1. A probe succeeds once it has a TCP connection. The kernel accepts that also for an overloaded process.
+//  1. A probe succeeds only with a response, because the kernel also accepts connections for a stopped process.
 //  2. The cluster port must be open on every node that is online and ready. The two ports of etcd must be open on every
 //     working voter, and on every node that responds that its etcd runs, because presence is unknown without quorum.
-//  3. A port counts as blocked once its probes have failed for longer than a dead node can count as online.
+//  3. A port is broken once its probes have failed for longer than a dead node can count as online. It is silent if one of
+//     those probes had a TCP connection, and otherwise blocked.
 //  4. The probe of the cluster port requests the node's status. A node that is offline but responds runs without
 //     quorum, and its response explains why.
 #pragma once
@@ -22,6 +23,7 @@ struct port_check { // It starts zeroed.
     struct probed_node {
         char address[ROSTER_ADDRESS];
         uint64_t failing_ms[NODE_PORTS]; // since when each port has failed, or 0
+        unsigned silent;                 // a bit for each failing port that has accepted a connection
         char id[STORE_MEMBER_SIZE];      // This field and the next two are from the latest response.
         char trouble[ROSTER_TROUBLE];
         bool etcd_runs;
@@ -31,7 +33,7 @@ struct port_check { // It starts zeroed.
     uint64_t ended_ms;         // when the latest round ended
     size_t expected;           // the number of ports that the roster required at its start
     bool is_failing;           // A probe of the latest round has failed.
-    bool is_peer_port_blocked; // etcd's peer port of another node is blocked.
+    bool is_peer_port_blocked, is_peer_port_silent; // etcd's peer port of another node
 };
 
 // Starts a round of probes or judges it, and updates TROUBLE_PORTS. Call these functions on the cluster thread.

@@ -134,8 +134,8 @@ void member_check_links(struct member *member) {
     if (member->asked.unlinked[0])
         (void)snprintf(
             text, sizeof text,
-            "this node has no link to %s, so it exchanges no room messages with them: check that the "
-            "nodes reach each other's cluster port, and look for \"link\" in their logs",
+            "this node has no link to %s, so it exchanges no public and live-only messages with them: "
+            "check that the nodes reach each other's cluster port, and look for \"link\" in their logs",
             member->asked.unlinked);
     pthread_mutex_unlock(&member->mutex);
     (void)member_trouble(member, TROUBLE_LINKS, text);
@@ -205,7 +205,8 @@ static const char *remedy_outside(const struct member_view *view, uint64_t outsi
     if (view->cause[0] != '\0')
         return "solve this node's problem with etcd, a port or its disk, which herald status lists";
     if (outside_ms < REJOIN_MS) return "if this persists, herald status gives the cause within a minute";
-    return "if no firewall is the cause, as after a restore of several machines, stop this node, run "
+    return "if herald status on the other nodes names no cause, as after a restore of several machines, stop "
+           "this node, run "
            "herald cluster reset, join it again, and remove its old name";
 }
 
@@ -230,7 +231,8 @@ void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms) {
     if (silent * 2 < voters || silent == 0) // enough voters answer, so quorum may return soon
         (void)snprintf(view->trouble, sizeof view->trouble,
                        "the cluster has no quorum at the moment, so writes are "
-                       "refused; if this persists, check the logs of the nodes");
+                       "refused; if this persists, check the logs of the nodes, and run herald "
+                       "cluster recover if a voter has lost its etcd data");
     else
         (void)snprintf(view->trouble, sizeof view->trouble,
                        "%u of %u voters are unreachable%s, so writes are refused: start %s, or, after a "

@@ -9,27 +9,31 @@
 void redundancy_of(const struct roster *roster, const bool *online, struct redundancy *redundancy) {
     char names[ROSTER_TROUBLE / 2] = "", copies[48] = "may be on only 1 node", failures[ROSTER_TROUBLE - 96];
     size_t voters = 0, working = 0;
-    bool is_blocked = false;
+    bool is_blocked = false, is_broken = false;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *member = &roster->members[i];
         size_t len = strlen(names);
         voters += roster_votes(member);
-        if (!voter_works(member, online[i])) continue;
+        // A voter whose disk is full or has failed votes only until its etcd needs that disk.
+        if (!voter_works(member, online[i]) || member->problems[LISTED_WRITES] != 0 ||
+            member->problems[LISTED_MESSAGES] != 0)
+            continue;
         (void)snprintf(names + len, sizeof names - len, "%s%s", working++ > 0 ? " or " : "", member->name);
         is_blocked |= member->peer_port_blocked;
+        is_broken |= member->peer_port_blocked || member->peer_port_silent;
     }
     size_t quorum = voters / 2 + 1, spare = working > quorum ? working - quorum : 0;
     if (quorum > 1) (void)snprintf(copies, sizeof copies, "is on at least %zu nodes", quorum);
     if (spare == 0)
         (void)snprintf(failures, sizeof failures, "and no further failure is safe%s%s",
                        working > 0 ? ": writes stop without " : "", names);
-    else if (is_blocked)
-        (void)snprintf(failures, sizeof failures,
-                       "but a port is blocked, so the next failure may stop writes");
+    else if (is_broken)
+        (void)snprintf(failures, sizeof failures, "but a port %s, so the next failure may stop writes",
+                       is_blocked ? "is blocked" : "does not respond");
     else
         (void)snprintf(failures, sizeof failures, "and %zu more %s can fail without stopping writes", spare,
                        spare == 1 ? "node" : "nodes");
-    *redundancy = (struct redundancy){.copies = quorum, .tolerated_failures = is_blocked ? 0 : spare};
+    *redundancy = (struct redundancy){.copies = quorum, .tolerated_failures = is_broken ? 0 : spare};
     (void)snprintf(redundancy->summary, sizeof redundancy->summary, "An acknowledged write %s, %s", copies,
                    failures);
 }

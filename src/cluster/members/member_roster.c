@@ -24,7 +24,7 @@ bool roster_votes(const struct roster_member *member) {
 const struct roster_member *roster_sole_voter(const struct roster *roster) {
     const struct roster_member *voter = NULL;
     for (size_t i = 0; i < roster->count; i++) {
-        if (roster->members[i].role != ROSTER_VOTER) continue;
+        if (!roster_votes(&roster->members[i])) continue;
         if (voter != NULL) return NULL;
         voter = &roster->members[i];
     }
@@ -133,6 +133,7 @@ static bool add_report(struct roster *roster, struct str id, const struct value 
     member->etcd_stopped =
         value_member(value, "etcd_stopped") ? read_number(value, "etcd_stopped") == 1 : member->unfit;
     member->peer_port_blocked = read_number(value, "peer_port_blocked") == 1;
+    member->peer_port_silent = read_number(value, "peer_port_silent") == 1;
     member->knows_leases = read_number(value, "leases") == 1;
     member->level = (unsigned)read_number(value, "level");
     member->number = read_number(value, "number");
@@ -142,6 +143,10 @@ static bool add_report(struct roster *roster, struct str id, const struct value 
                                         .database = read_number(value, "database")};
     (void)read_text(value, "url", member->url, sizeof member->url);
     (void)read_text(value, "trouble", member->trouble, sizeof member->trouble);
+    member->faults = (unsigned)read_number(value, "faults");
+    if (value_member(value, "faults") == NULL) // Release 0.6.0 and earlier report only these sentences.
+        member->faults = (strstr(member->trouble, "the database is damaged") ? ROSTER_DAMAGED : 0u) |
+                         (strstr(member->trouble, "no majority agrees on one") ? ROSTER_DISPUTED : 0u);
     read_problems(value, member);
     member->roll.schema = (unsigned)read_number(value, "schema");
     member->roll.moment = read_number(value, "moment");
@@ -233,13 +238,13 @@ void roster_sort(struct roster *roster) {
 }
 
 static bool is_slow_voter(const struct roster_member *member) {
-    return member->role == ROSTER_VOTER && member->problems[LISTED_SLOW_DISK] != 0;
+    return roster_votes(member) && member->problems[LISTED_SLOW_DISK] != 0;
 }
 
 bool roster_has_slow_quorum(const struct roster *roster) {
     size_t voters = 0, slow = 0;
     for (size_t i = 0; i < roster->count; i++) {
-        voters += roster->members[i].role == ROSTER_VOTER;
+        voters += roster_votes(&roster->members[i]);
         slow += is_slow_voter(&roster->members[i]);
     }
     return slow > 0 && slow * 2 >= voters;
@@ -314,8 +319,9 @@ int roster_write_report(const struct roster_member *member, struct buf *out) {
                       member->applied, member->synced, member->holds, member->epoch, member->clock,
                       member->ready, member->unfit, member->level, member->number, member->roll.schema,
                       member->roll.moment) |
-           buf_printf(out, ",\"etcd_stopped\":%d,\"peer_port_blocked\":%d", member->etcd_stopped,
-                      member->peer_port_blocked) |
+           buf_printf(
+               out, ",\"etcd_stopped\":%d,\"peer_port_blocked\":%d,\"peer_port_silent\":%d,\"faults\":%u",
+               member->etcd_stopped, member->peer_port_blocked, member->peer_port_silent, member->faults) |
            buf_printf(out, ",\"leases\":1,\"time\":%" PRIu64, member->wall_ms) | write_problems(member, out) |
            write_space(&member->space, out) | write_text(out, "digest", member->roll.digest) |
            write_text(out, "http", member->http) | write_text(out, "stream", member->stream) |

@@ -41,6 +41,11 @@ enum roster_role {
     ROSTER_LEAVING, // is being removed; a former voter keeps its etcd and its vote until then
 };
 
+enum roster_fault {
+    ROSTER_DAMAGED = 1,  // SQLite has reported corruption.
+    ROSTER_DISPUTED = 2, // It differs from another node's database, and no majority agrees on either.
+};
+
 struct roster_roll {            // a node's database digest at one log revision (recover_compare.h)
     uint64_t moment;            // log revision of the digest; 0 if none since the node started
     unsigned schema;            // database schema version; 0 for an older node, which is not compared
@@ -86,6 +91,8 @@ struct roster_member {
     bool unfit;           // its etcd should not lead, because its disk is slow or etcd does not work
     bool etcd_stopped;    // It uses another node's etcd, because its own cannot run. `unfit` can be set too.
     bool peer_port_blocked; // It cannot reach the etcd of another node (member_ports.h).
+    bool peer_port_silent;  // It can connect to that etcd, but gets no response.
+    unsigned faults;        // of its database: a set of enum roster_fault
     bool odd; // its etcd data has diverged; set locally by the coordinator (member_coordinator.h)
     char trouble[ROSTER_TROUBLE];   // its problems with the cluster and their remedies; empty if none
     int64_t problems[LISTED_COUNT]; // since when it has listed each problem, in Unix milliseconds, or 0

@@ -138,12 +138,16 @@ static void a_dead_node_that_counts_as_online_because_of_a_slow_disk_is_not_repo
 }
 
 // The kernel accepts the connections, and no process responds.
-static void an_overloaded_node_is_not_reported(void **state) {
+static void a_port_that_has_accepted_a_connection_is_never_called_blocked(void **state) {
     (void)state;
-    (void)probe_after(0);
-    assert_string_not_equal(probe_after(10), "");
     for (unsigned i = 0; i < NODE_PORTS; i++) assert_int_equal(listen(sockets[i], 8), 0);
-    assert_string_equal(probe_after(10), "");
+    assert_string_equal(probe_after(0), "");
+    for (unsigned i = 0; i < NODE_PORTS; i++)
+        assert_int_equal(shutdown(sockets[i], SHUT_RD), 0); // as with a full queue
+    const char *problem = probe_after(10);
+    assert_non_null(strstr(problem, "this node gets no response from s2 (127.0.0.1) on ports "));
+    assert_true(strstr(problem, "overloaded") && strstr(problem, "MTU") && !strstr(problem, "allow"));
+    assert_true(node.ports.is_peer_port_silent && !node.ports.is_peer_port_blocked);
 }
 
 int main(void) {
@@ -153,7 +157,7 @@ int main(void) {
         TEST(a_node_without_a_running_etcd_needs_only_its_cluster_port),
         TEST(the_time_starts_again_after_a_node_was_offline_or_starting),
         TEST(a_dead_node_that_counts_as_online_because_of_a_slow_disk_is_not_reported),
-        TEST(an_overloaded_node_is_not_reported),
+        TEST(a_port_that_has_accepted_a_connection_is_never_called_blocked),
     };
     return cmocka_run_group_tests_name("ports", tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 // Each letter is a node: v a voter, d a dead voter, e a voter whose etcd is stopped, b a voter that reports a blocked
-// port, l a leaving voter, n a learner, and s a standby.
+// port, q a voter that reports a silent port, w and m voters that refuse writes or messages, l a leaving voter, n a learner, and s a standby.
 static void expect(const char *nodes, size_t copies, size_t tolerated_failures, const char *summary) {
     static struct roster roster;
     bool online[ROSTER_MEMBERS];
@@ -24,7 +24,10 @@ static void expect(const char *nodes, size_t copies, size_t tolerated_failures, 
                                                                              : ROSTER_VOTER,
                                                    .etcd = nodes[i] != 's',
                                                    .etcd_stopped = nodes[i] == 'e',
-                                                   .peer_port_blocked = nodes[i] == 'b'};
+                                                   .peer_port_blocked = nodes[i] == 'b',
+                                                   .peer_port_silent = nodes[i] == 'q'};
+        roster.members[i].problems[LISTED_WRITES] = nodes[i] == 'w';
+        roster.members[i].problems[LISTED_MESSAGES] = nodes[i] == 'm';
         (void)snprintf(roster.members[i].name, ROSTER_NAME, "s%zu", i + 1);
         online[i] = nodes[i] != 'd';
     }
@@ -54,6 +57,8 @@ static void only_working_voters_count_towards_the_next_failure(void **state) {
         "An acknowledged write is on at least 2 nodes, and no further failure is safe: writes stop without "
         "s1 or s3");
     expect("vev", 2, 0, NULL);
+    expect("vwv", 2, 0, NULL);
+    expect("vvvvm", 3, 1, NULL);
     expect("vvvvd", 3, 1, NULL);
     expect("vdd", 2, 0, NULL); // The etcd of a node that counts as offline still keeps the quorum.
 }
@@ -68,6 +73,10 @@ static void a_blocked_peer_port_promises_no_further_failure(void **state) {
     expect("vbv", 2, 0,
            "An acknowledged write is on at least 2 nodes, but a port is blocked, so the next failure may "
            "stop writes");
+    expect(
+        "vqv", 2, 0,
+        "An acknowledged write is on at least 2 nodes, but a port does not respond, so the next failure may "
+        "stop writes");
 }
 
 int main(void) {
