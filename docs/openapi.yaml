@@ -28,7 +28,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -555,7 +555,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -617,7 +617,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -750,7 +750,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -2055,7 +2055,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -2235,7 +2235,7 @@ paths:
       tags: [cluster]
       summary: Remove a cluster node
       description: >-
-        Removes a node from the cluster. The name `self` means the node that receives the request. The removed node keeps its copy of the database.
+        Removes a node from the cluster. The name `self` means the node that receives the request. The removed node keeps its copy of the database. With `Prefer: warnings`, a removal that leaves two voters returns a JSON object whose field `warning` says so.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: name
@@ -2243,6 +2243,10 @@ paths:
           required: true
           schema: {type: string}
           description: "The name of the node."
+        - name: Prefer
+          in: header
+          schema: {type: string}
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4699,7 +4703,7 @@ paths:
         - name: Prefer
           in: header
           schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, and `room-messages` that number in the load history."
+          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}

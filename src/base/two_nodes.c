@@ -6,8 +6,9 @@
 const char *two_nodes_risk(struct str sole_voter, char risk[LISTED_TEXT_SIZE]) {
     if (sole_voter.len == 0) {
         (void)snprintf(risk, LISTED_TEXT_SIZE, "both nodes are voters, so writes stop while either is down");
-        return "add a third node; until then, run herald cluster recover on the remaining node if one is "
-               "lost";
+        return "add a third node, or set voters = 1 on both nodes; run herald cluster recover on the "
+               "remaining node if "
+               "one is lost";
     }
     (void)snprintf(
         risk, LISTED_TEXT_SIZE,

@@ -116,7 +116,8 @@ const struct openapi_parameter core_parameters[] = {
      "and does not apply the change again."},
     {"Prefer", "header", "{type: string}",
      "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, "
-     "`participants` that field of a room, and `room-messages` that number in the load history."},
+     "`participants` that field of a room, `room-messages` that number in the load history, and `warnings` "
+     "the warning of a node's removal."},
     {"Last-Event-ID", "header", "{type: string}",
      "The same as `since`, and takes precedence over it. Browsers send it when they reconnect."},
     {"Herald-Clock", "header", "{type: string}",

@@ -19,6 +19,9 @@ test('sim election', executable('sim_election', 'election.c', dependencies: [clu
 sim_voters = executable('sim_voters', 'voters.c', c_args: ['-O2'], dependencies: [cluster])
 test('sim voters', sim_voters, args: get_option('b_sanitize').contains('address') ? ['4'] : [], suite: 'sim', timeout: 300)
 
+# Every sequence of events of a node's own etcd.
+test('sim local_etcd', executable('sim_local_etcd', 'local_etcd.c', dependencies: [cluster]), suite: 'sim')
+
 # What clients were told, held against what was promised: a program for any test, and its own.
 history = sim_shared.extract_objects('cluster/history.c', 'cluster/history_order.c', 'cluster/history_session.c')
 history_program = executable('history', 'cluster/history_main.c', objects: history, dependencies: [base])
@@ -66,6 +69,7 @@ faults = {
   'gives_way_to_a_higher_number': sim_generations,
   'keeps_a_roll_that_is_wrong': sim_roll,
   'leaves_batches_behind': sim_roll,
+  'leaves_one_voter': sim_voters,
   'looks_for_a_key_too_early': sim_roll,
   'passes_over_what_only_a_log_had': sim_generations,
   'reads_without_asking': sim_roll,

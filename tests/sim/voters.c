@@ -3,9 +3,10 @@
 //
 //   1. No decision or removal leaves the working voters without a majority. A removal is requested in one step and
 //      carried out in another, and any event can come between them.
-//   2. A healthy voter is demoted only after a removal or the policy has lowered policy_voters, and only after the
-//      offline and unfit voters. Nothing else reduces the cluster to one voter either.
+//   2. A healthy voter is demoted only after a removal or the policy has lowered their number, and only after the
+//      offline and unfit voters. Two voters become one only if one node stays, or under a policy of one.
 //   3. Once there is quorum and every node is healthy or leaving, the voters reach that number and stay.
+//   4. A removal never waits for a faulty standby. It is carried out or cancelled, and is cancelled only if it must be.
 //
 // A state has no coordinator and no clock. In each state, every online node decides as the coordinator, which covers
 // all election rules, and every offline voter is tried as the one that has exceeded replace_after. The model leaves out
@@ -68,6 +69,10 @@ static bool votes(struct node node) {
     return node.role == PROMOTED || node.role == VOTER || node.role == LEAVING_VOTER;
 }
 
+static bool has_recorded_vote(struct node node) {
+    return node.role == VOTER || node.role == LEAVING_VOTER;
+}
+
 static bool stays(struct node node) {
     return node.role >= STANDBY && node.role <= VOTER;
 }
@@ -100,6 +105,18 @@ static bool is_changing(struct node node) {
     return node.role != ABSENT && node.role != STANDBY && node.role != VOTER;
 }
 
+static bool is_leaving_voter(struct node node) {
+    return node.role == LEAVING_VOTER;
+}
+
+static bool is_spare(struct node node) {
+    return stays(node) && !is_voter(node) && is_online(node) && node.health != UNFIT;
+}
+
+static bool is_faulty_in_etcd(struct node node) {
+    return node.role >= LEARNER && node.role <= LEAVING_VOTER && node.health != HEALTHY;
+}
+
 static bool is_diverged(struct node node) {
     return node.health == DIVERGED;
 }
@@ -114,8 +131,12 @@ static bool has_quorum(const struct state *state) {
     return count(state, casts_vote) * 2 > count(state, votes);
 }
 
+// This repeats rule 5, so that the properties do not depend on policy_voters.
 static size_t wanted(const struct state *state) {
-    return policy_voters(&(struct policy){.voters = policies[state->policy]}, count(state, stays));
+    size_t policy = policies[state->policy], nodes = count(state, stays);
+    if (nodes == 2 && (policy == 2 || (policy > 1 && count(state, has_recorded_vote) >= 2))) return 2;
+    if (policy == 2 && nodes >= 3) return 3;
+    return nodes >= policy ? policy : nodes >= 3 ? 3 : 1;
 }
 
 static bool has_too_many_voters(const struct state *state) {
@@ -236,6 +257,8 @@ static bool decide_step(const struct state *state, size_t coordinator, struct st
         *step = step_to(with(*state, at, VOTER, health), "the coordinator promotes s#", at);
     else if (decision.change == MEMBERSHIP_DEMOTE)
         *step = step_to(with(*state, at, STANDBY, health), "the coordinator demotes s#", at);
+    else if (decision.change == MEMBERSHIP_RETAIN)
+        *step = step_to(with(*state, at, VOTER, health), "the coordinator cancels the removal of s#", at);
     else if (decision.change == MEMBERSHIP_DISMISS)
         *step = step_to(with(*state, at, ABSENT, health), "the coordinator removes s#", at);
     else
@@ -247,13 +270,20 @@ static bool can_coordinate(size_t index) {
     return online[index] && roster.members[index].role != ROSTER_LEAVING;
 }
 
-// --- properties 1 and 2 -----------------------------------------------------------------------------------
+// --- properties 1, 2 and 4 --------------------------------------------------------------------------------
 
 static void check_decision(const struct state *state, const struct step *step) {
     const struct state *next = &step->state;
     struct node node = state->nodes[step->number - 1];
     bool is_demoted = is_voter(node) && !is_voter(next->nodes[step->number - 1]);
     if (!has_quorum(next)) fail("a decision leaves the working voters without a majority", step, 1);
+    if (count(state, has_recorded_vote) >= 2 && count(next, has_recorded_vote) < 2 &&
+        count(next, stays) > 1 && policies[state->policy] > 1)
+        fail("two voters become one, although several nodes stay", step, 1);
+    if (is_leaving_voter(node) && is_voter(next->nodes[step->number - 1]) &&
+        (count(state, is_spare) > 0 || count(state, has_recorded_vote) > 2 ||
+         count(state, has_recorded_vote) > wanted(state)))
+        fail("a removal is cancelled needlessly", step, 1);
     if (has_too_many_voters(next) && count(next, is_voter) > count(state, is_voter))
         fail("a promotion exceeds the policy, so a healthy voter will be demoted", step, 1);
     if (is_demoted && node.health == HEALTHY && count(state, is_faulty_voter) > 0)
@@ -267,11 +297,16 @@ static void check_decision(const struct state *state, const struct step *step) {
 static void follow_coordinators(const struct state *state) {
     struct step step;
     for (size_t i = 0; i < roster.count; i++) {
-        if (!can_coordinate(i) || !decide_step(state, i, &step)) continue;
+        if (!can_coordinate(i)) continue;
+        if (!decide_step(state, i, &step)) {
+            if (count(state, is_leaving_voter) > 0 && count(state, is_faulty_in_etcd) == 0)
+                fail("a removal waits although all voters work", NULL, 0);
+            continue;
+        }
         check_decision(state, &step);
         reach(step);
         size_t at = step.number - 1u;
-        if (step.state.nodes[at].role == VOTER)
+        if (state->nodes[at].role == LEARNER && step.state.nodes[at].role == VOTER)
             reach(step_to(with(*state, at, PROMOTED, HEALTHY), "the promotion of s# is interrupted", at));
     }
 }
@@ -300,10 +335,14 @@ static void follow_removals(const struct state *state) {
         if (!stays(node)) continue;
         struct step step = step_to(with(*state, at, is_voter(node) ? LEAVING_VOTER : LEAVING, node.health),
                                    "an admin asks to remove s#", at);
-        bool is_allowed = check_removal(&roster, online, &roster.members[i], NULL) == 0;
+        const struct policy policy = {.voters = policies[state->policy]};
+        bool is_allowed = check_removal(&policy, &roster, online, &roster.members[i], NULL) >= 0;
         size_t voters = count(&step.state, is_voter);
         if (is_allowed && (!has_quorum(&step.state) || count(&step.state, is_working_voter) * 2 <= voters))
             fail("a removal leaves the working voters without a majority", &step, 1);
+        if (is_allowed && is_working_voter(node) && voters + count(&step.state, is_spare) < 2 &&
+            wanted(&step.state) > 1)
+            fail("a removal is accepted, although no node can take the vote", &step, 1);
         bool is_harmless = !casts_vote(node) || (count(state, is_faulty) == 0 && voters > 0);
         if (!is_allowed && is_harmless && count(state, is_changing) == 0)
             fail("a harmless removal is refused", &step, 1);

@@ -254,9 +254,15 @@ static enum exits take_out(struct api *api, const char *path, const char *tail, 
     api_fill(api, &ask, "DELETE", path, str_of(tail));
     ask.changes = true;
     ask.fails_fast = api->args->subcommand->one_node; // After a move, another node would leave.
-    enum exits outcome = exchange_send(api, &ask, NULL);
+    ask.condition = "Prefer: warnings";
+    const struct value *response = NULL;
+    (void)api_wait(api, &ask);
+    enum exits outcome = exchange_finish(api, &ask, ask.answer.len > 0 ? &response : NULL);
     if (outcome != EXIT_DONE) return outcome;
-    return output_sentence(api->args, "leaving", "", str_of(said), " is leaving the cluster");
+    outcome = output_sentence(api->args, "leaving", "", str_of(said), " is leaving the cluster");
+    struct str warning = value_member_text(response, "warning");
+    if (warning.len > 0) say("warning: %.*s", (int)warning.len, warning.ptr);
+    return outcome;
 }
 
 static enum exits take_away(struct api *api) {
@@ -428,9 +434,10 @@ static const struct cli_row subcommands[] = {
              "use an admin's --user. An admin token works only while no application exists.",
      .example = ""},
     {"remove", "NODE", 1, 1, "remove a node from the cluster", .action = take_away,
-     .more = "The node keeps its copy of the database and stops. To replace a node, add the new node first, "
-             "because two nodes have only one voter.\n" NEEDS_ADMIN,
-     .manual = "A removal is refused unless most of the remaining voters work.", .example = "node3"},
+     .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN,
+     .manual = "A removal is refused unless most of the remaining voters work, and if it would leave several "
+               "nodes with one voter.",
+     .example = "node3"},
     {"transfer", "NODE", 1, 1, "make another node the coordinator", .action = transfer_run,
      .more = "The command waits for the handover.\n" NEEDS_ADMIN,
      .manual = "It reports why a handover failed. Under the election rule `stable`, the node remains the "

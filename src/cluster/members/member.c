@@ -6,6 +6,7 @@
 #include "cluster/members/member_requests.h"
 #include "tree/cluster_peers.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 void member_look(struct member *member, struct member_view *view) {
@@ -56,6 +57,12 @@ uint64_t member_coordinator_term(struct member *member, bool *confirmed) {
     uint64_t until_ms = atomic_load(&member->term_ms);
     *confirmed = clock_monotonic_ms() < until_ms;
     return atomic_load(&member->term);
+}
+
+struct member_path member_path(const struct member *member, const char *name) {
+    struct member_path path;
+    (void)snprintf(path.text, sizeof path.text, "%s/%s", member->home, name);
+    return path;
 }
 
 struct member_papers member_papers(const struct member *member) {

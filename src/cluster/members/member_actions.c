@@ -237,6 +237,8 @@ int change_membership(struct etcd *etcd, const struct roster *roster, const stru
     case MEMBERSHIP_HAND_OVER: return etcd_commit(etcd, &ours, 1, &give, 1, &done, err);
     case MEMBERSHIP_ADMIT: return admit(etcd, roster, decision->join, err);
     case MEMBERSHIP_DISMISS: return dismiss(etcd, roster, decision->member, err);
+    case MEMBERSHIP_RETAIN:
+        return change_role(etcd, roster, decision->member, ROSTER_VOTER, decision->member->etcd, err);
     case MEMBERSHIP_ADD: return add(etcd, roster, decision->member, err);
     case MEMBERSHIP_PROMOTE: return promote(etcd, roster, decision->member, err);
     case MEMBERSHIP_DEMOTE: return demote(etcd, roster, decision->member, err);

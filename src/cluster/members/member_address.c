@@ -203,7 +203,7 @@ void member_take_heard(struct member *member) {
         log_info(L_MSG("learned a new address of another node"), L_STR("address", one));
         news = true;
     }
-    if (!news || member->state.votes || member->stands == ETCD_BESIDE) return;
+    if (!news || member_uses_own_etcd(member)) return;
     etcd_close(member->etcd); // the next iteration reconnects, trying the new addresses too
     member->etcd = NULL;
 }

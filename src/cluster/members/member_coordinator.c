@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#define REMEDY "first repair %s or remove it"
+
 // --- comparing --------------------------------------------------------------------------------------------
 
 // Hashes are comparable only at the same revision and compaction point; otherwise a difference is not
@@ -58,47 +60,88 @@ bool voter_works(const struct roster_member *member, bool online) {
     return roster_votes(member) && online && !member->etcd_stopped;
 }
 
-// Rule 9. Returns true if the working voters are still a majority after the node has left etcd.
-static bool keeps_majority(const struct roster *roster, const struct presence *presence,
-                           const struct roster_member *without, uint64_t now_ms) {
+bool keeps_majority(const struct roster *roster, const bool *online, const struct roster_member *without) {
     size_t voters = 0, working = 0;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *member = &roster->members[i];
-        bool online = presence_is_there(presence, member->id, now_ms);
         if (member == without) continue;
-        voters += roster_votes(member) || (member->role == ROSTER_LEARNER && (!online || member->unfit));
-        working += voter_works(member, online);
+        voters += roster_votes(member) || (member->role == ROSTER_LEARNER && (!online[i] || member->unfit));
+        working += voter_works(member, online[i]);
     }
     return working * 2 > voters;
 }
 
-int check_removal(const struct roster *roster, const bool *online, const struct roster_member *leaver,
-                  struct err *err) {
-    size_t voters = 0, working = 0, down = 0;
+size_t policy_voters(const struct policy *policy, const struct roster *roster,
+                     const struct roster_member *leaver) {
+    size_t nodes = 0, votes = 0;
+    for (size_t i = 0; i < roster->count; i++) {
+        nodes += &roster->members[i] != leaver && roster->members[i].role != ROSTER_LEAVING;
+        votes += roster_votes(&roster->members[i]);
+    }
+    if (policy->voters == 1 || nodes < 2) return 1;
+    if (nodes == 2) return policy->voters == 2 || votes >= 2 ? 2 : 1;
+    return policy->voters == 5 && nodes >= 5 ? 5 : 3;
+}
+
+// The nodes that stay when `leaver` and the leaving nodes have gone.
+struct rest {
+    size_t voters, working, spares; // A spare is a standby or a learner that can vote once it has caught up.
+    size_t down, hindered;          // the index of a voter that does not work, and of a node that is no spare
+};
+
+static struct rest count_rest(const struct roster *roster, const bool *online,
+                              const struct roster_member *leaver) {
+    struct rest rest = {0};
+    for (size_t i = 0; i < roster->count; i++) {
+        const struct roster_member *member = &roster->members[i];
+        if (member == leaver || member->role == ROSTER_LEAVING) continue;
+        rest.voters += member->role == ROSTER_VOTER;
+        if (voter_works(member, online[i]))
+            rest.working++;
+        else if (member->role == ROSTER_VOTER)
+            rest.down = i;
+        else if (online[i] && !member->unfit && (member->ready || member->fitness <= FITNESS_CATCHING_UP))
+            rest.spares++;
+        else
+            rest.hindered = i;
+    }
+    return rest;
+}
+
+int check_removal(const struct policy *policy, const struct roster *roster, const bool *online,
+                  const struct roster_member *leaver, struct err *err) {
     if (leaver->role == ROSTER_LEARNER) // Whether it has a vote is unknown until it is promoted or demoted.
         return err_set(err, ERR_BUSY,
                        "%s is being promoted to a voter: try again in a minute, or stop it first",
                        leaver->name);
-    for (size_t i = 0; i < roster->count; i++) {
-        const struct roster_member *member = &roster->members[i];
-        if (member == leaver || member->role != ROSTER_VOTER) continue;
-        voters++;
-        if (voter_works(member, online[i]))
-            working++;
-        else
-            down = i;
-    }
-    if (working * 2 > voters) return 0;
-    if (voters == 0)
+    struct rest rest = count_rest(roster, online, leaver);
+    if (rest.voters == 0)
         return err_set(err, ERR_INVALID,
                        "%s is the only voter, so all writes would stop: first give another node a vote, with "
                        "voters = 2 on every node",
                        leaver->name);
-    const char *name = roster->members[down].name;
+    const struct roster_member *faulty = &roster->members[rest.down];
+    if (rest.working * 2 <= rest.voters)
+        return err_set(err, ERR_INVALID, "%s %s, so the remaining voters would have no quorum: " REMEDY,
+                       faulty->name, online[rest.down] ? "has no working etcd" : "is offline", faulty->name);
+    size_t wanted = policy_voters(policy, roster, leaver), possible = rest.voters + rest.spares;
+    if (possible > 1 || wanted == 1 || !voter_works(leaver, online[leaver - roster->members]))
+        return (wanted < possible ? wanted : possible) == 2;
+    faulty = &roster->members[rest.hindered];
+    const char *why = faulty->unfit ? "cannot vote, because its etcd is missing or fails" : "is not ready";
     return err_set(err, ERR_INVALID,
-                   "%s %s, so the remaining voters would have no quorum, and all writes would stop: first "
-                   "repair %s, or add its replacement and then remove it",
-                   name, online[down] ? "has no working etcd" : "is offline", name);
+                   "%s %s, so only one voter would remain: " REMEDY ", or set voters = 1 on every node",
+                   faulty->name, online[rest.hindered] ? why : "is offline", faulty->name);
+}
+
+// Rules 4 and 9, for a leaving node.
+static enum membership_change settle_removal(const struct policy *policy, const struct roster *roster,
+                                             const bool *online, const struct roster_member *leaver) {
+    size_t votes = 0;
+    for (size_t i = 0; i < roster->count; i++) votes += roster_votes(&roster->members[i]);
+    if (roster_votes(leaver) && votes <= 2 && votes <= policy_voters(policy, roster, leaver))
+        return count_rest(roster, online, leaver).spares == 0 ? MEMBERSHIP_RETAIN : MEMBERSHIP_NONE;
+    return keeps_majority(roster, online, leaver) ? MEMBERSHIP_DISMISS : MEMBERSHIP_NONE;
 }
 
 // --- choosing the voters ----------------------------------------------------------------------------------
@@ -107,7 +150,7 @@ int check_removal(const struct roster *roster, const bool *online, const struct 
 struct staff {
     const struct roster_member *learner, *next, *weakest, *odd;
     bool has_spare; // A standby could vote, perhaps only after the voter at its address has been demoted.
-    size_t voters, nodes;
+    size_t voters;
 };
 
 // A replacement can join at the address of a dead node. etcd identifies its members by their addresses, so the
@@ -133,7 +176,6 @@ static struct staff count_staff(const struct roster *roster, const struct presen
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *member = &roster->members[i];
         uint64_t away_ms = presence_away_ms(presence, member->id, now_ms);
-        staff.nodes += member->role != ROSTER_LEAVING;
         if (member->role == ROSTER_LEARNER) staff.learner = member;
         bool is_spare = member->role == ROSTER_STANDBY && away_ms == 0 && member->ready && !member->unfit;
         staff.has_spare |= is_spare;
@@ -147,29 +189,25 @@ static struct staff count_staff(const struct roster *roster, const struct presen
     return staff;
 }
 
-size_t policy_voters(const struct policy *policy, size_t nodes) {
-    if (policy->voters == 2 && nodes >= 3) return 3;
-    return nodes >= policy->voters ? policy->voters : nodes >= 3 ? 3 : 1;
-}
-
 // Rules 5 to 8: adjusts the number of voters, and replaces a voter that is offline or has diverged etcd data.
 static struct decision choose_voters(const struct policy *policy, const struct roster *roster,
-                                     const struct presence *presence, const char *self, uint64_t now_ms) {
+                                     const struct presence *presence, const bool *online, const char *self,
+                                     uint64_t now_ms) {
     struct staff staff = count_staff(roster, presence, self, now_ms);
-    size_t wanted = policy_voters(policy, staff.nodes);
+    size_t wanted = policy_voters(policy, roster, NULL);
     if (staff.learner) {
         bool works = !staff.learner->unfit && presence_is_there(presence, staff.learner->id, now_ms);
         if (works && staff.voters < wanted) return of(MEMBERSHIP_PROMOTE, staff.learner);
-        bool is_safe = keeps_majority(roster, presence, staff.learner, now_ms);
+        bool is_safe = keeps_majority(roster, online, staff.learner);
         return of(is_safe ? MEMBERSHIP_DEMOTE : MEMBERSHIP_NONE, staff.learner);
     }
-    if (staff.odd && staff.voters > 2 && keeps_majority(roster, presence, staff.odd, now_ms))
+    if (staff.odd && staff.voters > 2 && keeps_majority(roster, online, staff.odd))
         return of(MEMBERSHIP_DEMOTE, staff.odd);
     if (staff.voters < wanted && staff.next) return of(MEMBERSHIP_ADD, staff.next);
     if (!staff.weakest) return of(MEMBERSHIP_NONE, NULL);
     bool replaced = policy->replace_after_ms > 0 && staff.has_spare &&
                     presence_away_ms(presence, staff.weakest->id, now_ms) >= policy->replace_after_ms;
-    if ((staff.voters > wanted || replaced) && keeps_majority(roster, presence, staff.weakest, now_ms))
+    if ((staff.voters > wanted || replaced) && keeps_majority(roster, online, staff.weakest))
         return of(MEMBERSHIP_DEMOTE, staff.weakest);
     return of(MEMBERSHIP_NONE, NULL);
 }
@@ -183,9 +221,14 @@ struct decision decide(const struct policy *policy, const struct election *elect
     for (size_t i = 0; i < roster->join_count; i++) // rule 3: admit waiting machines
         if (!roster->joins[i].member[0] && roster->count < ROSTER_MEMBERS)
             return (struct decision){.change = MEMBERSHIP_ADMIT, .join = &roster->joins[i]};
-    for (size_t i = 0; i < roster->count; i++) // rule 4: remove leaving nodes
-        if (roster->members[i].role == ROSTER_LEAVING &&
-            keeps_majority(roster, presence, &roster->members[i], now_ms))
-            return of(MEMBERSHIP_DISMISS, &roster->members[i]);
-    return choose_voters(policy, roster, presence, self, now_ms);
+    bool online[ROSTER_MEMBERS];
+    for (size_t i = 0; i < roster->count; i++)
+        online[i] = presence_is_there(presence, roster->members[i].id, now_ms);
+    for (size_t i = 0; i < roster->count; i++) {
+        const struct roster_member *member = &roster->members[i];
+        if (member->role == ROSTER_LEAVING)
+            decision = of(settle_removal(policy, roster, online, member), member);
+        if (decision.change != MEMBERSHIP_NONE) return decision;
+    }
+    return choose_voters(policy, roster, presence, online, self, now_ms);
 }

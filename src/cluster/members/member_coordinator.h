@@ -11,10 +11,11 @@
 //     two nodes believe that they are the coordinator, only one succeeds.
 //  3. A machine that asks to join becomes a standby (a node without its own etcd) with the lowest free rank
 //     (node number). A node that rejoins after a recovery gets its name and rank back.
-//  4. A node that is marked as leaving is removed.
-//  5. The cluster has as many voters as the policy asks for, if it has enough nodes. Otherwise it has three
-//     or one, because with two voters either failure would stop both. A policy of two accepts that for
-//     the sake of a second copy, and still gives a third node a vote. Offline and unfit nodes count, so that
+//  4. A node that is marked as leaving is removed. One of the last two voters first waits for a standby's promotion, if
+//     rule 5 needs its vote. If no node can be promoted, its removal is cancelled.
+//  5. The cluster has as many voters as the policy asks for, if it has enough nodes. Otherwise it has three. Two
+//     nodes have one voter, because either failure would stop two. They have two for the sake of a second copy if they
+//     already had two, or under a policy of two, which also gives a third node a vote. Offline and unfit nodes count, so that
 //     a fault of one node never takes another node's vote. To add a voter, the online standby with the lowest
 //     rank is promoted. A standby at the address of a dead voter waits until that voter has been removed or
 //     demoted. To drop a voter, the first of these is demoted: an offline voter, an unfit voter, and the
@@ -42,6 +43,7 @@ enum membership_change {
     MEMBERSHIP_HAND_OVER,  // release the coordinator key
     MEMBERSHIP_ADMIT,      // admit the machine `join` as a node
     MEMBERSHIP_DISMISS,    // `member` is removed
+    MEMBERSHIP_RETAIN,     // `member` is a voter again instead of leaving
     MEMBERSHIP_ADD,        // `member` gets its own etcd, without a vote at first
     MEMBERSHIP_PROMOTE,    // the non-voting etcd of `member` gets a vote
     MEMBERSHIP_DEMOTE,     // `member` leaves the etcd cluster and becomes a standby
@@ -63,15 +65,18 @@ struct policy {                // membership settings; only those of the coordin
     unsigned voters;           // 1, 2, 3 or 5
     uint64_t replace_after_ms; // 0 disables replacement of offline voters
 };
-size_t policy_voters(const struct policy *policy,
-                     size_t nodes); // the number of voters among `nodes` (rule 5)
+// Returns the number of voters that rule 5 asks for once `leaver`, which may be NULL, has gone too.
+size_t policy_voters(const struct policy *policy, const struct roster *roster,
+                     const struct roster_member *leaver);
 
 // Returns true if the node has a vote and can cast it.
 bool voter_works(const struct roster_member *member, bool online);
-// Checks whether `leaver` may be marked as leaving: the other working voters must be a majority of the voters that
-// stay. `online` is indexed like roster->members. Returns -1 with the remedy otherwise: ERR_INVALID, or ERR_BUSY for a learner.
-int check_removal(const struct roster *roster, const bool *online, const struct roster_member *leaver,
-                  struct err *err);
+// Rule 9. Returns true if the working voters are a majority without that node. `online` is indexed like roster->members.
+bool keeps_majority(const struct roster *roster, const bool *online, const struct roster_member *without);
+// Checks whether `leaver` may be marked as leaving. Most voters that stay must work, and rule 4 must not cancel the removal.
+// Returns 1 if two voters will remain, otherwise 0, or -1 with the remedy: ERR_INVALID, or ERR_BUSY for a learner.
+int check_removal(const struct policy *policy, const struct roster *roster, const bool *online,
+                  const struct roster_member *leaver, struct err *err);
 
 struct decision {
     enum membership_change change;

@@ -18,7 +18,7 @@
 #define SLOW_PATIENCE_MS 10000u
 
 struct disk_probe {
-    char path[4200];
+    char path[MEMBER_PATH];
     pthread_t thread;
     pthread_mutex_t mutex; // guards the two flags
     pthread_cond_t changed;

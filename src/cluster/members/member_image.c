@@ -23,14 +23,11 @@
 #include <unistd.h>
 
 #define PIECE_MOST  (2u << 20)
-#define MAKING_MS   600000u // time allowed for the other node to create the snapshot
-#define PROGRESS_MS 5000u   // interval between log lines during a download
-#define SILENCE_MS  10000u  // time allowed for another node to respond to a request for a file
+#define MAKING_MS   600000u       // time allowed for the other node to create the snapshot
+#define PROGRESS_MS 5000u         // interval between log lines during a download
+#define SILENCE_MS  10000u        // time allowed for another node to respond to a request for a file
+#define TAKEN       "image.taken" // the downloaded snapshot
 #define INSTALLING  "checking and installing a database snapshot"
-
-static void file_of(const struct member *member, char path[4200]) {
-    (void)snprintf(path, 4200, "%s/image.taken", member->home);
-}
 
 static int write_piece(int fd, const struct buf *piece, struct err *err) {
     for (size_t at = 0; at < piece->len;) {
@@ -103,11 +100,10 @@ static int take_pieces(struct member *member, struct member_client *ask, struct 
 
 static int take_from(struct member *member, const char *address, struct image_minimum minimum,
                      struct err *err) {
-    char path[4200];
     struct member_papers papers = member_papers(member);
-    file_of(member, path);
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0) return err_system(err, errno, "cannot write %s", path);
+    struct member_path path = member_path(member, TAKEN);
+    int fd = open(path.text, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) return err_system(err, errno, "cannot write %s", path.text);
     startup_step_set("waiting for another node to create a database snapshot");
     struct member_client *ask = member_client_open(address, &papers, err);
     int rc = ask ? take_pieces(member, ask, minimum, fd, err) : -1;
@@ -120,10 +116,8 @@ static int take_from(struct member *member, const char *address, struct image_mi
 // node that lags, or that now follows another replicated log, may send one that is of no use here.
 static int check_image(const struct member *member, struct image_minimum minimum, struct err *err) {
     struct store_image image;
-    char path[4200];
-    file_of(member, path);
     startup_step_set(INSTALLING);
-    if (store_image_check(path, &image, err) != 0) return -1;
+    if (store_image_check(member_path(member, TAKEN).text, &image, err) != 0) return -1;
     if (strcmp(image.journal.identity, member->state.journal) == 0 && image.clock >= minimum.clock &&
         image.journal.revision >= minimum.revision)
         return 0;
@@ -159,12 +153,11 @@ static struct replacement plan_replacement(struct member *member, struct propose
 static int take_files(struct replacement *replacement, const char *sender, struct err *err) {
     struct member *member = replacement->member;
     struct file_peers peers = {.papers = member_papers(member), .patience_ms = SILENCE_MS};
-    char path[4200];
-    file_of(member, path);
+    struct member_path path = member_path(member, TAKEN);
     file_peers_add(&peers, sender);
     for (size_t i = 0; i < replacement->count; i++) file_peers_add(&peers, replacement->sources[i].address);
     const struct snapshot_files how = {.directory = member->data,
-                                       .snapshot = path,
+                                       .snapshot = path.text,
                                        .peers = &peers,
                                        .continues = replacement->continues,
                                        .is_stopping = is_stopping,
@@ -201,12 +194,10 @@ static int take_any(struct replacement *replacement, struct err *err) {
 }
 
 static void end_replacement(struct replacement *replacement, bool is_installed) {
-    char path[4200];
     if (is_installed) snapshot_files_end(&replacement->skipped);
     buf_free(&replacement->skipped);
     file_unlink_release();
-    file_of(replacement->member, path);
-    (void)unlink(path);
+    (void)unlink(member_path(replacement->member, TAKEN).text);
 }
 
 static void tell_missing_messages(const struct member *member, const char *path) {
@@ -251,13 +242,12 @@ struct fetch {
 
 static void *download_and_install(void *context) {
     struct fetch *fetch = context;
-    char path[4200];
+    struct member_path path = member_path(fetch->replacement.member, TAKEN);
     bool installs = fetch->proposer != NULL || fetch->writer != NULL;
-    file_of(fetch->replacement.member, path);
     fetch->rc = take_any(&fetch->replacement, &fetch->err);
     if (fetch->rc == 0 && installs)
-        fetch->rc = fetch->proposer != NULL ? proposer_take_image(fetch->proposer, path, &fetch->err)
-                                            : store_image_take(fetch->writer, path, &fetch->err);
+        fetch->rc = fetch->proposer != NULL ? proposer_take_image(fetch->proposer, path.text, &fetch->err)
+                                            : store_image_take(fetch->writer, path.text, &fetch->err);
     if (fetch->rc != 0 || installs) end_replacement(&fetch->replacement, fetch->rc == 0);
     atomic_store(&fetch->done, true);
     return NULL;
@@ -319,9 +309,7 @@ int member_first_image(struct member *member, struct err *err) {
 }
 
 static int put_image(void *context, struct store *store, struct err *err) {
-    char path[4200];
-    file_of(context, path);
-    return store_image_take(store, path, err);
+    return store_image_take(store, member_path(context, TAKEN).text, err);
 }
 
 int member_take_over(struct member *member, struct proposer *proposer, struct err *err) {

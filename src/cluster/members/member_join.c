@@ -31,7 +31,7 @@ const struct member_shown member_shown[MEMBER_SHOWN_COUNT] = {
 };
 
 static int keep_shown(const struct member *member, const struct value *welcome, struct err *err) {
-    char path[4200];
+    char path[MEMBER_PATH];
     for (size_t i = 0; i < MEMBER_SHOWN_COUNT; i++) {
         struct str text = value_member_text(welcome, member_shown[i].name);
         (void)snprintf(path, sizeof path, "%s/%s", member->data, member_shown[i].file);
@@ -188,7 +188,10 @@ static int ask_for_admission(struct member *member, bool *is_known, struct err *
 int member_join(struct member *member, struct err *err) {
     // The cluster recognizes a request by this machine's key, so a retry with a used token needs the same key.
     bool is_known = data_has(member->home, TLS_NODE_KEY_FILE);
-    int rc = ask_for_admission(member, &is_known, err);
+    // The cluster may need this node's vote later.
+    int rc = child_socket(member->home, member->place.socket, err) == 0
+                 ? ask_for_admission(member, &is_known, err)
+                 : -1;
     if (rc != 0 && !is_known) {
         (void)unlink(member->papers[1]);
         (void)unlink(member->papers[2]);

@@ -49,9 +49,9 @@ void member_time_write(struct member *member, uint64_t took_ms, uint64_t now_ms)
     struct err err;
     member_time_request(member, took_ms);
     member->slow.writes = took_ms >= SLOW_MS ? member->slow.writes + 1 : 0;
-    if (member->slow.writes < MEMBER_SLOW_WRITES || !member->state.votes || member->stands == ETCD_WAITS ||
-        now_ms < member->slow.until_ms || etcd_status(member->etcd, &state, &err) != 0 ||
-        state.leader != state.member)
+    if (member->slow.writes < MEMBER_SLOW_WRITES || member->local.mode != LOCAL_VOTER ||
+        member->local.is_mismatched || now_ms < member->slow.until_ms ||
+        etcd_status(member->etcd, &state, &err) != 0 || state.leader != state.member)
         return;
     member->slow.for_ms = member->slow.for_ms == 0 ? SLOW_LEAST_MS : 2 * member->slow.for_ms;
     if (member->slow.for_ms > SLOW_MOST_MS) member->slow.for_ms = SLOW_MOST_MS;
@@ -104,7 +104,7 @@ static bool voters_are_settled(struct member *member, uint64_t now_ms) {
 void member_lead_along(struct member *member, uint64_t now_ms) {
     struct etcd_state state;
     struct err err;
-    if (!member->state.votes || member->stands == ETCD_WAITS ||
+    if (member->local.mode != LOCAL_VOTER || member->local.is_mismatched ||
         now_ms - member->election.led_ms < MEMBER_REPORT_MS)
         return;
     const struct roster_member *leader = find_leader(member, now_ms);
@@ -157,7 +157,7 @@ void member_look_after_coordinator(struct member *member, uint64_t now_ms) {
 #define MOST_MS    3600000u
 
 static bool fails(const struct member *member, uint64_t now_ms) {
-    return member->stands == ETCD_WAITS ||
+    return member->local.is_mismatched ||
            (member->able.stumbled_ms > 0 && now_ms - member->able.stumbled_ms >= STUMBLE_MS);
 }
 

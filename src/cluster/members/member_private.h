@@ -32,6 +32,7 @@
 #define MEMBER_LEASE_S     2      // how long the keys of a dead node's leases stay in etcd
 #define MEMBER_SLOW_WRITES 3u     // number of slow writes in a row that mark the disk as slow
 #define HEARD_MOST         512u
+#define MEMBER_PATH        4200 // the size of a path below `home`
 
 struct member_write {               // a queued write to etcd
     char leaves[STORE_MEMBER_SIZE]; // ID of a node to remove; if set, there is no key or value
@@ -43,19 +44,9 @@ struct member_write {               // a queued write to etcd
     struct member_write *next;
 };
 
-// State of the local etcd, where it differs from the role in `state.votes` and in the node's record.
-enum own_etcd {
-    ETCD_AS_KNOWN,  // it matches the node's recorded role
-    ETCD_BESIDE,    // in use, although its promotion to a voter has not been seen yet
-    ETCD_WAITS,     // its major.minor version is not the cluster's, so another node's etcd is used
-    ETCD_SURPASSED, // stopped, because the cluster was recovered without this node
-    ETCD_OUSTED,    // it lost its vote, and this node's new role has not been seen yet
-};
-
 struct member {
     struct member_settings settings;
     char data[4096], home[4112], address[ROSTER_ADDRESS]; // from settings; home is DATA/cluster
-    char etcd_program[4096];                              // settings.etcd points to this copy
     pthread_t thread;
     pthread_mutex_t mutex; // guards the following fields, up to those of the cluster thread
     pthread_cond_t changed;
@@ -96,8 +87,8 @@ struct member {
 
     // Fields of the cluster thread: the identity of this node, and what it knows about the others.
     struct state state;
-    uint64_t number;      // random number drawn at startup
-    char papers[3][4200]; // paths of the CA certificate, node certificate and key
+    uint64_t number;             // random number drawn at startup
+    char papers[3][MEMBER_PATH]; // paths of the CA certificate, node certificate and key
     struct tls_certificate *authority, *own;
     struct parser *parser;
     struct presence presence;
@@ -109,6 +100,7 @@ struct member {
     struct token_times tokens;
     struct member_copies copies;
     char troubles[TROUBLE_COUNT][ROSTER_TROUBLE];
+    unsigned faults;    // of this node's database, as in struct roster_member
     bool hurries, gone; // run the next iteration soon; the node is stopping
     bool moves;         // the database is not yet on the replicated log named in `state`
 
@@ -117,8 +109,7 @@ struct member {
     struct etcd *etcd;
     _Atomic(struct journal *) journal; // client of the replicated log; told if etcd moves
     struct child *child;               // NULL if there is no local etcd
-    enum own_etcd stands;
-    uint64_t former; // member ID of the local etcd when it lost its vote; 0 if unknown
+    struct local_etcd local;
     struct etcd_ability able;
     struct slow_disk slow;
 
@@ -172,6 +163,9 @@ struct member {
 };
 
 // member.c
+struct member_path {
+    char text[MEMBER_PATH];
+} member_path(const struct member *member, const char *name);    // of a file in `home`
 struct member_papers member_papers(const struct member *member); // this node's TLS credentials
 #define WRITES_MAX 32u // writes to etcd that other threads can queue for the cluster thread
 // Queues the write `made` for the cluster thread to send to etcd. Frees it on failure.

@@ -84,10 +84,12 @@ void member_send_report(struct member *member, struct proposer *proposer, uint64
     now.fitness = member->fitness.reported;
     now.space = file_volume_latest().space;
     // Only a voting node reports a slow disk. Any other node must remain eligible for promotion.
-    bool slow = member->state.votes && now_ms < member->slow.until_ms;
-    now.unfit = slow || member->stands == ETCD_WAITS || member->able.fails;
-    now.etcd_stopped = member->stands == ETCD_WAITS || member->stands == ETCD_OUSTED;
+    bool slow = local_etcd_votes(&member->local) && now_ms < member->slow.until_ms;
+    now.unfit = slow || member->local.is_mismatched || member->able.fails;
+    now.etcd_stopped = member->local.is_mismatched || member->local.mode == LOCAL_OUSTED;
     now.peer_port_blocked = member->ports.is_peer_port_blocked;
+    now.peer_port_silent = member->ports.is_peer_port_silent;
+    now.faults = member->faults;
     if (proposer) {
         now.applied = proposer_revision(proposer, NULL);
         now.synced = proposer_synced(proposer);

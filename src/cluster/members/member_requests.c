@@ -71,7 +71,7 @@ static int take_out(struct member *member, const struct member_write *removal, b
     const struct roster_member *found = roster_find(&view->roster, removal->leaves);
     *done = !found || found->role == ROSTER_LEAVING;
     if (*done) return 0;
-    if (check_removal(&view->roster, view->there, found, err) == 0)
+    if (check_removal(&member->settings.policy, &view->roster, view->there, found, err) >= 0)
         return mark_leaving(member->etcd, &view->roster, found, err);
     *done = clock_monotonic_ms() >= removal->retry_until_ms;
     if (*done) log_warn(L_MSG("the removal of a node was cancelled"), L_STR("why", err->text));
@@ -217,7 +217,7 @@ static int write_place(const struct roster_member *member, bool first, struct bu
 
 // Adds the self-signed TLS key and certificate that clients see. A cluster bootstrapped without TLS has none.
 static int write_shown(const struct member *member, struct buf *out) {
-    char path[4200];
+    char path[MEMBER_PATH];
     struct buf text = {0};
     struct err err;
     int rc = 0;
@@ -356,10 +356,8 @@ int member_host_join(struct member *member, const struct member_comer *comer, st
 static void *make_image(void *context) {
     struct member *member = context;
     struct err err = {0};
-    char path[4200];
-    (void)snprintf(path, sizeof path, "%s/image", member->home);
-    (void)unlink(path);
-    int rc = store_image_make(member->data, path, NULL, &err);
+    (void)unlink(member_path(member, "image").text);
+    int rc = store_image_make(member->data, member_path(member, "image").text, NULL, &err);
     pthread_mutex_lock(&member->mutex);
     member->image.state = rc == 0 ? IMAGE_MADE : IMAGE_FAILED;
     member->image.err = err;
@@ -394,9 +392,7 @@ static int begin_image(struct member *member, struct image_minimum minimum, uint
 
 // Opens the snapshot file. The caller holds the mutex, because the next snapshot reuses the file name.
 static int open_image(const struct member *member, struct err *err) {
-    char path[4200];
-    (void)snprintf(path, sizeof path, "%s/image", member->home);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = open(member_path(member, "image").text, O_RDONLY | O_CLOEXEC);
     return fd >= 0 ? fd : err_system(err, errno, "cannot read the database snapshot");
 }
 
@@ -441,15 +437,13 @@ int member_host_image(struct member *member, uint64_t from, struct image_minimum
 }
 
 uint64_t member_holds(struct member *member, uint64_t now_ms) {
-    char path[4200];
     pthread_mutex_lock(&member->mutex);
     // asked_ms can be later than `now_ms`, so do not subtract them.
     bool over = member->image.state == IMAGE_MADE && now_ms > member->image.asked_ms + IMAGE_IDLE_MS;
     if (over) member->image.state = IMAGE_NONE;
     uint64_t holds = member->image.state == IMAGE_NONE ? 0 : member->image.holds;
     pthread_mutex_unlock(&member->mutex);
-    (void)snprintf(path, sizeof path, "%s/image", member->home);
-    if (over) (void)unlink(path);
+    if (over) (void)unlink(member_path(member, "image").text);
     return holds;
 }
 
@@ -481,12 +475,13 @@ static int dismiss(struct member *member, const struct member_view *view, struct
         return err_set(err, ERR_BUSY, "no node can be removed without quorum: %s",
                        view->trouble[0] ? "start the other nodes, or run herald cluster recover"
                                         : "try again in a few seconds");
-    if (check_removal(&view->roster, view->there, leaver, err) != 0) return -1;
+    int leaves_two = check_removal(&member->settings.policy, &view->roster, view->there, leaver, err);
+    if (leaves_two < 0) return -1;
     struct member_write *made = calloc(1, sizeof *made);
     if (!made) return err_set(err, ERR_MEMORY, "out of memory");
     memcpy(made->leaves, leaver->id, sizeof made->leaves);
     made->retry_until_ms = clock_monotonic_ms() + RETRY_MS;
-    return member_note(member, made, err);
+    return member_note(member, made, err) == 0 ? leaves_two : -1;
 }
 
 int member_dismiss(struct member *member, struct str name, struct err *err) {

@@ -38,16 +38,15 @@ static void check_addresses(struct member *member) {
 static const struct roster_member *find_missing_voter(const struct member *member) {
     const struct member_view *view = &member->view;
     const struct roster_member *missing = NULL;
-    size_t voters = 0, nodes = 0;
+    size_t voters = 0;
     for (size_t i = 0; i < view->roster.count; i++) {
         const struct roster_member *node = &view->roster.members[i];
         voters += node->role == ROSTER_VOTER;
-        nodes += node->role != ROSTER_LEAVING;
         if (node->role == ROSTER_VOTER || node->role == ROSTER_LEAVING || !view->there[i] || !node->ready)
             continue;
         if (missing == NULL || node->unfit || node->role == ROSTER_LEARNER) missing = node;
     }
-    return voters < policy_voters(&member->settings.policy, nodes) ? missing : NULL;
+    return voters < policy_voters(&member->settings.policy, &view->roster, NULL) ? missing : NULL;
 }
 
 static const struct roster_member *find_leaving_voter(const struct roster *roster) {
@@ -81,8 +80,17 @@ static void check_voters(struct member *member, uint64_t now_ms) {
 // A standby needs no etcd as long as the cluster has enough voters, and none of them needs a replacement.
 static void check_etcd(struct member *member, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
-    bool is_needed =
-        member->child != NULL || member->stands == ETCD_OUSTED || find_missing_voter(member) != NULL;
+    bool is_ousted = member->local.mode == LOCAL_OUSTED;
+    if ((is_ousted || member->local.mode == LOCAL_VOTER) && !member->state.founding &&
+        !member_has_etcd_log(member)) {
+        const char *text =
+            is_ousted ? "this node's etcd has no log, and resyncs once the other voters have quorum; "
+                        "if they cannot, run herald cluster recover"
+                      : "this node was the only voter, and its etcd data is gone: run herald cluster recover";
+        if (member_trouble(member, TROUBLE_ETCD, text) && !is_ousted) log_error(L_MSG(text));
+        return;
+    }
+    bool is_needed = member->child != NULL || is_ousted || find_missing_voter(member) != NULL;
     for (size_t i = 0; member->view.reached && i < roster->count; i++)
         is_needed |= roster_votes(&roster->members[i]) &&
                      presence_away_ms(&member->presence, roster->members[i].id, now_ms) >= MEMBER_RESTART_MS;

@@ -14,6 +14,7 @@
 #include "cluster/members/member_actions.h"
 #include "net/tls_authority.h"
 #include "net/tls_certificate.h"
+#include "store/backup/reset.h"
 #include "store/journal.h"
 
 #include <errno.h>
@@ -29,13 +30,6 @@
 
 #define FOUND_MS 20000u // time allowed for a new etcd to respond
 
-static int port_after(const char *address, unsigned more, char text[ROSTER_ADDRESS], struct err *err) {
-    if (roster_etcd_at(address, more, text) == 0) return 0;
-    return err_set(err, ERR_INVALID,
-                   "%s must be HOST:PORT with a port of at most 65533, because etcd uses the next two ports",
-                   address);
-}
-
 // --- files ------------------------------------------------------------------------------------------------
 
 static int remove_one(const char *path, const struct stat *stat, int type, struct FTW *ftw) {
@@ -44,38 +38,7 @@ static int remove_one(const char *path, const struct stat *stat, int type, struc
 }
 
 void member_remove_etcd(const struct member *member) {
-    char path[4200];
-    (void)snprintf(path, sizeof path, "%s/etcd", member->home);
-    (void)nftw(path, remove_one, 8, FTW_DEPTH | FTW_PHYS);
-}
-
-void member_drop_etcd(struct member *member) {
-    if (!member->child) return;
-    child_close(member->child, 0);
-    member->child = NULL;
-    if (member->stands == ETCD_WAITS) member->stands = ETCD_AS_KNOWN;
-    member_remove_etcd(member);
-}
-
-static bool others_vote(const struct member *member) {
-    bool others = false;
-    for (size_t i = 0; i < member->state.count; i++) others |= member->state.others[i].votes;
-    return others;
-}
-
-bool member_lose_etcd(struct member *member) {
-    if (!others_vote(member)) return false;
-    child_close(member->child, 0);
-    member->child = NULL;
-    member->stands = ETCD_OUSTED;
-    member->state.votes = false;
-    return true;
-}
-
-static bool has_etcd(const struct member *member) {
-    char path[4200];
-    (void)snprintf(path, sizeof path, "%s/etcd/member", member->home);
-    return access(path, F_OK) == 0;
+    (void)nftw(member_path(member, "etcd").text, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }
 
 int member_make_papers(struct member *member, struct err *err) {
@@ -98,52 +61,6 @@ int member_make_papers(struct member *member, struct err *err) {
 
 // --- etcd -------------------------------------------------------------------------------------------------
 
-static int check_socket_path(const struct member *member, struct err *err) {
-    size_t most = ETCD_SOCKET_MAX - strlen("/cluster/etcd.sock");
-    if (strlen(member->data) <= most) return 0;
-    return err_set(
-        err, ERR_INVALID,
-        "the path of the data directory is too long for etcd's socket; use one of at most %zu bytes: %s",
-        most, member->data);
-}
-
-int member_place(struct member *member, struct err *err) {
-    struct etcd_place *place = &member->place;
-    char address[ROSTER_ADDRESS];
-    size_t count = 0;
-    *place = (struct etcd_place){
-        .authority = member->papers[0], .certificate = member->papers[1], .key = member->papers[2]};
-    if ((member->state.votes || member->stands == ETCD_BESIDE) &&
-        !(member->stands == ETCD_WAITS && others_vote(member))) {
-        if ((size_t)snprintf(place->socket, sizeof place->socket, "%s/etcd.sock", member->home) <
-            sizeof place->socket)
-            return 0;
-        return check_socket_path(member, err);
-    }
-    for (size_t i = 0; i < member->state.count && count < ETCD_URLS_MAX; i++) {
-        if (!member->state.others[i].votes) continue;
-        if (port_after(member->state.others[i].address, 2, address, err) != 0) return -1;
-        (void)snprintf(place->urls[count++], sizeof place->urls[0], "https://%s", address);
-    }
-    // Also try the most recently learned node address, because the cluster state in etcd may not show a moved
-    // node's new address yet.
-    if (count > 0 && count < ETCD_URLS_MAX && roster_etcd_at(member->reach.found, 2, address) == 0)
-        (void)snprintf(place->urls[count++], sizeof place->urls[0], "https://%s", address);
-    return count > 0 ? 0 : err_set(err, ERR_ABSENT, "no other voter is known");
-}
-
-// Builds etcd's NAME=URL list of members, including this node, which has no name in etcd yet.
-static int list_cluster(struct member *member, const char *peer, struct buf *list, struct err *err) {
-    struct etcd_member others[ETCD_MEMBERS_MAX];
-    size_t count = 0;
-    if (member->etcd && etcd_members(member->etcd, others, ETCD_MEMBERS_MAX, &count, err) != 0) return -1;
-    int rc = buf_printf(list, "%s=https://%s", member->state.id, peer);
-    for (size_t i = 0; i < count; i++)
-        if (others[i].name[0] && strcmp(others[i].name, member->state.id) != 0)
-            rc |= buf_printf(list, ",%s=%s", others[i].name, others[i].peer);
-    return rc == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
-}
-
 const char *member_etcd_series(const struct member *member) {
     return member->state.etcd[0] ? member->state.etcd : "3.5";
 }
@@ -152,66 +69,6 @@ int member_check_etcd(const struct member *member, struct err *err) {
     char version[16];
     if (child_find(member->settings.etcd, version, err) != 0) return -1;
     return member->state.id[0] ? child_check(version, member_etcd_series(member), err) : 0;
-}
-
-int member_run_etcd(struct member *member, bool founding, struct err *err) {
-    char peer[ROSTER_ADDRESS], client[ROSTER_ADDRESS], token[SECRET_TOKEN_SIZE];
-    struct buf list = {0};
-    if (check_socket_path(member, err) != 0) return -1;
-    secret_token(token);
-    if (founding) member_remove_etcd(member);
-    if (port_after(member->state.address, 1, peer, err) != 0 ||
-        port_after(member->state.address, 2, client, err) != 0)
-        return -1;
-    bool alone = founding || has_etcd(member);
-    int rc = alone ? buf_printf(&list, "%s=https://%s", member->state.id, peer)
-                   : list_cluster(member, peer, &list, err);
-    struct child_settings settings = {
-        .program = member->settings.etcd,
-        .series = founding ? NULL : member_etcd_series(member),
-        .directory = member->home,
-        .name = member->state.id,
-        .cluster = list.data,
-        .founding = founding,
-        .token = token,
-        .peer = peer,
-        .client = client,
-        .authority = member->papers[0],
-        .certificate = member->papers[1],
-        .key = member->papers[2],
-        .heartbeat_ms = 50,
-        .election_ms = 500,
-        .quota = 1u << 30,
-    };
-    if (rc == 0) member->child = child_open(&settings, err);
-    buf_free(&list);
-    return member->child ? 0 : -1;
-}
-
-// Like member_run_etcd, but waits for the check of etcd's version, and fails if that version is not supported.
-static int run_etcd_now(struct member *member, bool founding, struct err *err) {
-    if (member_run_etcd(member, founding, err) != 0) return -1;
-    enum child_state state = child_await_start(member->child, clock_monotonic_ms());
-    if (state == CHILD_ABSENT) {
-        (void)err_set(err, ERR_ABSENT, "%s", child_why(member->child));
-        child_close(member->child, 0);
-        member->child = NULL;
-        return -1;
-    }
-    if (state == CHILD_OTHER)
-        member->stands = ETCD_WAITS;
-    else if (member->stands == ETCD_WAITS)
-        member->stands = ETCD_AS_KNOWN;
-    (void)str_copy(str_of(child_series(member->child)), member->state.etcd, sizeof member->state.etcd);
-    return 0;
-}
-
-bool member_try_etcd(struct member *member) {
-    struct err err;
-    if (member->child || !has_etcd(member) || member_run_etcd(member, false, &err) != 0) return false;
-    if (member->stands == ETCD_OUSTED) member->stands = ETCD_AS_KNOWN;
-    member->state.votes = true;
-    return true;
 }
 
 // --- bootstrapping -----------------------------------------------------------------------------------------
@@ -260,10 +117,10 @@ static void make_names(struct state *state) {
     state->votes = true;
 }
 
-static int leave_token(struct member *member, unsigned uses, char path[4200], struct err *err) {
+static int leave_token(struct member *member, unsigned uses, char path[MEMBER_PATH], struct err *err) {
     static const struct member_view nobody;
     struct buf token = {0};
-    (void)snprintf(path, 4200, "%s/cluster.token", member->data);
+    (void)snprintf(path, MEMBER_PATH, "%s/cluster.token", member->data);
     int rc = member_write_token(member, &nobody, uses, &token, err);
     if (rc == 0 && buf_append_text(&token, "\n") != 0) rc = err_set(err, ERR_MEMORY, "out of memory");
     if (rc == 0) rc = atomic_file_write(path, 0600, buf_str(&token), err);
@@ -273,7 +130,7 @@ static int leave_token(struct member *member, unsigned uses, char path[4200], st
 
 // Writes and logs the first join token. It admits two machines, since three nodes survive the loss of one.
 int member_tell_founded(struct member *member, struct err *err) {
-    char path[4200];
+    char path[MEMBER_PATH];
     int rc = leave_token(member, 2, path, err);
     if (rc == 0)
         log_info(L_MSG("created a cluster; two machines can join within an hour: copy "
@@ -287,7 +144,9 @@ int member_found_etcd(struct member *member, struct err *err) {
     struct roster_member self = {.rank = member->state.rank ? (unsigned)member->state.rank : 1,
                                  .role = ROSTER_VOTER};
     struct etcd_state etcd;
-    if (member_place(member, err) != 0 || (!member->child && run_etcd_now(member, true, err) != 0)) return -1;
+    (void)member_etcd_event(member, LOCAL_BOOTSTRAPS, NULL);
+    if (member_place(member, err) != 0 || (!member->child && member_start_etcd(member, true, err) != 0))
+        return -1;
     if (!member->etcd) member->etcd = etcd_open(&member->place, err);
     if (!member->etcd || await_etcd(member, &etcd, err) != 0) return -1;
     if (!str_copy(str_of(member->state.name), self.name, sizeof self.name) || !self.name[0])
@@ -318,7 +177,7 @@ static int found_again(struct member *member, struct err *err) {
 
 // Writes a join token that admits no machine, but tells other nodes that moved this node's address.
 static int tell_moved(struct member *member, struct err *err) {
-    char path[4200];
+    char path[MEMBER_PATH];
     if (leave_token(member, 0, path, err) != 0) return -1;
     log_info(L_MSG("this node's address has changed; if other nodes cannot find it, "
                    "copy this file to them and run heraldd --cluster ADDRESS --join-file FILE"),
@@ -327,19 +186,12 @@ static int tell_moved(struct member *member, struct err *err) {
 }
 
 static int come_back(struct member *member, struct err *err) {
+    if (member->state.votes) (void)member_etcd_event(member, LOCAL_BOOTSTRAPS, NULL);
     int moved = member_settle(member, err);
     if (moved < 0 || member_make_papers(member, err) != 0 || (moved && tell_moved(member, err) != 0))
         return -1;
     if (member->state.founding) return found_again(member, err);
-    // An etcd that has lost data which it acknowledged must not vote again under the same identity.
-    if (member->state.votes && !has_etcd(member) && !member_lose_etcd(member))
-        log_error(
-            L_MSG("this node was the only voter, and its etcd data is gone: run herald cluster recover"));
-    // Start etcd whenever it has data: this node may have been given a vote just before it stopped.
-    if ((has_etcd(member) && member->stands != ETCD_SURPASSED && member->stands != ETCD_OUSTED &&
-         run_etcd_now(member, false, err) != 0) ||
-        member_place(member, err) != 0)
-        return -1;
+    if (member_start_etcd(member, false, err) != 0 || member_place(member, err) != 0) return -1;
     member->etcd = etcd_open(&member->place, err);
     return member->etcd ? member_first_image(member, err) : -1;
 }
@@ -386,19 +238,16 @@ static int remove_own(const char *path, const struct stat *stat, int type, struc
 }
 
 int member_forget(struct member *member, struct err *err) {
-    char path[4200];
-    (void)snprintf(path, sizeof path, "%s/member.json", member->home);
-    if (unlink(path) != 0) return err_system(err, errno, "cannot remove %s", path);
+    struct member_path path = member_path(member, "member.json");
+    if (unlink(path.text) != 0) return err_system(err, errno, "cannot remove %s", path.text);
     (void)nftw(member->home, remove_own, 8, FTW_DEPTH | FTW_PHYS);
     return 0;
 }
 
 void member_mark_left(struct member *member) {
-    char from[4200], to[4200];
-    (void)snprintf(from, sizeof from, "%s/member.json", member->home);
-    (void)snprintf(to, sizeof to, "%s/left.json", member->home);
-    if (rename(from, to) != 0)
-        log_warn(L_MSG("cannot record that this server has left the cluster"), L_STR("file", to));
+    struct member_path to = member_path(member, "left.json");
+    if (rename(member_path(member, "member.json").text, to.text) != 0)
+        log_warn(L_MSG("cannot record that this server has left the cluster"), L_STR("file", to.text));
 }
 
 // A removed node stops serving, because its data becomes stale from now on.
@@ -407,17 +256,14 @@ void member_go(struct member *member) {
     member->gone = true;
     log_warn(L_MSG("this server was removed from the cluster and is stopping"));
     member_mark_left(member);
-    member_drop_etcd(member);
-    member_remove_etcd(member);
+    (void)member_etcd_event(member, LOCAL_LEAVES, NULL);
     (void)kill(getpid(), SIGTERM);
 }
 
 // --- common to all kinds of startup ------------------------------------------------------------------------
 
 int member_check_left(const char *data, struct err *err) {
-    char path[4300];
-    (void)snprintf(path, sizeof path, "%s/cluster/left.json", data);
-    if (access(path, F_OK) != 0) return 0;
+    if (!data_has(data, "cluster/left.json")) return 0;
     return err_set(err, ERR_INVALID,
                    "this server has left its cluster, so its data may be stale: "
                    "run herald cluster reset and join again, or remove %s/cluster to run "
@@ -426,9 +272,7 @@ int member_check_left(const char *data, struct err *err) {
 }
 
 bool member_is_there(const char *data) {
-    char path[4300];
-    (void)snprintf(path, sizeof path, "%s/cluster/member.json", data);
-    return access(path, F_OK) == 0;
+    return data_has(data, "cluster/member.json");
 }
 
 // Opening the store creates the data directory and checks its permissions. A joining machine gets its database only

@@ -1,7 +1,8 @@
-// Starting, restarting and removing a node and its local etcd. Cluster thread only. See member_private.h.
+// Starting, restarting and removing a node. Cluster thread only. See member_private.h.
 #pragma once
 
 #include "base/err.h"
+#include "cluster/members/local_etcd.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,17 +14,10 @@ struct store;
 int member_start(struct member *member, struct err *err);
 // Fails if the machine lacks this node's address, which the cluster would otherwise record (member_address.c).
 int member_check_address(const struct member *member, struct err *err);
-int member_run_etcd(struct member *member, bool founding, struct err *err);
-int member_place(struct member *member, struct err *err); // sets the etcd endpoints from the saved state
-void member_drop_etcd(struct member *member);             // stops and deletes the local etcd, if any
-// Stops the local etcd because its data is lost or unusable; it is then removed from the etcd cluster.
-// Returns false, and does nothing, if there is no other voter.
-bool member_lose_etcd(struct member *member);
 const char *member_etcd_series(const struct member *member); // the cluster's major.minor version of etcd
 // Checks for a supported etcd executable. Once this node is in a cluster, etcd must have the cluster's minor version.
 // It blocks, so call it only during startup.
 int member_check_etcd(const struct member *member, struct err *err);
-bool member_try_etcd(struct member *member);   // restarts etcd with its old data; false on failure
 bool member_keep_state(struct member *member); // saves the cluster state to disk; true if it changed
 // Deletes all cluster files except saved old databases (conflicts.h). Returns -1 if the server is still a
 // node.
@@ -40,6 +34,19 @@ int member_found_etcd(struct member *member, struct err *err);
 int member_begin_journal(void *context, struct store *store, struct err *err);
 int member_tell_founded(struct member *member, struct err *err); // writes and logs a join token
 void member_pause(unsigned ms);                                  // sleeps for less than a second
+
+// --- the node's own etcd (member_etcd.c) -------------------------------------------------------------------
+// Applies an event of local_etcd.h, and connects to another etcd if necessary. Returns -1 if an action has failed.
+int member_etcd_event(struct member *member, enum local_event event, struct err *err);
+// Starts a new etcd if `founding`, and otherwise sends LOCAL_STARTS. It waits for the check of etcd's version.
+int member_start_etcd(struct member *member, bool founding, struct err *err);
+void member_retry_etcd(struct member *member); // LOCAL_RETRIES, and LOCAL_FAILS if etcd cannot start
+void member_play_role(struct member *member);  // saves the roster, and follows this node's role in it
+void member_tend_etcd(struct member *member, uint64_t now_ms); // supervises the process
+bool member_has_etcd_log(const struct member *member);
+bool member_uses_own_etcd(const struct member *member);
+int member_place(struct member *member, struct err *err); // sets the etcd endpoints from the saved state
+void member_connect(struct member *member);               // replaces the connection to etcd
 
 // --- joining (member_join.c) -------------------------------------------------------------------------------
 int member_join(struct member *member, struct err *err); // joins with the token, and downloads the database

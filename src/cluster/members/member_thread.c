@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "base/secret.h"
-#include "cluster/log/order.h"
 #include "cluster/log/order_batch.h"
 #include "cluster/members/member_actions.h"
 #include "cluster/members/member_report.h"
@@ -16,21 +15,14 @@
 #include "cluster/members/recover_decide.h"
 #include "net/thread.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 #define TRY_MS 10000u // time without quorum before a local etcd that was given up is restarted
 
 static const struct roster_member *own_of(const struct member *member) {
     return roster_find(&member->view.roster, member->state.id);
-}
-
-static bool is_etcd_steady(const struct member *member, uint64_t now_ms) {
-    return child_uptime_ms(member->child, now_ms) >= ETCD_STEADY_MS;
 }
 
 // --- reading the cluster state from etcd ------------------------------------------------------------------
@@ -72,7 +64,7 @@ static void publish(struct member *member, const struct roster *roster, uint64_t
     if (roster) member->reach.outside_ms = 0;
     member->view.knows_presence =
         roster && presence_ms(&member->presence, member->state.id, now_ms) > PRESENCE_AWAY_MS;
-    member->view.etcd_runs = is_etcd_steady(member, now_ms);
+    member->view.etcd_runs = child_uptime_ms(member->child, now_ms) >= ETCD_STEADY_MS;
     (void)str_copy(member_lost_cause(member), member->view.cause, sizeof member->view.cause);
     for (size_t i = 0; i < member->view.roster.count; i++) {
         struct roster_member *one = &member->view.roster.members[i];
@@ -114,86 +106,12 @@ static int look(struct member *member, struct proposer *proposer, uint64_t now_m
 
 // --- this node's role --------------------------------------------------------------------------------------
 
-static void move_etcd(struct member *member) {
-    struct err err;
-    etcd_close(member->etcd);
-    pthread_mutex_lock(&member->mutex); // member_order may be reading the endpoints on another thread.
-    int rc = member_place(member, &err);
-    struct journal *journal = atomic_load(&member->journal);
-    if (journal) etcd_journal_move(journal, &member->place);
-    pthread_mutex_unlock(&member->mutex);
-    member->etcd = rc == 0 ? etcd_open(&member->place, &err) : NULL;
-    if (!member->etcd) log_error(L_MSG("cannot connect to etcd"), L_STR("why", err.text));
-}
-
-// Starts or stops the local etcd to match the role that the cluster has assigned to this node, and saves the
-// other nodes' addresses.
-static void play_role(struct member *member) {
-    const struct roster_member *own = own_of(member);
-    struct err err;
-    if (!own) return;
-    bool decides = roster_votes(own), decided = member->state.votes;
-    bool wanted = decides || own->role == ROSTER_LEARNER;
-    bool another = member->former != 0 && own->etcd != member->former; // etcd re-added under a new ID
-    bool ousted = member->stands == ETCD_OUSTED, beside = member->stands == ETCD_BESIDE;
-    if (ousted && wanted && !another) { // the cluster state does not show this node's demotion yet
-        if (stand_by(member->etcd, own, &err) != 0)
-            log_warn(L_MSG("cannot write to the cluster state in etcd"), L_STR("why", err.text));
-        return;
-    }
-    if (ousted) member_remove_etcd(member); // the remaining voters have all its data
-    if (ousted) member->stands = ETCD_AS_KNOWN;
-    if (wanted && !member->child && member_run_etcd(member, false, &member->able.why) != 0)
-        log_error(L_MSG("etcd failed to start"), L_STR("why", member->able.why.text));
-    if (!wanted) member_drop_etcd(member);
-    bool news = member_keep_state(member); // a node without etcd must track the voters' addresses
-    if (decides == decided && !beside && (decides || !news)) return;
-    if (beside) member->stands = ETCD_AS_KNOWN;
-    if (decides != decided)
-        log_info(L_MSG(decides ? "this node is now a voter" : "this node is now a standby"));
-    move_etcd(member);
-}
-
 // Stops this node, and returns true, if it has been removed from the cluster.
 static bool has_left(struct member *member) {
     const struct roster *roster = &member->view.roster;
     if (own_of(member) || roster->count == 0) return false;
     member_go(member);
     return true;
-}
-
-// Gives up the local etcd and connects to the etcd of another voting node, to learn whether this node has
-// lost its vote or has been removed. Returns false if there is no other voting node.
-static bool give_up_etcd(struct member *member) {
-    const struct roster_member *own = own_of(member);
-    if (!member_lose_etcd(member)) return false;
-    member->former = own ? own->etcd : 0;
-    if (!own || own->role != ROSTER_LEAVING)
-        log_warn(
-            L_MSG("abandoning this node's etcd data; it will be resynced once the other voters have quorum"));
-    move_etcd(member);
-    return true;
-}
-
-static void tend_child(struct member *member, uint64_t now_ms) {
-    if (!member->child) return;
-    enum child_state state = child_step(member->child, now_ms);
-    bool waits = state == CHILD_OTHER;
-    if (waits != (member->stands == ETCD_WAITS)) {
-        member->stands = waits ? ETCD_WAITS : ETCD_AS_KNOWN;
-        move_etcd(member);
-    }
-    if ((state == CHILD_WAITS || state == CHILD_ABSENT) && member->able.stumbled_ms == 0)
-        member->able.stumbled_ms = now_ms;
-    if (state == CHILD_REMOVED && give_up_etcd(member)) return; // A demotion is no fault.
-    if (state != CHILD_RUNS || (is_etcd_steady(member, now_ms) && !member->able.fails))
-        (void)err_set(&member->able.why, ERR_SYSTEM, "%s", child_why(member->child)); // empty while etcd runs
-    if (state == CHILD_RUNS || state == CHILD_WAITS || (state == CHILD_DAMAGED && give_up_etcd(member)))
-        return;
-    if (now_ms - member->last.told_ms >= 60000 || member->last.told_ms == 0)
-        log_error(L_MSG(waits ? "etcd was not started" : "etcd has exited"),
-                  L_STR("why", child_why(member->child)));
-    member->last.told_ms = now_ms;
 }
 
 // --- telling the proposer about the other nodes -----------------------------------------------------------
@@ -242,19 +160,17 @@ static bool keep_lease(struct member *member, struct err *err) {
 // Rule 9 of member_coordinator.h. A dead node counts as online for some seconds, so this function asks each voter.
 static bool majority_responds(struct member *member, const struct roster_member *without, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
-    size_t voters = 0, responding = 0;
+    bool responds[ROSTER_MEMBERS];
     if (now_ms - member->leads.polled_ms < MEMBER_REPORT_MS) return false;
     member->leads.polled_ms = now_ms;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *one = &roster->members[i];
         struct standing standing;
-        if (one == without || !roster_votes(one)) continue;
-        voters++;
-        responding += voter_works(one, member->view.there[i]) &&
-                      (one == own_of(member) ||
+        responds[i] = member->view.there[i] &&
+                      (one == without || !roster_votes(one) || one == own_of(member) ||
                        (member_ask_standing(member, one->address, &standing) && standing.reached));
     }
-    return responding * 2 > voters;
+    return keeps_majority(roster, responds, without);
 }
 
 // Returns false if the decision takes the vote of a working voter, and must wait for the other voters.
@@ -289,6 +205,9 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
     if (!prepare_to_drop_vote(member, &decision, now_ms)) decision.change = MEMBERSHIP_NONE;
     if (change_membership(member->etcd, roster, &decision, member->state.id, member->leads.lease, &err) != 0)
         log_warn(L_MSG("a cluster membership change failed and will be retried"), L_STR("why", err.text));
+    if (decision.change == MEMBERSHIP_RETAIN)
+        log_warn(L_MSG("the removal of a node was cancelled"), L_STR("node", decision.member->name),
+                 L_STR("why", "its vote is needed, and no other node can take it"));
     member->hurries = decision.change != MEMBERSHIP_NONE;
     if (!ours) (void)member_trouble(member, TROUBLE_ANEW, ""); // the coordinator reports this
     if (!ours) return;
@@ -311,30 +230,23 @@ static void note_reach(struct member *member, bool reached, const struct err *er
 // Supervises etcd and reads the roster. Returns true if a quorum has responded.
 static bool observe(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     struct err err = {0};
-    tend_child(member, now_ms);
+    member_tend_etcd(member, now_ms);
     member_check_links(member);
     member_check_quorum(member);
     member_check_setup(member, now_ms);
     member_check_ports(member, now_ms);
-    if (!member->etcd) move_etcd(member);
+    if (!member->etcd) member_connect(member);
     member_check_disk(member);
     bool reached = member->etcd && look(member, proposer, now_ms, &err) == 0;
     uint64_t read_ms = clock_monotonic_ms() - now_ms;
     member_time_request(member, read_ms);
     if (!reached) publish(member, NULL, now_ms);
     member_check_clocks(member, now_ms);
-    if (!reached && member->child && !member->state.votes) {
-        // The other nodes' etcd is unreachable, perhaps just after the local etcd was given a vote. Alternate
-        // between the local and the remote etcd.
-        if (member->stands != ETCD_WAITS)
-            member->stands = member->stands == ETCD_BESIDE ? ETCD_AS_KNOWN : ETCD_BESIDE;
-        move_etcd(member);
-    }
-    if (!reached && member->stands == ETCD_OUSTED && now_ms - member->reach.last_ms >= TRY_MS &&
+    if (!reached && member->child) (void)member_etcd_event(member, LOCAL_HAS_NO_QUORUM, NULL);
+    if (!reached && member->local.mode == LOCAL_OUSTED && now_ms - member->reach.last_ms >= TRY_MS &&
         now_ms - member->last.tried_ms >= TRY_MS) {
-        // Quorum may need this etcd, which may only have been killed repeatedly.
         member->last.tried_ms = now_ms;
-        if (member_try_etcd(member)) move_etcd(member);
+        member_retry_etcd(member); // It may only have been killed repeatedly.
     }
     if (reached) member_check_quorum(member);
     bool is_slow = proposer && member_is_only_slow(member, proposer, read_ms);
@@ -347,7 +259,8 @@ static bool observe(struct member *member, struct proposer *proposer, uint64_t n
 void member_stay_online(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     if (member->gone || !observe(member, proposer, now_ms) || has_left(member) || member_has_twin(member))
         return;
-    play_role(member);
+    member_play_role(member);
+    member_judge_etcd(member, now_ms);
     // A position in the log of another generation means nothing to the other nodes.
     if (member->etcd) member_send_report(member, member->moves ? NULL : proposer, now_ms);
 }
@@ -365,7 +278,7 @@ static void turn(struct member *member, struct proposer *proposer) {
     if (proposer) note_time(member, proposer); // It comes first, because `agree` enables room messages.
     if (proposer) note_space(member, proposer, now_ms);
     if (proposer) agree(member, proposer, now_ms);
-    play_role(member);
+    member_play_role(member);
     if (!member->etcd) return; // The next iteration connects again.
     member_judge_etcd(member, now_ms);
     if (own_of(member)) member_tell_address(member, own_of(member));
@@ -404,7 +317,7 @@ static void *member_thread(void *context) {
         bool left = member->left;
         pthread_mutex_unlock(&member->mutex);
         if (rc == 0 && !left) turn(member, proposer);
-        if (rc == 0 && left) tend_child(member, clock_monotonic_ms());
+        if (rc == 0 && left) member_tend_etcd(member, clock_monotonic_ms());
         pthread_mutex_lock(&member->mutex);
         if (left) member->proposer = NULL; // this thread no longer uses it
         pthread_cond_broadcast(&member->changed);
@@ -417,9 +330,10 @@ static void *member_thread(void *context) {
     if (member->leads.lease != 0 && member->etcd)
         (void)etcd_lease_end(member->etcd, member->leads.lease, &err);
     etcd_close(member->etcd);
+    member->etcd = NULL;
     store_close(member->election.reader);
     version_check_cancel(&member->able.check);
-    child_close(member->child, 0); // SIGKILL loses nothing, and a slowly exiting leader stalls the others
+    (void)member_etcd_event(member, LOCAL_HALTS, NULL);
     return NULL;
 }
 
@@ -450,12 +364,7 @@ struct member *member_open(const struct member_settings *settings, struct err *e
         (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
-    member->settings = *settings; // its strings outlive startup
-    // The thread also starts etcd later, when a reload can overwrite the caller's string.
-    if (settings->etcd) {
-        (void)str_copy(str_of(settings->etcd), member->etcd_program, sizeof member->etcd_program);
-        member->settings.etcd = member->etcd_program;
-    }
+    member->settings = *settings; // Its strings outlive startup, and `etcd` outlives the node.
     member->number = secret_random_u64();
     member->merging.wanted = true; // a merge may have been interrupted
     pthread_mutex_init(&member->mutex, NULL);

@@ -37,10 +37,8 @@ struct remains_of {
 
 static struct order *remains_order(void *context, struct proposer *proposer, struct err *err) {
     const struct remains_of *of = context;
-    char path[4200];
     (void)proposer;
-    (void)snprintf(path, sizeof path, "%s/etcd", of->member->home);
-    return order_remains_open(path, of->member->data, of->elsewhere, err);
+    return order_remains_open(member_path(of->member, "etcd").text, of->member->data, of->elsewhere, err);
 }
 
 // Stops the local etcd and applies the rest of its write-ahead log, so that the database has every change
@@ -51,8 +49,7 @@ static int gather_remains(struct member *member, struct proposer *proposer, cons
     atomic_store(&member->journal, NULL);
     etcd_close(member->etcd);
     member->etcd = NULL;
-    child_close(member->child, 0);
-    member->child = NULL;
+    (void)member_etcd_event(member, LOCAL_HALTS, NULL);
     if (proposer_change_order(proposer, remains_order, NULL, &of, err) == 0) return 0;
     return err->code == ERR_ABSENT ? 0 : -1; // there was no local etcd
 }
@@ -62,9 +59,7 @@ static int gather_remains(struct member *member, struct proposer *proposer, cons
 static void return_to_old(struct member *member, struct proposer *proposer) {
     struct err err;
     if (member->child) return;
-    if (member_place(member, &err) != 0 ||
-        (member->state.votes && member->stands != ETCD_SURPASSED &&
-         member_run_etcd(member, false, &err) != 0) ||
+    if (member_etcd_event(member, LOCAL_STARTS, &err) != 0 || member_place(member, &err) != 0 ||
         proposer_change_order(proposer, member_order, NULL, member, &err) != 0)
         log_error(L_MSG("replication has stopped: restart this server"), L_STR("why", err.text));
 }
@@ -80,7 +75,6 @@ static void forget_role(struct member *member) {
     member->presence = (struct presence){0};
     member->leads.trim = (struct trim){0};
     member->leads.now = false;
-    member->stands = ETCD_AS_KNOWN;
     member->own_record.place[0] = '\0';
     member->own_record.strange = 0;
     member->leads.lease = 0;
@@ -138,7 +132,7 @@ static int follow(struct member *member, struct proposer *proposer, const char *
     log_info(L_MSG(later ? "this node has joined a later generation of the cluster"
                          : "this node has left its partition's generation and rejoined the other nodes"),
              L_UINT("generation", member->state.generation));
-    member_remove_etcd(member);
+    (void)member_etcd_event(member, LOCAL_LEAVES, NULL);
     forget_role(member);
     member->moves = true;
     return member_make_papers(member, err);
@@ -289,7 +283,7 @@ static struct standing stand(const struct member *member, struct proposer *propo
     struct standing own = {.address = state->address,
                            .generation = state->generation,
                            .root = state->root,
-                           .abstains = member->stands == ETCD_SURPASSED,
+                           .abstains = member->local.mode == LOCAL_SURPASSED,
                            .clock = proposer_clock(proposer),
                            .revision = proposer_revision(proposer, NULL)};
     memcpy(own.journal, state->journal, sizeof own.journal);
@@ -317,10 +311,7 @@ static void look_around(struct member *member, struct proposer *proposer, uint64
         return;
     }
     if (outlook.move == MOVE_GO) member_go(member);
-    if (outlook.move == MOVE_RESUME) {
-        member->stands = ETCD_AS_KNOWN;
-        if (!member_try_etcd(member)) (void)member_lose_etcd(member);
-    }
+    if (outlook.move == MOVE_RESUME) member_retry_etcd(member);
     char address[ROSTER_ADDRESS] = ""; // a copy, because follow() overwrites the state
     if (outlook.other) (void)str_copy(str_of(outlook.other->address), address, sizeof address);
     if (outlook.move == MOVE_JOIN && follow(member, proposer, address, &err) != 0)

@@ -80,7 +80,12 @@ bool rolls_due(const struct roster *roster, const bool *there, uint64_t since_ms
 #define REPAIRS_APART_MS 60000u // limits the downloads of a node whose disk keeps corrupting its database
 #define SPLIT_MS         10000u // delay before reporting that no majority agrees; a starting node may fix it
 
-#define DISPUTED "differ, and no majority agrees on one"
+// Reports a problem of this node's database, and sets or clears the fault that other nodes act on.
+static bool report(struct member *member, enum member_trouble which, const char *text, bool has_fault) {
+    unsigned fault = which == TROUBLE_DAMAGE ? ROSTER_DAMAGED : ROSTER_DISPUTED;
+    member->faults = has_fault ? member->faults | fault : member->faults & ~fault;
+    return member_trouble(member, which, text);
+}
 
 static const char mended[] = "this node's database diverged from the majority and is replaced with the "
                              "majority's copy; if this happens again, check the disk and memory of this "
@@ -125,7 +130,7 @@ static void *digest_moment(void *context) {
 // --- digesting ------------------------------------------------------------------------------------------------
 
 static uint64_t log_size(const struct member *member) {
-    char path[4200];
+    char path[MEMBER_PATH];
     struct stat stat_of;
     (void)snprintf(path, sizeof path, "%s/" STORE_FILE "-wal", member->data);
     return stat(path, &stat_of) == 0 ? (uint64_t)stat_of.st_size : 0;
@@ -178,7 +183,7 @@ static void set_aside(struct member *member, struct proposer *proposer, uint64_t
     struct comparer *comparer = member->comparer;
     struct err err;
     bool unreadable = strcmp(comparer->roll.digest, ROLLS_UNREADABLE) == 0;
-    if (member_trouble(member, TROUBLE_ROLL, mended)) log_error(L_MSG(mended));
+    if (report(member, TROUBLE_ROLL, mended, false)) log_error(L_MSG(mended));
     if (now_ms < comparer->again_ms) return;
     comparer->again_ms = now_ms + AGAIN_MS;
     int rc = conflicts_keep(member->home, member->data, member->state.generation, proposer_clock(proposer),
@@ -197,14 +202,14 @@ static void tell_split(struct member *member, size_t own) {
     size_t other = rolls_other(roster, own);
     if (other < roster->count)
         (void)snprintf(text, sizeof text,
-                       "the databases of %s and %s " DISPUTED ": remove the "
+                       "the databases of %s and %s differ, and no majority agrees on one: remove the "
                        "node with the wrong data (herald cluster remove), then reset it and join it again",
                        roster->members[own].name, roster->members[other].name);
     else
         (void)snprintf(text, sizeof text,
                        "this node's database is unreadable, and no majority agrees on a "
                        "replacement: check the disk of this machine and restore a backup");
-    if (member_trouble(member, TROUBLE_ROLL, text)) log_error(L_MSG(text));
+    if (report(member, TROUBLE_ROLL, text, other < roster->count)) log_error(L_MSG(text));
 }
 
 static void judge(struct member *member, struct proposer *proposer, uint64_t now_ms) {
@@ -225,7 +230,7 @@ static void judge(struct member *member, struct proposer *proposer, uint64_t now
     }
     // Keep reporting a recent divergence for a while, so that the operator sees it.
     bool lately = comparer->mended_ms > 0 && now_ms - comparer->mended_ms < COMPARE_MS;
-    if (member_trouble(member, TROUBLE_ROLL, lately ? mended : "") && !lately)
+    if (report(member, TROUBLE_ROLL, lately ? mended : "", false) && !lately)
         log_info(L_MSG("this node's database matches the other nodes again"));
 }
 
@@ -239,17 +244,18 @@ static const char repaired[] =
     "check the disk of this machine";
 
 // Returns true if another online node is not known to be corrupted or to have diverged.
-static bool has_healthy_peer(const struct member_view *view, size_t own) {
+static bool has_healthy_peer(const struct member *member, size_t own) {
+    const struct member_view *view = &member->view;
     const struct roster *roster = &view->roster;
     // If the databases differ and no majority agrees, this node's database may be the only correct one.
     // A damaged node has no digest, so the other nodes' reports of an earlier comparison count too.
     for (size_t i = 0; i < roster->count; i++)
-        if (strstr(roster->members[i].trouble, DISPUTED) ||
+        if (((member->faults | roster->members[i].faults) & ROSTER_DISPUTED) != 0 ||
             (rolls_judge(roster, view->there, i) == ROLLS_SPLIT && rolls_other(roster, i) < roster->count))
             return false;
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *peer = &roster->members[i];
-        if (i != own && view->there[i] && peer->ready && !strstr(peer->trouble, STORE_DAMAGED) &&
+        if (i != own && view->there[i] && peer->ready && (peer->faults & ROSTER_DAMAGED) == 0 &&
             strcmp(peer->roll.digest, ROLLS_UNREADABLE) != 0 &&
             rolls_judge(roster, view->there, i) != ROLLS_APART)
             return true;
@@ -278,14 +284,13 @@ static void handle_damage(struct member *member, struct proposer *proposer, uint
     struct comparer *comparer = member->comparer;
     if (!proposer_is_damaged(proposer)) {
         bool lately = comparer->repaired_ms > 0 && now_ms < comparer->repaired_ms + COMPARE_MS;
-        (void)member_trouble(member, TROUBLE_DAMAGE, lately ? repaired : "");
+        (void)report(member, TROUBLE_DAMAGE, lately ? repaired : "", false);
         return;
     }
-    if (member_trouble(member, TROUBLE_DAMAGE, damaged)) log_error(L_MSG(damaged));
+    if (report(member, TROUBLE_DAMAGE, damaged, true)) log_error(L_MSG(damaged));
     if (comparer->runs || now_ms < comparer->repair_ms || proposer_needs_image(proposer)) return;
     size_t own = find_own(member);
-    if (own < member->view.roster.count && has_healthy_peer(&member->view, own))
-        replace_damaged(member, proposer);
+    if (own < member->view.roster.count && has_healthy_peer(member, own)) replace_damaged(member, proposer);
 }
 
 // --- interface to the rest of the node ---------------------------------------------------------------------

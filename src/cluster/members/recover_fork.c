@@ -27,7 +27,7 @@ static void put_slot(void *json, const struct store_slot *slot) {
 }
 
 int member_save_fork(const struct member *member, const char *journal, struct err *err) {
-    char path[4200];
+    char path[MEMBER_PATH];
     struct buf text = {0};
     struct store *store = store_open_reader(member->data, err);
     if (store == NULL) return -1;
@@ -46,7 +46,7 @@ int member_save_fork(const struct member *member, const char *journal, struct er
 }
 
 int member_host_fork(const struct member *member, struct buf *out) {
-    char path[4200];
+    char path[MEMBER_PATH];
     (void)snprintf(path, sizeof path, FORK_PATH, member->home);
     return atomic_file_read(path, false, out, NULL);
 }
@@ -62,7 +62,7 @@ static bool read_slot(const struct value *object, struct store_slot *slot) {
 static bool ends_at(const struct member *member, const struct value *list) {
     struct store_slot slots[SLOTS_MAX];
     struct value_walk walk = value_walk(list);
-    char directory[4200];
+    char directory[MEMBER_PATH];
     size_t count = 0;
     for (const struct value *one; (one = value_next(&walk)) != NULL; count++)
         if (count == SLOTS_MAX || !read_slot(one, &slots[count])) return false;

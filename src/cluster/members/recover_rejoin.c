@@ -100,7 +100,7 @@ static int compare(struct member *member, const struct standing *place, struct e
         return rc;
     log_warn(L_MSG("this node's data is older than it last reported (a copy, or a disk "
                    "that was rolled back); catching up from the other nodes"));
-    if (member->state.votes) (void)member_lose_etcd(member);
+    (void)member_etcd_event(member, LOCAL_FAILS, NULL);
     return 0;
 }
 
@@ -122,15 +122,14 @@ int member_may_return(struct member *member, const char *before, struct err *err
         uint64_t looked_ms = clock_monotonic_ms() - began_ms;
         if (place->twin || (there && looked_ms >= THERE_MS)) return say(place->name, place->place, err);
         if (seen.anew[0] && !seen.awaited) return member_refuse_old(member, seen.anew, err);
-        // Do not start the local etcd if the cluster has been recovered without this node. Alone or with
-        // other returning nodes, it could form a quorum in the old cluster.
-        // recover.c joins the recovered cluster instead.
-        member->stands = member->state.votes && seen.later ? ETCD_SURPASSED : ETCD_AS_KNOWN;
         member->own_record.asked = place->place[0] != '\0';
-        if (awaits_survivor(member, &seen, looked_ms))
+        if (awaits_survivor(member, &seen, looked_ms)) {
             startup_step_set("waiting for the other nodes, which may have continued alone");
-        else if (!there && (looked_ms >= MOVES_MS || !(moves || elsewhere)))
+        } else if (!there && (looked_ms >= MOVES_MS || !(moves || elsewhere))) {
+            // The local etcd could form a quorum of the old generation, so recover.c joins the recovered cluster instead.
+            if (seen.later) (void)member_etcd_event(member, LOCAL_IS_SURPASSED, NULL);
             return compare(member, place, err);
+        }
         member_pause(100);
     }
 }
@@ -138,8 +137,7 @@ int member_may_return(struct member *member, const char *before, struct err *err
 void member_stop(struct member *member, const struct err *err) {
     log_error(L_MSG("this server is stopping"), L_STR("why", err->text));
     member->gone = true;
-    child_close(member->child, 0);
-    member->child = NULL;
+    (void)member_etcd_event(member, LOCAL_HALTS, NULL);
     (void)kill(getpid(), SIGTERM);
 }
 

@@ -145,13 +145,23 @@ static void cluster_remove(struct call *call) {
     struct str name = call->conn->params[0];
     if (!is_member(call)) return;
     if (str_equal_text(name, "self")) name = (struct str){0};
-    if (member_dismiss(call->worker->server->member, name, &err) != 0) {
+    int leaves_two = member_dismiss(call->worker->server->member, name, &err);
+    if (leaves_two < 0) {
         refuse(call, &err);
         return;
     }
     call_audit(call, AUDIT_node_removed, (struct audit){.details = {L_STRN("node", call->conn->params[0])}});
     call_fresh(call);
-    call_reply(call, 202, NULL);
+    if (leaves_two == 0 || !call_prefers(call, "warnings")) {
+        call_reply(call, 202, NULL);
+        return;
+    }
+    if (buf_append_text(&call->worker->body,
+                        "{\"warning\":\"two voters remain, so writes stop while either is down; add a "
+                        "node, or set voters = 1 on every node to depend on one machine and one copy\"}") !=
+        0)
+        call->conn->doomed = true;
+    call_json(call, 202);
 }
 
 // --- the API's description --------------------------------------------------------------------------------
@@ -168,10 +178,12 @@ static const struct route routes[] = {
          "Creates a token with which one new node can join the cluster. The token expires after an hour.",
      .gives = "201 JoinToken,404"},
     {METHOD_DELETE, "/v1/cluster/members/{name}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
-     .handle = cluster_remove, .operation = "removeMember", .tag = "cluster",
+     .handle = cluster_remove, .headers = "Prefer", .operation = "removeMember", .tag = "cluster",
      .summary = "Remove a cluster node",
      .about = "Removes a node from the cluster. The name `self` means the node that receives the request. "
-              "The removed node keeps its copy of the database.",
+              "The removed node keeps its copy of the database. With `Prefer: warnings`, a removal that "
+              "leaves two "
+              "voters returns a JSON object whose field `warning` says so.",
      .gives = "202,404,409"},
 };
 

@@ -494,8 +494,7 @@ static void check_nodes(struct problem_checks *checks) {
     report(LISTED_OFFLINE, offline && !is_ignored(checks, LISTED_OFFLINE), cause,
            count == 0
                ? "follow that report, and run herald status on the node's machine for the details"
-               : "start the node; if it is lost for good, first add its replacement, and then run herald "
-                 "cluster remove NODE" LISTED_AS_ADMIN);
+               : "start the node; if it is lost for good, run herald cluster remove NODE" LISTED_AS_ADMIN);
 }
 
 static void check_two_nodes(struct problem_checks *checks) {

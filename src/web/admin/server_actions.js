@@ -68,17 +68,18 @@ export function removeNode(herald, who, close) {
   const dialog = box(
     `Remove ${who}?`,
     make("p", {}, "The node stops voting and replicating. Its copy of the database stays on its disk."),
-    make("p", {}, "To replace this node, add the new node first. Otherwise a healthy node can lose its vote."),
     when(
       destructive(
         form(
           [{ name: "name", label: `Type ${who} to confirm` }],
           "Remove node",
           async () => {
-            await herald.ask("DELETE", `/v1/cluster/members/${encodeURIComponent(who)}`);
+            const path = `/v1/cluster/members/${encodeURIComponent(who)}`,
+              response = await herald.ask("DELETE", path, undefined, { Prefer: "warnings" }),
+              { warning } = await response.json().catch(() => ({}));
             dialog.close();
             close();
-            toast(`${who} is leaving the cluster.`);
+            toast(`${who} is leaving the cluster.${warning ? ` Warning: ${warning}.` : ""}`);
           },
           closer("Cancel"),
         ),

@@ -40,7 +40,7 @@ function trouble(cluster) {
     return [
       `${listed(away.map(({ name }) => name))} ${away.length > 1 ? "are" : "is"} offline.`,
       ["The cluster still works.", redundancy, ...reports].join(" "),
-      "If Herald does not run there, check that the machine is on, and run systemctl start herald. If it is permanently lost, first add a new node, and then remove the lost one here.",
+      "If Herald does not run there, check that the machine is on, and run systemctl start herald. If it is permanently lost, remove it here, and add a new node.",
     ];
   }
   const remedy = cluster.members.length < 3 ? "Add a node: a cluster of three tolerates one failure." : "";

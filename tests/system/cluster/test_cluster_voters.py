@@ -1,7 +1,6 @@
 """A fault or a removal never costs the cluster its quorum or the second copy of a write, and the status says what is left."""
 
 import contextlib
-import os
 import re
 import shutil
 import signal
@@ -11,46 +10,23 @@ import pytest
 from herald_harness import Http, admin, binary, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.cluster_admin import addresses, at_home, await_status, remove, status_of
-from herald_harness.command import DONE, REFUSED, herald_run
+from herald_harness.command import DONE, REFUSED
 from herald_harness.earlier import LEVEL_27, earlier
 from herald_harness.faults import Spread
 from herald_harness.network import network
 from herald_harness.places import Volume
+from herald_harness.voters import (
+    NO_MORE,
+    ONE_MORE,
+    assert_kept_vote,
+    assert_refuses_writes,
+    await_cluster_status,
+    cluster_status,
+    in_order,
+    signal_etcd,
+)
 
 pytestmark = needs_etcd
-
-TWO_COPIES = "redundancy: An acknowledged write is on at least 2 nodes, "
-ONE_MORE = TWO_COPIES + "and 1 more node can fail without stopping writes\n"
-NO_MORE = TWO_COPIES + "and no further failure is safe: writes stop without "
-
-
-def in_order(cluster, count=3, **options):
-    """Starts nodes one after another, so that node 0 is s1, and waits for three voters."""
-    cluster.found(**options)
-    for number in range(1, count):
-        cluster.join(cluster.token if number < 3 else cluster.new_token(), **options)
-    cluster.await_voters(3)
-    cluster.await_ready()
-    return cluster
-
-
-def cluster_status(cluster, number):
-    node = cluster.members[number]
-    return herald_run(cluster.folder, "cluster", "status", "--server", f"http://{node.host}:{node.http_port}").stdout
-
-
-def await_cluster_status(cluster, number, text):
-    eventually(lambda: text in cluster_status(cluster, number), lambda: f"{text} in:\n{cluster_status(cluster, number)}")
-
-
-def signal_etcd(node, number):
-    (etcd,) = node.children()
-    os.kill(etcd, number)
-
-
-def assert_kept_vote(*nodes):
-    for node in nodes:
-        assert node.count_log("now a standby|abandoning this node's etcd") == 0, node.log_text()
 
 
 def test_a_removal_is_refused_while_the_remaining_voters_would_have_no_quorum(start, tmp_path):
@@ -66,8 +42,100 @@ def test_a_removal_is_refused_while_the_remaining_voters_would_have_no_quorum(st
         done = at_home(cluster, 0, "remove", name)
         assert done.returncode == REFUSED and "s2 is offline" in done.stderr and "first repair s2" in done.stderr, done
     Writer(cluster, "writer").make("ann")
-    assert at_home(cluster, 0, "remove", "s2").returncode == DONE
-    await_cluster_status(cluster, 0, "redundancy: An acknowledged write may be on only 1 node, and no further failure is safe")
+    done = at_home(cluster, 0, "remove", "s2")
+    assert (done.returncode, done.stdout) == (DONE, "s2 is leaving the cluster\n"), done
+    assert "writes stop while either is down" in done.stderr and "voters = 1" in done.stderr, done
+    eventually(lambda: list(addresses(cluster)) == ["s1", "s3"], "s2 has gone")
+    await_cluster_status(cluster, 0, NO_MORE + "s1 or s3\n")
+    assert_kept_vote(*cluster.living())
+    done = at_home(cluster, 0, "remove", "s3")
+    assert (done.returncode, done.stderr) == (DONE, ""), done
+    assert cluster.members[2].wait_exit() == 0
+    cluster.members[2] = None
+    Writer(cluster, "writer").make("bob")
+
+
+@pytest.mark.long
+def test_two_remaining_voters_acknowledge_nothing_alone_until_an_admin_asks_for_one_voter(start, tmp_path):
+    cluster = in_order(Cluster(start, tmp_path))
+    cluster.kill(2)
+    await_cluster_status(cluster, 0, NO_MORE)
+    remove(cluster, "s3")
+    Writer(cluster, "writer").make("ann")
+    cluster.kill(1)
+    assert_refuses_writes(cluster.members[0])
+    cluster.kill(0)
+    for number in 0, 1:
+        cluster.back(number, voters=1)
+    cluster.await_voters(1)
+
+
+@pytest.mark.long
+def test_a_quick_move_to_other_machines_never_leaves_one_voter(start, tmp_path):
+    cluster = in_order(Cluster(start, tmp_path))
+    remove(cluster, "s3")
+    assert cluster.members[2].wait_exit() == 0
+    cluster.members[2] = None
+    for old in 0, 1:
+        name, node = cluster.told(old)["name"], cluster.join(cluster.new_token())
+        eventually(lambda node=node: cluster.is_ready(node), "the new node is ready")
+        done = at_home(cluster, len(cluster.members) - 1, "remove", name)
+        assert done.returncode == DONE, done
+        copies = set()
+
+        def has_gone(node=node, name=name, copies=copies):
+            status = ask(node, "GET", "/v1/cluster?redundancy=true")[1]
+            copies.add(status.get("redundancy", {"copies": 2})["copies"])
+            return name not in [member["name"] for member in status["members"]]
+        eventually(has_gone, f"{name} has gone")
+        assert copies == {2} and cluster.members[old].wait_exit() == 0
+        cluster.members[old] = None
+    cluster.await_voters(2)
+    Writer(cluster, "writer").make("ann")
+
+
+@pytest.mark.long
+def test_a_move_to_machines_without_etcd_stops_at_two_voters(start, tmp_path):
+    cluster = in_order(Cluster(start, tmp_path))
+    for old, status in (2, DONE), (1, REFUSED):
+        options = cluster._options() | {"data": tmp_path / f"new{old}", "etcd": tmp_path / "absent"}
+        node = start(**options, join_file=cluster.new_token())
+        eventually(lambda node=node: cluster.is_ready(node), "the new node is ready")
+        eventually(lambda: cluster.status()["members"][-1]["state"] == "follower", "the new node has reported")
+        done = at_home(cluster, 0, "remove", f"s{old + 1}")
+        assert done.returncode == status and "voters = 1" in done.stderr, done
+        if status == DONE:
+            assert cluster.members[old].wait_exit() == 0
+            cluster.members[old] = None
+    assert "cannot vote, because its etcd is missing" in done.stderr, done
+    cluster.kill(1)
+    assert_refuses_writes(cluster.members[0])
+
+
+@pytest.mark.long
+def test_a_removal_is_cancelled_if_the_only_standby_fails_before_its_promotion(start, tmp_path):
+    cluster = in_order(Cluster(start, tmp_path))
+    cluster.join(cluster.new_token())
+    cluster.await_ready()
+    eventually(lambda: cluster.told(3)["state"] == "follower", "the standby has reported")
+    headers = {"Authorization": "Bearer " + admin(cluster.members[0])}
+    cluster.kill(3)  # It counts as online for some seconds.
+    for name in "s2", "s3":
+        assert ask(cluster.members[0], "DELETE", f"/v1/cluster/members/{name}", headers=headers) == (202, None)
+    cluster.members[0].wait_log(msg="the removal of a node was cancelled", seconds=60)
+    assert cluster.members[1].wait_exit() == 0
+    cluster.members[1] = None
+    cluster.await_voters(2)
+    await_cluster_status(cluster, 0, NO_MORE + "s1 or s3\n")
+
+
+@pytest.mark.long
+def test_a_machine_whose_data_path_is_too_long_for_etcd_does_not_join(start, tmp_path):
+    cluster = Cluster(start, tmp_path)
+    cluster.found()
+    node = start(**cluster._options(), data=tmp_path / ("x" * 90), join_file=cluster.token, waits=False)
+    assert node.wait_exit() == 1 and "too long for etcd's Unix socket" in node.log_text()
+    assert list(addresses(cluster)) == ["s1"]
 
 
 @pytest.mark.long
@@ -83,7 +151,7 @@ def test_a_node_that_has_just_joined_does_not_count_on_a_dead_voter(start, tmp_p
 @pytest.mark.long
 @pytest.mark.parametrize("names", [("s3", "s2"), ("s2", "s3"), ("s1", "s2")], ids="-".join)
 def test_two_of_three_voters_can_be_removed_at_once(start, tmp_path, names):
-    cluster = in_order(Cluster(start, tmp_path), voters=2)
+    cluster = in_order(Cluster(start, tmp_path))
     (last,) = {"s1", "s2", "s3"} - set(names)
     remaining = cluster.members[cluster.number_of(last)]
     headers = {"Authorization": "Bearer " + admin(remaining)}
@@ -142,7 +210,7 @@ def test_a_replacement_without_etcd_is_named_and_takes_no_other_vote(start, tmp_
         assert_kept_vote(*cluster.living())
         for other in machines[1:]:
             machines[0].lose(other)
-        assert ask(cluster.members[0], "POST", "/v1/identities", {"login": "ann"}, seconds=30)[0] == 503
+        assert_refuses_writes(cluster.members[0])
 
 
 @pytest.mark.long
@@ -214,7 +282,7 @@ def test_no_node_acknowledges_a_write_alone_after_a_firewall_has_cut_off_the_etc
         assert_kept_vote(*cluster.members[:2])
         for other in machines[1:]:
             machines[0].lose(other)
-        assert ask(cluster.members[0], "POST", "/v1/identities", {"login": "ann"}, seconds=30)[0] == 503
+        assert_refuses_writes(cluster.members[0])
 
 
 @pytest.mark.long

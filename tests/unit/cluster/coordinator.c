@@ -244,7 +244,9 @@ static void rules_5_and_6_one_or_three_decide(void **state) {
     assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
     world.roster.members[2].role = ROSTER_LEARNER;
     assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_DEMOTE);
-    world.roster.count = 2; // it was removed: two are left, and one of them is to decide
+    world.roster.count = 2; // It was removed, and the two remaining nodes keep their votes.
+    assert_int_equal(change(&world, 1, NULL), MEMBERSHIP_NONE);
+    world.policy.voters = 1;
     assert_int_equal(change(&world, 1, &whose), MEMBERSHIP_DEMOTE);
     assert_int_equal(whose, 2);
 }
@@ -316,13 +318,44 @@ static void rule_5_as_many_decide_as_is_wanted(void **state) {
     assert_int_equal(whose, 3);
 }
 
-static void rule_5_two_nodes_both_vote_only_on_request(void **state) {
+static void rule_5_two_nodes_both_vote_on_request_or_if_they_already_do(void **state) {
     (void)state;
-    static const unsigned cases[][3] = {// the option, the nodes, the voters
-                                        {2, 1, 1}, {2, 2, 2}, {2, 3, 3}, {2, 5, 3},
-                                        {1, 2, 1}, {3, 2, 1}, {5, 2, 1}};
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        assert_int_equal(policy_voters(&(struct policy){.voters = cases[i][0]}, cases[i][1]), cases[i][2]);
+    static const unsigned cases[][4] = {// the option, the nodes, the voters before and after
+                                        {2, 1, 1, 1}, {2, 2, 1, 2}, {2, 3, 1, 3}, {2, 5, 1, 3}, {1, 2, 1, 1},
+                                        {3, 2, 1, 1}, {5, 2, 1, 1}, {3, 2, 2, 2}, {5, 2, 2, 2}, {1, 2, 2, 1}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct world world = {.policy = {.voters = cases[i][0]}};
+        for (unsigned rank = 1; rank <= cases[i][1]; rank++)
+            add(&world, rank, rank <= cases[i][2] ? ROSTER_VOTER : ROSTER_STANDBY);
+        assert_int_equal(policy_voters(&world.policy, &world.roster, NULL), cases[i][3]);
+    }
+}
+
+static void a_refused_removal_names_the_standby_that_cannot_take_the_vote(void **state) {
+    (void)state;
+    struct world world = {.policy = {.voters = 3}};
+    struct roster_member *leaver = &world.roster.members[1], *standby = &world.roster.members[2];
+    bool online[] = {true, true, true};
+    struct err err;
+    for (unsigned rank = 1; rank <= 3; rank++) add(&world, rank, rank < 3 ? ROSTER_VOTER : ROSTER_STANDBY);
+    strcpy(standby->name, "s3");
+    assert_int_equal(check_removal(&world.policy, &world.roster, online, leaver, &err), 1);
+    standby->ready = false;
+    standby->fitness = FITNESS_CATCHING_UP;
+    assert_int_equal(check_removal(&world.policy, &world.roster, online, leaver, &err), 1);
+    standby->fitness = FITNESS_FAILING;
+    assert_int_equal(check_removal(&world.policy, &world.roster, online, leaver, &err), -1);
+    assert_true(err.code == ERR_INVALID &&
+                strstr(err.text, "s3 is not ready, so only one voter would remain"));
+    standby->unfit = true;
+    assert_int_equal(check_removal(&world.policy, &world.roster, online, leaver, &err), -1);
+    assert_true(err.code == ERR_INVALID && strstr(err.text, "s3 cannot vote, because its etcd is missing"));
+    online[2] = false;
+    assert_int_equal(check_removal(&world.policy, &world.roster, online, leaver, &err), -1);
+    assert_true(err.code == ERR_INVALID && strstr(err.text, "s3 is offline"));
+    assert_int_equal(check_removal(&world.policy, &world.roster, online, standby, &err), 1);
+    world.policy.voters = 1;
+    assert_int_equal(check_removal(&world.policy, &world.roster, online, leaver, &err), 0);
 }
 
 static void rule_7_who_is_away_for_long_is_replaced(void **state) {
@@ -541,7 +574,8 @@ int main(void) {
         cmocka_unit_test(rule_4_who_is_to_leave_goes),
         cmocka_unit_test(rules_5_and_6_one_or_three_decide),
         cmocka_unit_test(rule_5_as_many_decide_as_is_wanted),
-        cmocka_unit_test(rule_5_two_nodes_both_vote_only_on_request),
+        cmocka_unit_test(rule_5_two_nodes_both_vote_on_request_or_if_they_already_do),
+        cmocka_unit_test(a_refused_removal_names_the_standby_that_cannot_take_the_vote),
         cmocka_unit_test(rule_6_whose_etcd_does_not_run_holds_up_nobody),
         cmocka_unit_test(rule_5_a_voter_whose_database_fails_is_demoted_before_a_healthy_voter),
         cmocka_unit_test(rule_9_an_offline_voter_is_not_replaced_while_the_others_are_no_majority),
