@@ -186,14 +186,21 @@ static void option_patterns(const struct program *program, enum value_form value
     }
 }
 
+// Prints each spelling of the state's command in quotes.
+static void print_spellings(const struct state *state, char separator) {
+    const char *command = state->sub ? cli_command(state->command)->name : NULL;
+    char other[SUBCOMMAND_NAME_SIZE];
+    printf("'%s'", state->name);
+    if (command && subcommand_synonym(state->command, state->sub, other))
+        printf("%c'%s %s'", separator, command, other);
+    if (command && subcommand_abbreviation(state->command, state->sub, other))
+        printf("%c'%s %s'", separator, command, other);
+}
+
 static void print_transition(const struct program *program, const struct state *state) {
-    char synonym[SUBCOMMAND_NAME_SIZE];
     (void)program;
-    printf("            '%s'", state->name);
-    if (state->sub && subcommand_synonym(state->command, state->sub, synonym))
-        printf("|'%s %s'", cli_command(state->command)->name, synonym);
-    if (state->sub && subcommand_abbreviation(state->command, state->sub, synonym))
-        printf("|'%s %s'", cli_command(state->command)->name, synonym);
+    printf("            ");
+    print_spellings(state, '|');
     printf(") command='%s' ;;\n", state->name);
 }
 
@@ -272,13 +279,9 @@ static void quoted(const char *text, const char *escaped) {
 }
 
 static void fish_transition(const struct program *program, const struct state *state) {
-    char synonym[SUBCOMMAND_NAME_SIZE];
     (void)program;
-    printf("            case '%s'", state->name);
-    if (state->sub && subcommand_synonym(state->command, state->sub, synonym))
-        printf(" '%s %s'", cli_command(state->command)->name, synonym);
-    if (state->sub && subcommand_abbreviation(state->command, state->sub, synonym))
-        printf(" '%s %s'", cli_command(state->command)->name, synonym);
+    printf("            case ");
+    print_spellings(state, ' ');
     printf("; set command '%s'\n", state->name);
 }
 

@@ -17,7 +17,7 @@
 
 #define LINKS_MOST 40
 
-// Who may write in one of the directories above could make a link of it.
+// A user who may write to one of the parent directories could replace it with a link.
 static int check_directories(const char *target, struct err *err) {
     char directory[PLACE_MAX + 8], real[PLACE_MAX];
     struct stat stat;

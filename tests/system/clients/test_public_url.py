@@ -141,7 +141,7 @@ def test_a_url_leads_to_a_stream_port_with_tls_and_to_http_while_that_port_is_cl
 
 
 @pytest.mark.parametrize("trust", [{}, {"SSL_CERT_FILE": None}], ids=["trusted proxy", "pinned proxy"])
-def test_the_url_vouches_for_the_key_of_the_stream_port(laptop, trust):
+def test_the_url_supplies_the_key_of_the_stream_port(laptop, trust):
     laptop.set_up(listen="0.0.0.0:3780", http="127.0.0.1:3781", tls="auto")
     done = laptop("login", "ida", "--password", PASSWORD, **trust)
     assert done.stdout == f"logged in as ida at {HOME}:3780\n" and f"first connection to {HOME}:3780" not in done.stderr
