@@ -68,8 +68,8 @@ bool place_is_open(const struct chat_place *place) {
 
 void catalog_fini(struct catalog *catalog) {
     struct author *author;
-    struct chat_place *place;
-    struct team *team;
+    struct chat_place *place = NULL;
+    struct team *team = NULL;
     HASH_CLEAR(hh, catalog->index);
     for (size_t i = 0; (author = catalog_author_at(catalog, i)) != NULL; i++) {
         buf_free(&author->email);
@@ -273,8 +273,8 @@ static int refuse_repeat(const char *what, uint64_t first_line, struct err *err)
 }
 
 static int add_channel(struct catalog *catalog, uint64_t line, const struct value *channel, struct err *err) {
-    struct team *team;
-    struct chat_place *place;
+    struct team *team = NULL;
+    struct chat_place *place = NULL;
     int64_t deleted_ms;
     if (require(find_team(catalog, value_member_text(channel, "team"), &team, err), "team", err) != 0 ||
         require(find_channel(catalog, team, value_member_text(channel, "name"), &place, err), "name", err) !=
@@ -299,11 +299,11 @@ static int add_channel(struct catalog *catalog, uint64_t line, const struct valu
 static int add_memberships(struct catalog *catalog, struct author *author, const struct value *of_team,
                            struct err *err) {
     struct value_walk channels = value_walk(value_member(of_team, "channels"));
-    struct team *team;
+    struct team *team = NULL;
     if (require(find_team(catalog, value_member_text(of_team, "name"), &team, err), "teams", err) != 0)
         return -1;
     for (const struct value *channel; (channel = value_next(&channels)) != NULL;) {
-        struct chat_place *place;
+        struct chat_place *place = NULL;
         char roles[DETAIL_MAX];
         (void)str_copy(value_member_text(channel, "roles"), roles, sizeof roles);
         const struct place_member member = {author, text_has(roles, STR("channel_admin"))};
@@ -348,7 +348,7 @@ static int add_bot(struct catalog *catalog, uint64_t line, const struct value *b
 
 int catalog_add_line(struct catalog *catalog, uint64_t line, struct str type, const struct value *content,
                      struct err *err) {
-    struct team *team;
+    struct team *team = NULL;
     if (str_equal_text(type, "post") || str_equal_text(type, "direct_post")) return 0;
     if (str_equal_text(type, "user")) return add_user(catalog, line, content, err);
     if (str_equal_text(type, "bot")) return add_bot(catalog, line, content, err);
