@@ -1,7 +1,7 @@
 // Explores every sequence of the events of local_etcd.h, with any facts about the log and the other voters.
 //
 //   1. Every reachable pair of a mode and an event follows the table in the header.
-//   2. No etcd runs as a voter without its log while another node votes, and none is started as a voter without it.
+//   2. No etcd runs as a voter without its log, and its node gives up the vote if another node votes.
 //   3. Data is deleted only on the word of a quorum, and never under a running process.
 //   4. A process runs only in a mode that has one, and a node uses a stopped etcd only if it is or was a voter.
 //   5. From every state, a quorum that takes the node's vote and gives it again makes the node a voter with new data.
@@ -71,7 +71,8 @@ static void follow(struct node from, enum local_event event, struct local_facts 
         require(letters[mode] == expected_mode(from, event, facts.id), "the table differs", from, event);
     require(has_log || !votes || !facts.others_vote || event == LOCAL_BOOTSTRAPS, "a voter has no log", from,
             event);
-    require(has_log || !votes || !(actions & LOCAL_START), "a voter starts without its log", from, event);
+    require(has_log || !votes || !to.runs || event == LOCAL_BOOTSTRAPS, "a voter runs without its log", from,
+            event);
     require(facts.others_vote || mode != LOCAL_OUSTED || from.etcd.mode == LOCAL_OUSTED,
             "the only voter fails", from, event);
     if (actions & LOCAL_DELETE) {

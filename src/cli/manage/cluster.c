@@ -435,8 +435,8 @@ static const struct cli_row subcommands[] = {
      .example = ""},
     {"remove", "NODE", 1, 1, "remove a node from the cluster", .action = take_away,
      .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN,
-     .manual = "A removal is refused unless most of the remaining voters work, and if it would leave several "
-               "nodes with one voter.",
+     .manual = "A removal is refused unless most of the remaining voters work. While several nodes stay, "
+               "one of the last two voters leaves only after a standby has taken its vote.",
      .example = "node3"},
     {"transfer", "NODE", 1, 1, "make another node the coordinator", .action = transfer_run,
      .more = "The command waits for the handover.\n" NEEDS_ADMIN,

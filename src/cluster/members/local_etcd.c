@@ -66,5 +66,7 @@ unsigned local_etcd_next(struct local_etcd *etcd, enum local_event event, struct
     unsigned actions = follow_table(etcd, event, facts);
     bool has_log = facts.has_log && !(actions & LOCAL_DELETE);
     if (event == LOCAL_BOOTSTRAPS || has_log || !local_etcd_votes(etcd)) return actions;
-    return (actions & ~(unsigned)LOCAL_START) | fail(etcd, facts); // Rule 1
+    (void)fail(etcd, facts); // Rule 1
+    etcd->is_mismatched = false;
+    return (actions & LOCAL_DELETE) | LOCAL_STOP;
 }

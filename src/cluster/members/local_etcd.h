@@ -20,8 +20,7 @@
 //                    ousted, with the old ID   ousted     resign
 //
 // "Running" means learner, trial or voter. Any other pair changes nothing. Two rules override the table:
-//  1. An etcd without its log has forgotten what it acknowledged, so it never starts as a voter. After any event but
-//     "bootstraps", such a voter fails.
+//  1. A voter without its log has forgotten what it acknowledged. After any event but "bootstraps", it stops and fails.
 //  2. The only voter never fails, because no other etcd has the data. It needs `herald cluster recover`.
 //
 // Only the last three events and "leaves" delete data, and each of them comes from a quorum. tests/sim/local_etcd.c explores

@@ -85,7 +85,7 @@ size_t policy_voters(const struct policy *policy, const struct roster *roster,
 
 // The nodes that stay when `leaver` and the leaving nodes have gone.
 struct rest {
-    size_t voters, working, spares; // A spare is a standby or a learner that can vote once it has caught up.
+    size_t voters, working, spares; // A spare is a standby or a learner that can become a voter.
     size_t down, hindered;          // the index of a voter that does not work, and of a node that is no spare
 };
 
@@ -100,7 +100,7 @@ static struct rest count_rest(const struct roster *roster, const bool *online,
             rest.working++;
         else if (member->role == ROSTER_VOTER)
             rest.down = i;
-        else if (online[i] && !member->unfit && (member->ready || member->fitness <= FITNESS_CATCHING_UP))
+        else if (online[i] && member->ready && !member->unfit)
             rest.spares++;
         else
             rest.hindered = i;
@@ -129,7 +129,8 @@ int check_removal(const struct policy *policy, const struct roster *roster, cons
         return (wanted < possible ? wanted : possible) == 2;
     faulty = &roster->members[rest.hindered];
     const char *why = faulty->unfit ? "cannot vote, because its etcd is missing or fails" : "is not ready";
-    return err_set(err, ERR_INVALID,
+    bool catches_up = online[rest.hindered] && !faulty->unfit && faulty->fitness <= FITNESS_CATCHING_UP;
+    return err_set(err, catches_up ? ERR_BUSY : ERR_INVALID,
                    "%s %s, so only one voter would remain: " REMEDY ", or set voters = 1 on every node",
                    faulty->name, online[rest.hindered] ? why : "is offline", faulty->name);
 }

@@ -74,7 +74,7 @@ bool voter_works(const struct roster_member *member, bool online);
 // Rule 9. Returns true if the working voters are a majority without that node. `online` is indexed like roster->members.
 bool keeps_majority(const struct roster *roster, const bool *online, const struct roster_member *without);
 // Checks whether `leaver` may be marked as leaving. Most voters that stay must work, and rule 4 must not cancel the removal.
-// Returns 1 if two voters will remain, otherwise 0, or -1 with the remedy: ERR_INVALID, or ERR_BUSY for a learner.
+// Returns 1 if two voters will remain, otherwise 0, or -1 with the remedy: ERR_INVALID, or ERR_BUSY if waiting can help.
 int check_removal(const struct policy *policy, const struct roster *roster, const bool *online,
                   const struct roster_member *leaver, struct err *err);
 

@@ -140,9 +140,9 @@ static unsigned judge_node(struct member *member, size_t at) {
     uint64_t began_ms = check->round->began_ms;
     for (unsigned port = 0; port < NODE_PORTS; port++) {
         const struct client_request *probe = &check->round->probes[at][port].request;
-        // An etcd that has started without quorum accepts connections of clients, but does not serve them yet.
-        bool fails =
-            port < required && has_failed(probe) && !(port == 2 && !online && probe->began_handshake);
+        // An etcd that has not caught up with a quorum accepts connections of clients, but does not serve them yet.
+        bool is_excused = port == 2 && probe->began_handshake && !(online && voter_works(online, true));
+        bool fails = port < required && has_failed(probe) && !is_excused;
         if (!fails || node->failing_ms[port] == 0) node->failing_ms[port] = fails ? began_ms : 0;
         if (!fails) node->silent &= ~(1u << port);
         if (fails && probe->began_handshake) node->silent |= 1u << port;

@@ -134,7 +134,7 @@ void member_check_links(struct member *member) {
     if (member->asked.unlinked[0])
         (void)snprintf(
             text, sizeof text,
-            "this node has no link to %s, so it exchanges no public and live-only messages with them: "
+            "this node has no link to %s, so it exchanges no public or live-only messages with them: "
             "check that the nodes reach each other's cluster port, and look for \"link\" in their logs",
             member->asked.unlinked);
     pthread_mutex_unlock(&member->mutex);
@@ -205,9 +205,8 @@ static const char *remedy_outside(const struct member_view *view, uint64_t outsi
     if (view->cause[0] != '\0')
         return "solve this node's problem with etcd, a port or its disk, which herald status lists";
     if (outside_ms < REJOIN_MS) return "if this persists, herald status gives the cause within a minute";
-    return "if herald status on the other nodes names no cause, as after a restore of several machines, stop "
-           "this node, run "
-           "herald cluster reset, join it again, and remove its old name";
+    return "if herald status on the other nodes names no cause, as after a restore of several machines, "
+           "stop this node, run herald cluster reset, join it again, and remove its old name";
 }
 
 void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms) {

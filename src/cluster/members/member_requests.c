@@ -476,12 +476,13 @@ static int dismiss(struct member *member, const struct member_view *view, struct
                        view->trouble[0] ? "start the other nodes, or run herald cluster recover"
                                         : "try again in a few seconds");
     int leaves_two = check_removal(&member->settings.policy, &view->roster, view->there, leaver, err);
-    if (leaves_two < 0) return -1;
+    // A node is ready a moment before it reports that, so take_out waits briefly for a standby that catches up.
+    if (leaves_two < 0 && (err->code != ERR_BUSY || leaver->role == ROSTER_LEARNER)) return -1;
     struct member_write *made = calloc(1, sizeof *made);
     if (!made) return err_set(err, ERR_MEMORY, "out of memory");
     memcpy(made->leaves, leaver->id, sizeof made->leaves);
     made->retry_until_ms = clock_monotonic_ms() + RETRY_MS;
-    return member_note(member, made, err) == 0 ? leaves_two : -1;
+    return member_note(member, made, err) == 0 ? leaves_two != 0 : -1;
 }
 
 int member_dismiss(struct member *member, struct str name, struct err *err) {

@@ -7,19 +7,13 @@
 // or a log ID that differs from the database's), and the next iteration or the next start resumes that work.
 #include "cluster/members/member_private.h"
 
-#include "base/atomic_file.h"
 #include "base/clock.h"
 #include "base/secret.h"
 #include "cluster/log/order.h"
 #include "cluster/members/recover_decide.h"
 #include "cluster/merge/conflicts.h"
-#include "store/backup/image.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -22,7 +22,6 @@
 #include "cluster/members/recover_decide.h"
 #include "store/journal.h"
 
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>

@@ -156,11 +156,9 @@ static void cluster_remove(struct call *call) {
         call_reply(call, 202, NULL);
         return;
     }
-    if (buf_append_text(&call->worker->body,
-                        "{\"warning\":\"two voters remain, so writes stop while either is down; add a "
-                        "node, or set voters = 1 on every node to depend on one machine and one copy\"}") !=
-        0)
-        call->conn->doomed = true;
+    const char *body = "{\"warning\":\"two voters remain, so writes stop while either is down; add a node, "
+                       "or set voters = 1 on every node to depend on one machine and one copy\"}";
+    if (buf_append_text(&call->worker->body, body) != 0) call->conn->doomed = true;
     call_json(call, 202);
 }
 
@@ -182,8 +180,7 @@ static const struct route routes[] = {
      .summary = "Remove a cluster node",
      .about = "Removes a node from the cluster. The name `self` means the node that receives the request. "
               "The removed node keeps its copy of the database. With `Prefer: warnings`, a removal that "
-              "leaves two "
-              "voters returns a JSON object whose field `warning` says so.",
+              "leaves two voters returns a JSON object whose field `warning` says so.",
      .gives = "202,404,409"},
 };
 

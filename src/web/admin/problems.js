@@ -26,7 +26,7 @@ const REMEDIES = [
   ],
   [
     "cluster remove NODE",
-    "Start the node. If it is lost for good, add its replacement before you remove it.",
+    "Start the node. If it is lost for good, remove it.",
     "#servers",
     "Go to Servers",
   ],

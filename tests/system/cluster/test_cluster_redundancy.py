@@ -85,7 +85,7 @@ def test_the_only_voter_names_the_recovery_when_its_log_disappears(start, tmp_pa
     Writer(cluster, "writer").make("ann")
     delete_log(cluster, 0, "etcd/member/wal")
     await_status(cluster, 0, "its etcd data is gone: run herald cluster recover")
-    signal_etcd(node, signal.SIGKILL)
+    assert_refuses_writes(node)
     recover(cluster, 0)
     Writer(cluster, "writer").make("bob")
 

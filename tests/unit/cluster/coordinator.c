@@ -342,7 +342,8 @@ static void a_refused_removal_names_the_standby_that_cannot_take_the_vote(void *
     assert_int_equal(check_removal(&world.policy, &world.roster, online, leaver, &err), 1);
     standby->ready = false;
     standby->fitness = FITNESS_CATCHING_UP;
-    assert_int_equal(check_removal(&world.policy, &world.roster, online, leaver, &err), 1);
+    assert_int_equal(check_removal(&world.policy, &world.roster, online, leaver, &err), -1);
+    assert_int_equal(err.code, ERR_BUSY);
     standby->fitness = FITNESS_FAILING;
     assert_int_equal(check_removal(&world.policy, &world.roster, online, leaver, &err), -1);
     assert_true(err.code == ERR_INVALID &&

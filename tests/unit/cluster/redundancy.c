@@ -57,7 +57,12 @@ static void only_working_voters_count_towards_the_next_failure(void **state) {
         "An acknowledged write is on at least 2 nodes, and no further failure is safe: writes stop without "
         "s1 or s3");
     expect("vev", 2, 0, NULL);
-    expect("vwv", 2, 0, NULL);
+    expect("vwv", 2, 0,
+           "An acknowledged write is on at least 2 nodes, and no further failure is safe: writes stop "
+           "without s1 or s3");
+    expect("vm", 2, 0,
+           "An acknowledged write is on at least 2 nodes, and no further failure is safe: writes stop "
+           "without s1 or s2");
     expect("vvvvm", 3, 1, NULL);
     expect("vvvvd", 3, 1, NULL);
     expect("vdd", 2, 0, NULL); // The etcd of a node that counts as offline still keeps the quorum.
