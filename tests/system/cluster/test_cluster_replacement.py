@@ -87,7 +87,7 @@ def test_a_coordinator_without_power_is_replaced_at_once(start, tmp_path, addres
 
 
 @pytest.mark.long
-def test_the_status_advises_to_add_the_replacement_first(start, tmp_path):
+def test_the_status_advises_to_remove_a_lost_node(start, tmp_path):
     cluster = Cluster.of_three(start, tmp_path)
     cluster.kill(2)
     await_status(cluster, 0, "if it is lost for good, run herald cluster remove NODE")
