@@ -114,6 +114,8 @@ static int write_line(struct child *child, const struct child_settings *settings
     add(child, "--max-wals=2");
     add(child, "--max-snapshots=2");
     add(child, "--quota-backend-bytes=%llu", (unsigned long long)settings->quota);
+    // The write-ahead log makes each change durable, so rarer database commits only save disk writes.
+    add(child, "--backend-batch-interval=1s");
     // journal_follow.c uses etcd's watch progress notifications as a heartbeat.
     add(child, "--experimental-watch-progress-notify-interval=1s");
     add(child, "--log-outputs=stderr");
