@@ -13,6 +13,7 @@ READS = ("lookup", "reverse")
 # The number of writes in a run, for each of its --seconds, by the number of clients. A fixed number keeps the two
 # databases equally large.
 WRITES = {1: 200, 32: 1500}
+PACED_WRITES, PACED_RATE = 50, 5  # the number of writes in the paced case, likewise, and the writes per second
 
 
 @dataclasses.dataclass(frozen=True)
@@ -31,6 +32,8 @@ class Case:
 
 WORKLOADS = [Case(f"{kind}-{clients}", kind, f"{title}, {clients} client{'s' if clients > 1 else ''}", clients, quick=clients > 1)
              for kind, title in OPERATIONS.items() for clients in WRITES]
+# Back-to-back writes share their commits, which hides what a write costs at an ordinary pace.
+PACED = Case("create-paced", "create", f"Create, {PACED_RATE} per second")
 FAILOVERS = [Case("failover", "failover", "Herald's timeout", election_ms=ELECTION_MS),
              Case("failover-default", "failover", "MongoDB's default timeout", systems=(MONGODB,))]
-CASES = [*WORKLOADS, *FAILOVERS]  # Failovers are last, because a restart resets a node's memory.
+CASES = [*WORKLOADS, PACED, *FAILOVERS]  # Failovers are last, because a restart resets a node's memory.

@@ -19,7 +19,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from cluster.members import MEMBERS, PATIENCE, Members
-from cluster.replica_cases import CASES, FAILOVERS, MONGODB, READS, SYSTEMS, WRITES, Case
+from cluster.replica_cases import CASES, FAILOVERS, MONGODB, PACED, PACED_RATE, PACED_WRITES, READS, SYSTEMS, WRITES, Case
 from cluster.replica_mongodb import ReplicaSet, find_mongod, retry
 from cluster.replicas_page import page, targets
 from identity.identity import disk_of, inquire
@@ -139,6 +139,16 @@ class Deployment:
         self.created += count
         return self.inquire("fill", clients, accounts, "--first", self.created - count, "--records", count)
 
+    def create_paced(self, count: int) -> dict[str, Any]:
+        """Returns the report of the last write."""
+        began = time.monotonic()
+        for number in range(1, count + 1):
+            report = self.create(1, self.writable, 1)
+            time.sleep(max(0, began + number / PACED_RATE - time.monotonic()))
+        if (rate := count / (time.monotonic() - began)) < 0.95 * PACED_RATE:
+            raise Failed(f"the machine managed only {rate:.1f} of {PACED_RATE} writes per second")
+        return report
+
 
 @contextlib.contextmanager
 def deploy(system: str, records: int, folder: pathlib.Path) -> Iterator[Deployment]:
@@ -165,8 +175,12 @@ def measure_writes(deployment: Deployment, case: Case, count: int) -> dict[str, 
     if case.kind != "create":
         deployment.create(count, deployment.writable)
     _, before = settled_bytes()
-    report = (deployment.create(count, deployment.writable, case.clients) if case.kind == "create" else
-              deployment.inquire(case.kind, case.clients, deployment.writable))
+    if case == PACED:
+        report = deployment.create_paced(count)
+    elif case.kind == "create":
+        report = deployment.create(count, deployment.writable, case.clients)
+    else:
+        report = deployment.inquire(case.kind, case.clients, deployment.writable)
     after, with_checkpoint = settled_bytes()
     return report | {"bytes": (after - before) / count, "bytes_with_checkpoint": (with_checkpoint - before) / count}
 
@@ -178,7 +192,10 @@ def measure(deployment: Deployment, idle_pids: list[int], case: Case, arguments:
         report = deployment.inquire(case.kind, case.clients, deployment.readable, "--records", arguments.records,
                                     "--seconds", seconds, "--warmup", WARMUP)
     else:
-        report = measure_writes(deployment, case, max(case.clients, round(WRITES[case.clients] * seconds)))
+        writes = PACED_WRITES if case == PACED else WRITES[case.clients]
+        report = measure_writes(deployment, case, max(case.clients, round(writes * seconds)))
+        if case == PACED:  # The other figures describe only the last write, and other processes do not change the bytes.
+            return {name: report[name] for name in ("bytes", "bytes_with_checkpoint")}
     idle_cores = (sum(map(cpu_seconds, idle_pids)) - idle_before) / (time.monotonic() - began)
     return report | {"node_rss": max(sum(memory_bytes(pid, "VmRSS") for pid in node) for node in deployment.nodes()),
                      "others_cpu": max(0, report["others_cpu"] - idle_cores)}
@@ -219,6 +236,8 @@ def run_once(system: str, case: Case, _variant: str, arguments: Any) -> dict[str
 def brief(result: dict[str, Any]) -> str:
     if "failover_seconds" in result:
         return f"writes resumed after {result['failover_seconds']:.2f} s"
+    if "per_second" not in result:
+        return f"{result['bytes'] / 1024:.1f} KiB written per request"
     return "{per_second:,.0f}/s, {server_cpu_us:.1f} us CPU per request".format(**result)
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
-from cluster.replica_cases import FAILOVERS, MONGODB, READS, SYSTEMS, WORKLOADS, WRITES, Case
+from cluster.replica_cases import FAILOVERS, MONGODB, PACED, PACED_WRITES, READS, SYSTEMS, WORKLOADS, WRITES, Case
 from cluster.replica_mongodb import CACHE_GB
 from identity.identity_page import CPU, MIB, P99, RATE, disk
 from shared.common import HERALD, PLAIN
@@ -47,6 +47,8 @@ METHOD = """\
   contacts another node for a read. MongoDB uses its default read concern, `local`, and no writes run at the same time.
 - *Create*, *modify* and *delete* write {few:,.0f} accounts with 1 client, and {many:,.0f} with 32. *Modify* changes the login.
   MongoDB uses `w: "majority", j: true`. Its CPU time excludes the forced checkpoints.
+- *{paced}* writes {paced_writes:,.0f} accounts at even intervals, each over a new connection. Its bytes include what the
+  nodes write between the requests. The other cases write back to back, so more writes share each commit.
 - Herald checks an admin token for *modify* and *delete*, and uses TLS between its nodes. MongoDB runs without authentication,
   TLS, retryable writes and diagnostic data collection. Its WiredTiger cache has the minimum size of {cache:g} GB, which holds
   all accounts.
@@ -104,9 +106,9 @@ def page(results: dict[str, Any]) -> str:
         *part("Bytes written to disk per operation", BYTES_TEXT,
               ["Herald, KiB", "MongoDB, KiB", "ratio", "MongoDB with a checkpoint, KiB"],
               [[*compared(figures, case, BYTES, KIB), cell(figures, case.name, MONGODB, CHECKPOINTED, scale=(KIB,))]
-               for case in cases if case.kind not in READS]),
+               for case in [*WORKLOADS, PACED] if figures.has(case.name) and case.kind not in READS]),
         *part("Failover: time until writes resume", FAILOVER_TEXT, ["Herald, s", "MongoDB, s"], list(failover_rows(figures))),
         "## Workload", "",
         METHOD.format(records=results["records"], seconds=seconds, few=WRITES[1] * seconds, many=WRITES[32] * seconds,
-                      cache=CACHE_GB),
+                      cache=CACHE_GB, paced=PACED.title, paced_writes=PACED_WRITES * seconds),
         *section("Hardware and configuration", setting(figures, disk(results)))])
