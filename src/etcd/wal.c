@@ -280,17 +280,19 @@ static bool read_key(struct str key, struct wal_batch *batch) {
     return batch->slot < JOURNAL_SLOTS;
 }
 
-// Reads a transaction's condition on the version of a key of the replicated log ("log/..."). Ignores all
+// Reads a transaction's condition on the version of a key of the replicated log ("log/..."), or on the log's ID. Ignores all
 // other conditions.
-static void read_condition(struct str message, struct str *key, uint64_t *version) {
+static void read_condition(struct str message, struct str *key, uint64_t *version, struct str *identity) {
     struct proto_field field;
-    struct str about = {0};
+    struct str about = {0}, value = {0};
     uint64_t what = 0, number = 0;
     while (proto_next(&message, &field) > 0) {
         if (field.field == 2) what = field.number;
         if (field.field == 3) about = field.bytes;
         if (field.field == 4) number = field.number;
+        if (field.field == 7) value = field.bytes;
     }
+    if (str_equal_text(about, "herald/id")) *identity = value;
     if (what != 0 || about.len < 4 || memcmp(about.ptr, "log/", 4) != 0) return;
     *key = about;
     *version = number;
@@ -320,12 +322,12 @@ static bool read_batch(const struct entry *entry, struct wal_batch *batch) {
     while (proto_next(&request, &field) > 0) {
         if (field.field != ASKED_TXN) continue;
         while (proto_next(&field.bytes, &part) > 0) {
-            if (part.field == TXN_IF) read_condition(part.bytes, &expected, &version);
+            if (part.field == TXN_IF) read_condition(part.bytes, &expected, &version, &batch->identity);
             if (part.field == TXN_DO) read_deed(part.bytes, &key, &batch->bytes);
         }
     }
     batch->version = version + 1;
-    if (entry->damaged) batch->bytes = (struct str){0};
+    if (entry->damaged) batch->bytes = batch->identity = (struct str){0};
     return expected.len > 0 && read_key(expected, batch) &&
            (entry->damaged || (str_equal(expected, key) && batch->bytes.len > 0));
 }

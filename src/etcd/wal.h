@@ -10,7 +10,8 @@ struct wal_batch {
     unsigned slot;
     // Version that this batch gave its etcd key (slot), provided that the write's condition held.
     uint64_t version;
-    struct str bytes; // the batch, not copied; empty if it is damaged
+    struct str bytes;    // the batch, not copied; empty if it is damaged
+    struct str identity; // the ID of the replicated log that the write required; empty if it is damaged
 };
 
 // Returns false if the data directory certainly has no write-ahead log. A failing disk leaves that open.

@@ -437,13 +437,13 @@ static const struct cli_row subcommands[] = {
      .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN,
      .manual = "A removal is refused unless most of the remaining voters work. While several nodes stay, "
                "one of the last two voters leaves only after a standby has taken its vote.",
-     .example = "node3"},
+     .example = "s3"},
     {"transfer", "NODE", 1, 1, "make another node the coordinator", .action = transfer_run,
      .more = "The command waits for the handover.\n" NEEDS_ADMIN,
      .manual = "It reports why a handover failed. Under the election rule `stable`, the node remains the "
                "coordinator until it goes offline. Under a chain rule, the node moves to the front of the "
                "chain. Other rules choose the coordinator automatically, so the transfer is refused.",
-     .example = "node2"},
+     .example = "s2"},
     {"leave", "", 0, 0, "remove the node that receives the request", .action = leave, .one_node = true,
      .more = "The node keeps its copy of the database and stops.\n" NEEDS_ADMIN,
      .manual = "When the last node leaves, the cluster ends, and that node restarts as a standalone server.",

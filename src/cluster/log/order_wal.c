@@ -256,6 +256,7 @@ int order_read_wal(void *log, int (*each)(void *context, const struct wal_batch 
 struct etcd_log {
     const char *directory;
     struct remains_seen applied; // the slot versions of the database
+    struct store_journal journal;
     int (*each)(void *context, const struct wal_batch *batch, struct err *err);
     void *context;
 };
@@ -263,6 +264,10 @@ struct etcd_log {
 // The database usually has nearly all of the log, so this keeps hundreds of megabytes out of memory.
 static int skip_applied(void *context, const struct wal_batch *batch, struct err *err) {
     const struct etcd_log *log = context;
+    // etcd also logs a write that it refused, because its sender was still in an earlier generation.
+    if (batch->identity.len > 0 && log->journal.identity[0] &&
+        !str_equal_text(batch->identity, log->journal.identity))
+        return 0;
     for (size_t i = 0; i < log->applied.count; i++) {
         const struct store_slot *slot = &log->applied.slots[i];
         if (slot->slot == batch->slot && strcmp(slot->member, batch->member) == 0 &&
@@ -284,9 +289,10 @@ static int read_directory(void *opaque,
 struct order *order_remains_open(const char *directory, const char *data, const char *elsewhere,
                                  struct err *err) {
     struct etcd_log log = {.directory = directory};
-    // A failure here only costs memory, because `resume` compares every batch with the database again.
+    // After a failure here, `resume` still compares every batch with the database.
     struct store *reader = store_open_reader(data, NULL);
     if (reader) (void)store_slots(reader, see, &log.applied, NULL);
+    if (reader) (void)store_journal(reader, &log.journal, NULL);
     store_close(reader);
     struct order *order = order_remains_of(read_directory, &log, elsewhere, err);
     free(log.applied.slots);

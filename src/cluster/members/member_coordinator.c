@@ -130,8 +130,7 @@ int check_removal(const struct policy *policy, const struct roster *roster, cons
     faulty = &roster->members[rest.hindered];
     const char *why = faulty->unfit ? "cannot vote, because its etcd is missing or fails" : "is not ready";
     bool catches_up = online[rest.hindered] && !faulty->unfit && faulty->fitness <= FITNESS_CATCHING_UP;
-    return err_set(err, catches_up ? ERR_BUSY : ERR_INVALID,
-                   "%s %s, so only one voter would remain: " REMEDY ", or set voters = 1 on every node",
+    return err_set(err, catches_up ? ERR_BUSY : ERR_INVALID, "%s %s, so only one voter would remain: " REMEDY,
                    faulty->name, online[rest.hindered] ? why : "is offline", faulty->name);
 }
 

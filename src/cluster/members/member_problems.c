@@ -205,8 +205,8 @@ static const char *remedy_outside(const struct member_view *view, uint64_t outsi
     if (view->cause[0] != '\0')
         return "solve this node's problem with etcd, a port or its disk, which herald status lists";
     if (outside_ms < REJOIN_MS) return "if this persists, herald status gives the cause within a minute";
-    return "if herald status on the other nodes names no cause, as after a restore of several machines, "
-           "stop this node, run herald cluster reset, join it again, and remove its old name";
+    return "restart this node; if that fails and no other node names a cause, as after a restore of several "
+           "machines, stop this node, run herald cluster reset, join it again, and remove its old name";
 }
 
 void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms) {
@@ -229,9 +229,9 @@ void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms) {
     name_silent(view, names, sizeof names);
     if (silent * 2 < voters || silent == 0) // enough voters answer, so quorum may return soon
         (void)snprintf(view->trouble, sizeof view->trouble,
-                       "the cluster has no quorum at the moment, so writes are "
-                       "refused; if this persists, check the logs of the nodes, and run herald "
-                       "cluster recover if a voter has lost its etcd data");
+                       "the cluster has no quorum at the moment, so writes are refused; if this persists, "
+                       "start any stopped voter and check the logs of the nodes, and only if most voters "
+                       "have lost their etcd data or are lost, run herald cluster recover");
     else
         (void)snprintf(view->trouble, sizeof view->trouble,
                        "%u of %u voters are unreachable%s, so writes are refused: start %s, or, after a "

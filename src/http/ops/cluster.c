@@ -156,8 +156,8 @@ static void cluster_remove(struct call *call) {
         call_reply(call, 202, NULL);
         return;
     }
-    const char *body = "{\"warning\":\"two voters remain, so writes stop while either is down; add a node, "
-                       "or set voters = 1 on every node to depend on one machine and one copy\"}";
+    const char *body = "{\"warning\":\"two voters remain, so writes stop while either is down; add a node "
+                       "with etcd, or set voters = 1 on every node to depend on one machine and one copy\"}";
     if (buf_append_text(&call->worker->body, body) != 0) call->conn->doomed = true;
     call_json(call, 202);
 }

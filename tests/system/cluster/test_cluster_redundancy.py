@@ -8,7 +8,7 @@ import signal
 import pytest
 from herald_harness import admin, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
-from herald_harness.cluster_admin import await_status, goes_on, recover, status_of
+from herald_harness.cluster_admin import at_home, await_status, goes_on, recover, status_of
 from herald_harness.faults import Spread
 from herald_harness.network import network
 from herald_harness.places import Volume
@@ -79,6 +79,29 @@ def test_without_quorum_a_node_that_has_lost_its_log_deletes_nothing_and_names_t
 
 
 @pytest.mark.long
+def test_a_write_for_an_earlier_generation_is_no_gap_in_the_next_recovery(start, tmp_path):
+    cluster = in_order(Cluster(start, tmp_path))
+    for number in range(6):
+        assert ask(cluster.members[2], "POST", "/v1/identities", {"login": f"user{number}"})[0] == 201
+    cluster.await_same()
+    cluster.kill(1)
+    delete_log(cluster, 2)
+    await_status(cluster, 2, "cluster recover", 60)
+    writers = [Writer(cluster, f"writer{number}x") for number in range(4)]
+    for writer in writers:
+        writer.start()  # s3 sends these writes to the etcd of s1, also just after the recovery.
+    recover(cluster, 0)
+    goes_on(cluster, 1)
+    cluster.await_voters(3)
+    for writer in writers:
+        writer.stop()
+    for number in 1, 2:
+        cluster.kill(number)
+    eventually(lambda: at_home(cluster, 0, "recover", "--yes").returncode == 0, "the second recovery", 60)
+    assert cluster.members[0].count_log("unreadable") == 0
+
+
+@pytest.mark.long
 def test_the_only_voter_names_the_recovery_when_its_log_disappears(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     node = cluster.found()
@@ -139,7 +162,7 @@ def test_a_stopped_etcd_process_gets_no_advice_about_a_firewall(start, tmp_path)
         signal_etcd(cluster.members[2], signal.SIGSTOP)
         stack.callback(signal_etcd, cluster.members[2], signal.SIGCONT)
         await_status(cluster, 0, "gets no response from s3", 60)
-        await_status(cluster, 2, "if herald status on the other nodes names no cause", 90)
+        await_status(cluster, 2, "restart this node", 90)
         assert ONE_MORE not in cluster_status(cluster, 0)
         for number in range(3):
             assert not FIREWALL.search(text := status_of(cluster, number) + cluster_status(cluster, number)), text

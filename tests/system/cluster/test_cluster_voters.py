@@ -103,7 +103,7 @@ def test_a_move_to_machines_without_etcd_stops_at_two_voters(start, tmp_path):
         eventually(lambda node=node: cluster.is_ready(node), "the new node is ready")
         eventually(lambda: cluster.status()["members"][-1]["state"] == "follower", "the new node has reported")
         done = at_home(cluster, 0, "remove", f"s{old + 1}")
-        assert done.returncode == status and "voters = 1" in done.stderr, done
+        assert done.returncode == status and ("voters = 1" in done.stderr) == (status == DONE), done
         if status == DONE:
             assert cluster.members[old].wait_exit() == 0
             cluster.members[old] = None
