@@ -188,11 +188,12 @@ static void start(struct child *child, int wait_ms, uint64_t now_ms) {
 
 int child_socket(const char *directory, char socket[ETCD_SOCKET_MAX + 1], struct err *err) {
     if (snprintf(socket, ETCD_SOCKET_MAX + 1, "%s/etcd.sock", directory) <= ETCD_SOCKET_MAX) return 0;
+    size_t most = ETCD_SOCKET_MAX - strlen("/etcd.sock");
     return err_set(
         err, ERR_INVALID,
-        "a path is too long for etcd's Unix socket: at most %zu bytes fit, so choose a shorter data "
-        "directory: %s",
-        ETCD_SOCKET_MAX - strlen("/etcd.sock"), directory);
+        "a path is too long for etcd's Unix socket: at most %zu bytes fit, so use a data directory "
+        "whose path has at most %zu bytes: %s",
+        most, most - strlen("/cluster"), directory);
 }
 
 static int check(const struct child_settings *settings, struct err *err) {

@@ -120,7 +120,8 @@ int member_etcd_event(struct member *member, enum local_event event, struct err 
     if (actions & LOCAL_STOP) child_close(member->child, 0), member->child = NULL;
     if (actions & LOCAL_DELETE) member_remove_etcd(member);
     if (member->local.mode == LOCAL_OUSTED && !was_ousted && (!own || own->role != ROSTER_LEAVING))
-        log_warn(L_MSG("abandoning this node's etcd data; it resyncs once the other voters have quorum"));
+        log_warn(
+            L_MSG("abandoning this node's etcd data; it will be resynced once the other voters have quorum"));
     int rc = actions & LOCAL_START && !member->child ? start(member, false, err) : 0;
     if (actions & LOCAL_RESIGN && member->etcd) rc = stand_by(member->etcd, own, err);
     if (member->etcd && !member->gone && was_used != member_uses_own_etcd(member)) member_connect(member);

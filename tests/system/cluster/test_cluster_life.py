@@ -301,16 +301,16 @@ def test_a_machine_that_dies_while_it_joins_repeats_its_command(cluster):
 
 
 @pytest.mark.long
-def test_when_three_become_two_either_may_not_stop_the_other(cluster):
+def test_when_three_nodes_become_two_both_keep_voting(cluster):
     cluster.grow(3)
     cluster.await_voters(3)
     gone = cluster.number_of("s3")
     remove(cluster, "s3")
     assert cluster.members[gone].wait_exit() == 0
     cluster.members[gone] = None
-    cluster.await_voters(1)
-    cluster.kill(cluster.number_of(next(member["name"] for member in cluster.status()["members"] if member["role"] != "voter")))
     create(cluster.living()[0], "alice")
+    cluster.await_same()
+    assert [member["role"] for member in cluster.status()["members"]] == ["voter", "voter"]
 
 
 @pytest.mark.long

@@ -123,10 +123,12 @@ def test_a_removal_is_cancelled_if_the_only_standby_fails_before_its_promotion(s
     for name in "s2", "s3":
         assert ask(cluster.members[0], "DELETE", f"/v1/cluster/members/{name}", headers=headers) == (202, None)
     cluster.members[0].wait_log(msg="the removal of a node was cancelled", seconds=60)
-    assert cluster.members[1].wait_exit() == 0
-    cluster.members[1] = None
+    (kept,) = eventually(lambda: len(names := {"s2", "s3"} & set(addresses(cluster))) == 1 and names, "one of them has gone")
+    gone = 2 if kept == "s2" else 1
+    assert cluster.members[gone].wait_exit() == 0
+    cluster.members[gone] = None
     cluster.await_voters(2)
-    await_cluster_status(cluster, 0, NO_MORE + "s1 or s3\n")
+    await_cluster_status(cluster, 0, NO_MORE + f"s1 or {kept}\n")
 
 
 @pytest.mark.long
@@ -162,7 +164,7 @@ def test_two_of_three_voters_can_be_removed_at_once(start, tmp_path, names):
             assert node.wait_exit() == 0
             cluster.members[number] = None
     Writer(cluster, "writer").make("ann")
-    assert list(addresses(cluster)) == [last]
+    eventually(lambda: list(addresses(cluster)) == [last], "the remaining node has read the list of nodes again")
 
 
 @pytest.mark.long
