@@ -227,12 +227,12 @@ def await_named(first: Member, member: Member) -> None:
 
 
 def await_voters(member: Member) -> None:
-    """Waits until the cluster has three voters, or one voter if it has fewer than three nodes."""
+    """Waits until the cluster has three voters, or one or two if it has fewer than three nodes."""
     end = time.monotonic() + PATIENCE
     while True:
         there = (member.ask("/v1/cluster") or {}).get("members", [])
         decide = sum(one["role"] == "voter" for one in there)
-        if decide == (3 if len(members()) >= 3 else 1):
+        if decide in ((3,) if len(members()) >= 3 else (1, 2)):
             return
         if time.monotonic() > end:
             sys.exit(f"only {decide} of {len(there)} nodes are voters after {PATIENCE:.0f} s; check scripts/cluster status")
