@@ -101,6 +101,30 @@ static void rule_5_a_moment_is_named_now_and_then_and_soon_for_who_had_none(void
     assert_false(rolls_due(&roster, there, COMPARE_SOON_MS));
 }
 
+static unsigned faults_of(struct str report) {
+    struct parser *parser = parser_open(4096, 8);
+    roster = (struct roster){0};
+    roster_add(&roster, parser,
+               &(struct etcd_pair){.key = STR("at/0123456789abcdef"), .value = report, .modified = 1});
+    parser_close(parser);
+    assert_int_equal(roster.count, 1);
+    return roster.members[0].faults;
+}
+
+static void only_a_report_without_the_bits_is_searched_for_the_sentences_of_0_6_0(void **state) {
+    struct buf report = {0};
+    (void)state;
+    assert_int_equal(faults_of(STR("{\"trouble\":\"the database is damaged on this node\"}")),
+                     ROSTER_DAMAGED);
+    assert_int_equal(faults_of(STR("{\"trouble\":\"s1 and s2 differ, and no majority agrees on one\"}")),
+                     ROSTER_DISPUTED);
+    assert_int_equal(faults_of(STR("{\"trouble\":\"the database was damaged\"}")), 0);
+    struct roster_member member = {.faults = ROSTER_DISPUTED, .trouble = "the database is damaged"};
+    assert_int_equal(roster_write_report(&member, &report), 0);
+    assert_int_equal(faults_of(buf_str(&report)), ROSTER_DISPUTED);
+    buf_free(&report);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rule_1_only_digests_of_one_moment_and_one_schema_are_compared),
@@ -108,6 +132,7 @@ int main(void) {
         cmocka_unit_test(rule_3_who_cannot_read_its_roll_is_wrong),
         cmocka_unit_test(rule_4_nobody_says_that_it_cannot_be_told_before_all_have_answered),
         cmocka_unit_test(rule_5_a_moment_is_named_now_and_then_and_soon_for_who_had_none),
+        cmocka_unit_test(only_a_report_without_the_bits_is_searched_for_the_sentences_of_0_6_0),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
