@@ -45,12 +45,12 @@ def delete_log(cluster, number, part="etcd/member/wal/*.wal"):
 def test_a_node_that_has_lost_its_log_votes_again(start, tmp_path, part, runs):
     cluster = in_order(Cluster(start, tmp_path))
     Writer(cluster, "writer").make("ann")
-    if not runs:
-        cluster.kill(2)
-    promotions = cluster.members[2].count_log("now a voter") if runs else 0
+    cluster.kill(2)
+    if runs:  # An etcd that has been restarted since it joined no longer has the list of its peers in its arguments.
+        goes_on(cluster, 2)
     delete_log(cluster, 2, part)
     third = cluster.members[2] or cluster.back(2)
-    eventually(lambda: third.count_log("now a voter") > promotions, third.log_text, 60)
+    third.wait_log(msg="this node is now a voter", seconds=60)
     await_cluster_status(cluster, 0, ONE_MORE)
     assert_kept_vote(*cluster.members[:2])
     cluster.kill(0)
