@@ -78,7 +78,8 @@ class Machine:
         """Sends the packets between the two machines over a path that drops those above 1,420 bytes, as a faulty tunnel does."""
         _ip("link", "add", "tunnel", "up", "type", "bridge")
         for one, peer in (self, other), (other, self):
-            _ip("link", "add", f"t{one.port}", "type", "veth", "peer", "name", "eth1", "netns", f"/proc/{os.getpid()}/fd/{one.namespace}")
+            _ip("link", "add", f"t{one.port}", "type", "veth", "peer", "name", "eth1",
+                "netns", f"/proc/{os.getpid()}/fd/{one.namespace}")
             _ip("link", "set", f"t{one.port}", "mtu", "1420", "master", "tunnel", "up")
             _ip("link", "set", "eth1", "gso_max_segs", "1", "up", under=one.under)
             _ip("route", "add", peer.address, "dev", "eth1", "src", one.address, under=one.under)
