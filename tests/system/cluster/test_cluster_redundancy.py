@@ -44,6 +44,7 @@ def delete_log(cluster, number, part="etcd/member/wal/*.wal"):
                                         pytest.param("etcd", False, marks=pytest.mark.long)])
 def test_a_node_that_has_lost_its_log_votes_again(start, tmp_path, part, runs):
     cluster = in_order(Cluster(start, tmp_path))
+    cluster.members[2].wait_log(msg="this node is now a voter")  # Otherwise its next process would log this first promotion.
     Writer(cluster, "writer").make("ann")
     cluster.kill(2)
     if runs:  # An etcd that has been restarted since it joined no longer has the list of its peers in its arguments.
