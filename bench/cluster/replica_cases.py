@@ -7,7 +7,7 @@ from shared.common import HERALD, PLAIN
 MONGODB = "mongodb"
 SYSTEMS = (HERALD, MONGODB)
 DEFAULT_ELECTION_MS = 10_000    # MongoDB's default election timeout
-ELECTION_MS = 500               # the election timeout of Herald's etcd; see src/cluster/members/member_start.c
+ELECTION_MS = 500               # the election timeout of Herald's etcd; see src/cluster/members/member_etcd.c
 OPERATIONS = {"lookup": "Lookup", "reverse": "Reverse lookup", "create": "Create", "modify": "Modify", "delete": "Delete"}
 READS = ("lookup", "reverse")
 # The number of writes in a run, for each of its --seconds, by the number of clients. A fixed number keeps the two

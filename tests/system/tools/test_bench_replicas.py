@@ -112,7 +112,7 @@ def test_a_missing_mongod_is_reported_before_the_build(given, cause, monkeypatch
 
 
 def test_the_equal_election_timeout_is_the_one_that_herald_uses():
-    assert f".election_ms = {ELECTION_MS}," in (ROOT / "src/cluster/members/member_start.c").read_text()
+    assert f".election_ms = {ELECTION_MS}," in (ROOT / "src/cluster/members/member_etcd.c").read_text()
 
 
 def results(changes, debug_build=False):
