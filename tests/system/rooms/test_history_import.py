@@ -271,6 +271,7 @@ def test_a_cluster_forms_from_the_result_and_refuses_an_import(start, tmp_path):
     assert move.request("ann", "PUT", f"/v1/activities/log.rooms/{root['id']}", {"object": {"content": "edited"}}).status < 300
     move.publish("bob", f"{to('@Town')}&thread={root['id']}", "again")
     await_equal_tables(cluster)
+    move.server.stop()  # A running node would change its database during the comparison.
     move.data = move.server.directory
     assert "belongs to a cluster node: restore a backup" in move.refuses()
 
