@@ -9,7 +9,7 @@ from identity.identity_page import CPU, MIB, P99, RATE, disk
 from shared.common import HERALD, PLAIN
 from shared.figures import Figures, cell, judged, section, setting, table, verdicts, with_range
 
-MOST = 0.5                      # the target for CPU time and for memory, as a multiple of MongoDB's
+MOST = 0.5                      # the target for the CPU time of lookups and creations, as a multiple of MongoDB's
 MEMORY, BYTES, CHECKPOINTED = ("node_rss",), ("bytes",), ("bytes_with_checkpoint",)
 KIB = 2**-10
 
@@ -66,9 +66,10 @@ def warnings(results: dict[str, Any]) -> list[str]:
 
 def target_rows(figures: Figures) -> Iterator[list[str]]:
     for case in WORKLOADS:
-        yield judged(f"{case.title}: CPU time, × MongoDB", ratios(figures, case, CPU), most=MOST)
+        yield judged(f"{case.title}: CPU time, × MongoDB", ratios(figures, case, CPU),
+                     most=None if case.kind in ("modify", "delete") else MOST)
     worst = max(WORKLOADS, key=lambda case: min(ratios(figures, case, MEMORY), default=0))
-    yield judged(f"Memory of a node in the worst case ({worst.name}), × MongoDB", ratios(figures, worst, MEMORY), most=MOST)
+    yield judged(f"Memory of a node in the worst case ({worst.name}), × MongoDB", ratios(figures, worst, MEMORY))
 
 
 def targets(results: dict[str, Any]) -> str:

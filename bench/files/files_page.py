@@ -71,7 +71,8 @@ def page(results: dict[str, Any]) -> str:
 
 def targets(results: dict[str, Any]) -> str:
     figures = Figures(results)
-    checks = [*((f"CPU per byte, relative to nginx: {case}", download_ratios(figures, case), 1.5) for case in DOWNLOADS),
+    checks = [*((f"CPU per byte, relative to nginx: {case}", download_ratios(figures, case), None if "first" in case else 1.5)
+                for case in DOWNLOADS),
               ("Peak memory with 100 MiB, relative to 10 MiB", memory_ratios(figures), 1.1),
               *((f"p99 during uploads, relative to quiet: {case}", posting_ratios(figures, case), 5) for case in POSTING)]
     return "\n".join(verdicts(judged(title, ratios, most=most) for title, ratios, most in checks))

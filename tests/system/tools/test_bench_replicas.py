@@ -127,13 +127,19 @@ def results(changes, debug_build=False):
             "storage": {"type": "ext4", "sync_ms": 1.0}}
 
 
-@pytest.mark.parametrize("figure, title", [("server_cpu_us", "Modify, 1 client: CPU"), ("node_rss", "worst case (modify-1)")])
-def test_a_target_is_missed_only_if_every_round_misses_it(figure, title):
+def test_a_target_is_missed_only_if_every_round_misses_it():
     def missed(*ratios):
-        return [row for row in replicas_page.targets(results({("modify-1", figure): ratios})).splitlines() if "not m" in row]
+        rows = replicas_page.targets(results({("create-1", "server_cpu_us"): ratios})).splitlines()
+        return [row for row in rows if "not m" in row]
     assert not missed(0.5, 0.9)
     (row,) = missed(0.6, 0.8)
-    assert title in row and "0.70 (0.60 to 0.80)" in row
+    assert "Create, 1 client: CPU" in row and "0.70 (0.60 to 0.80)" in row
+
+
+@pytest.mark.parametrize("case, figure", [("modify-1", "server_cpu_us"), ("delete-32", "server_cpu_us"), ("create-1", "node_rss")])
+def test_renames_deletions_and_memory_have_a_figure_but_no_target(case, figure):
+    targets = replicas_page.targets(results({(case, figure): (0.6, 0.8)}))
+    assert "0.70 (0.60 to 0.80)" in targets and "not m" not in targets
 
 
 def test_the_page_shows_every_case_and_both_of_mongodbs_timeouts():

@@ -35,7 +35,7 @@ def test_a_target_with_rounds_is_missed_only_if_every_round_misses_it(ratios, bo
     (tables, "web-100", "server_cpu_per_million", "bun"),
     (rooms_page, "stored-1-100", "message_cpu_us", "js-always"),
     (rooms_page, "stored-1-100", "message_cpu_us", EARLIER),
-    (files_page, "first", "cpu_ms_per_gib", "nginx"),
+    (files_page, "repeated", "cpu_ms_per_gib", "nginx"),
     (year_page, "store", "cpu", EARLIER),
     (forward_auth_page, "keep-alive", "server_cpu_us", "nginx"),
     (forward_auth_page, "keep-alive", "server_cpu_us", EARLIER),
