@@ -39,7 +39,7 @@ static void end_search(struct ldap_conn *conn) {
     conn->checked = 0;
 }
 
-static void finish(struct ldap_conn *conn) {
+void ldap_conn_finish(struct ldap_conn *conn) {
     end_search(conn);
     conn->yielded = false;
     connection_finish(&conn->transport);
@@ -54,7 +54,7 @@ void ldap_conn_disconnect(struct ldap_conn *conn, enum ldap_code code, const cha
     if (conn->transport.detected &&
         ldap_write_disconnection(conn->worker->codec, code, text, connection_output(&conn->transport)) != 0)
         conn->doomed = true;
-    finish(conn);
+    ldap_conn_finish(conn);
 }
 
 void ldap_conn_close(struct ldap_conn *conn) {
@@ -149,7 +149,7 @@ static void dispatch(struct ldap_conn *conn, const struct ldap_request *request,
     }
     switch (request->operation) {
     case OPERATION_BIND: bind_start(conn, request); break;
-    case OPERATION_UNBIND: finish(conn); break;
+    case OPERATION_UNBIND: ldap_conn_finish(conn); break;
     case OPERATION_SEARCH: start_search(conn, request, until_us); break;
     case OPERATION_COMPARE: compare(conn, request); break;
     case OPERATION_EXTENDED:
@@ -250,7 +250,7 @@ static struct str receive(struct ldap_conn *conn) {
     switch (event) {
     case CONNECTION_MORE:
     case CONNECTION_ENDED: break;
-    case CONNECTION_TLS_ERROR: finish(conn); break;
+    case CONNECTION_TLS_ERROR: ldap_conn_finish(conn); break;
     case CONNECTION_LOST: conn->doomed = true; break;
     case CONNECTION_NEEDS_TLS:
         bind_log_refusal(conn, "dn", STR(""), "a remote client must use ldaps://");
@@ -299,7 +299,7 @@ static void settle(struct ldap_conn *conn, struct str fresh) {
     if (is_open(conn)) serve(conn, fresh);
     if (!conn->closed) update_place(conn);
     // A client that has closed its side still gets the responses to its complete requests.
-    if (is_open(conn) && conn->transport.eof && conn->bind == NULL && !conn->yielded) finish(conn);
+    if (is_open(conn) && conn->transport.eof && conn->bind == NULL && !conn->yielded) ldap_conn_finish(conn);
     if (!conn->closed && connection_flush(&conn->transport) != 0) conn->doomed = true;
     struct buf *scratch = &conn->worker->connections.scratch;
     if (scratch->cap > SCRATCH_KEPT) buf_free(scratch);

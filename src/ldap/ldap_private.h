@@ -102,7 +102,8 @@ void ldap_conn_respond(struct ldap_conn *conn, int id, enum ldap_operation opera
                        struct ldap_response response);
 // Serves waiting requests, sends, and sets the deadline. Every callback ends with it, and it may free `conn`.
 void ldap_conn_settle(struct ldap_conn *conn);
-// Sends a notice of disconnection and starts to close. ldap_conn_settle must follow.
+// These start to close, the second after a notice of disconnection. ldap_conn_settle must follow.
+void ldap_conn_finish(struct ldap_conn *conn);
 void ldap_conn_disconnect(struct ldap_conn *conn, enum ldap_code code, const char *text);
 void ldap_conn_close(struct ldap_conn *conn);
 void ldap_conn_evict(struct connection *transport); // the callback of connection_set_init

@@ -80,6 +80,8 @@ static void on_arrived(struct mail *mail, void *context) {
     ldap_conn_attach((struct ldap_conn *)mail);
 }
 
+// Clients get no notice of disconnection. libldap would return it as the result of their next request, and Postfix and
+// saslauthd repeat a request only after a lost connection.
 static void on_drain(struct mail *mail, void *context) {
     (void)mail;
     struct ldap_worker *worker = context;
@@ -87,8 +89,7 @@ static void on_drain(struct mail *mail, void *context) {
     worker->draining = true;
     DL_FOREACH_SAFE2(worker->connections.all, each, next, all_next) {
         struct ldap_conn *conn = (struct ldap_conn *)each;
-        ldap_conn_disconnect(conn, CODE_UNAVAILABLE,
-                             "the server is stopping; use another server, or try again later");
+        ldap_conn_finish(conn);
         ldap_conn_settle(conn);
     }
 }

@@ -183,9 +183,16 @@ def test_connection_limits_deadlines_and_shutdown(start):
     assert idle.who_am_i() == f"dn:{credentials[0]}"
     idle.sock.sendall(idle.message(bind_request(ANN, "wrong")))
     server.signal(signal.SIGTERM)
-    while (result := idle.result()).number != 0:
-        pass
-    assert result.code == 52 and server.wait_exit() == 0
+    assert server.wait_exit() == 0 and b"1.3.6.1.4.1.1466.20036" not in idle.input.read()
+
+
+def test_a_stopping_server_closes_connections_without_a_notice_that_clients_would_take_for_a_result(start):
+    server = start(**OPTIONS, tls="auto")
+    credentials = Directory(server).add_app("mail", everyone=True)
+    idle = [connect(start, server, *credentials), connect(start, server, *credentials, tls=trusting()), connect(start, server)]
+    assert [len(connection.search(scope="base", base="").entries) for connection in idle] == [1, 1, 1]
+    server.stop()
+    assert [connection.input.read() for connection in idle] == [b"", b"", b""]
 
 
 def test_a_connection_may_wait_before_its_first_request(start):
