@@ -5,6 +5,7 @@
 // must be equal, so neither an entry nor the effect of a filter reveals anything else. Entries must be well formed,
 // unique, and in the client's subtrees. Paging, short steps and indexes must not change the set of entries.
 #include "database.h"
+#include "ldap/search_cache.h"
 #include "ldap/searches.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
@@ -136,7 +137,9 @@ static const struct ldap_response *read_pages(struct ldap_search *search, struct
 static struct result run(const struct client *client, enum level level, const struct ldap_request *request) {
     struct result result = {0};
     struct account ann;
+    struct search_cache cache = {0};
     struct view view = {.store = stores[level],
+                        .cache = &cache,
                         .base = &base,
                         .sees_people = client->sees_people,
                         .sees_unix = client->sees_unix};
@@ -156,6 +159,7 @@ static struct result run(const struct client *client, enum level level, const st
     result.code = response->code;
     ldap_search_close(search);
     view_free(&view);
+    search_cache_fini(&cache);
     return result;
 }
 

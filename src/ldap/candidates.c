@@ -1,6 +1,7 @@
 // Chooses and reads the index for each term of a filter. See candidates.h.
 #include "ldap/candidates.h"
 
+#include "ldap/search_cache.h"
 #include "ldap/unix_subtree.h"
 
 // A window is planned without a pause, which blocks other clients. A term beyond these limits therefore counts as having no
@@ -9,12 +10,10 @@
 #define NAMES_MAX       16   // different names, each of which also reads the unindexed accounts
 #define PREFIX_KEYS_MAX 2048 // matches of a prefix whose index is not in the order of keys
 
-#define OR_USER_ATTRIBUTE(field, label, ldap, ...) | ATTRIBUTE_BIT(ldap)
-#define LOGINS                                     (ATTRIBUTE_BIT(uid) | ATTRIBUTE_BIT(cn))
-#define NAMES                                      (LOGINS | ATTRIBUTE_BIT(displayName) USER_ATTRIBUTES(OR_USER_ATTRIBUTE))
-#define LINKS                                      (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf))
+#define LINKS (MEMBER_ATTRIBUTES | ATTRIBUTE_BIT(memberOf))
 #define UNIQUE                                                                                               \
-    (LOGINS | ATTRIBUTE_BIT(mail) | ATTRIBUTE_BIT(entryUUID) | ATTRIBUTE_BIT(entryDN) | UNIX_NUMBERS)
+    (LOGIN_ATTRIBUTES | ATTRIBUTE_BIT(mail) | ATTRIBUTE_BIT(entryUUID) | ATTRIBUTE_BIT(entryDN) |            \
+     UNIX_NUMBERS)
 
 struct planner {
     struct view *view;
@@ -25,22 +24,13 @@ struct planner {
     // Applications search several names for the same text, and one index has them all.
     struct str name;
     struct window name_window;
+    // The first term that needs search_cache_index calls it.
+    const struct text_index *texts;
+    uint64_t texts_until;
 };
 
-static uint64_t key_of(const struct entry *entry) {
-    if (entry->kind >= DN_UNIX_USER) return entry->posix.fields.number;
-    return entry->kind == DN_USER ? entry->account.created : entry->group.created;
-}
-
 bool candidate_load(struct view *view, enum dn_kind kind, uint64_t key, struct known_entry *known) {
-    struct entry *entry = &known->entry;
-    if (known->key == key) return true;
-    entry->kind = kind;
-    entry->members = NULL;
-    int found = kind == DN_USER    ? store_account_at(view->store, key, &entry->account, &view->err)
-                : kind == DN_GROUP ? store_group_at(view->store, key, &entry->group, &view->err)
-                                   : store_unix_numbered(view->store, key, &entry->posix, &view->err);
-    known->key = view_found(view, found) ? key : 0;
+    if (known->key != key) known->key = entry_at(view, kind, key, &known->entry) ? key : 0;
     return known->key != 0;
 }
 
@@ -57,26 +47,22 @@ static bool look_up(struct view *view, enum dn_kind kind, enum attribute attribu
         struct dn_target target = dn_locate(view->base, value);
         return target.kind == kind && entry_find(view, &target, entry);
     }
-    if (attribute_bit(attribute) & LOGINS)
+    if (attribute_bit(attribute) & LOGIN_ATTRIBUTES)
         return entry_find(view, &(struct dn_target){.kind = kind, .name = value}, entry);
     *entry = (struct entry){.kind = kind};
     if (attribute_bit(attribute) & UNIX_NUMBERS)
-        return text_parse_u64(value, &number) &&
-               view_found(view, store_unix_numbered(view->store, number, &entry->posix, &view->err));
+        return text_parse_u64(value, &number) && entry_at(view, kind, number, entry);
     if (attribute == ATTRIBUTE_mail)
         return str_copy(value, fold, sizeof fold) &&
                view_found(view, store_find_verified(view->store, fold, &entry->account, &view->err));
-    return uuid_parse(value, &uuid) &&
-           view_found(view, kind == DN_USER
-                                ? store_find_uuid(view->store, &uuid, &entry->account, NULL, &view->err)
-                                : store_group(view->store, &uuid, &entry->group, &view->err));
+    return uuid_parse(value, &uuid) && entry_with_uuid(view, kind, &uuid, entry);
 }
 
 static void add_unique(struct planner *planner, enum attribute attribute, struct str value,
                        struct window *window) {
     struct entry entry;
     if (!look_up(planner->view, planner->kind, attribute, value, &entry)) return;
-    *planner->known = (struct known_entry){key_of(&entry), entry};
+    *planner->known = (struct known_entry){entry_key(&entry), entry};
     (void)window_add(window, planner->known->key);
 }
 
@@ -100,7 +86,7 @@ static void add_linked(struct view *view, enum dn_kind kind, struct str value, s
     struct dn_target target = dn_locate_with_aliases(view->base, value);
     if (target.kind == (kind == DN_USER ? DN_GROUP : DN_USER) && entry_find(view, &target, &other) &&
         entry_is_visible(view, &other))
-        add_list(view, kind == DN_USER ? KEYS_MEMBERS : KEYS_GROUPS_OF, key_of(&other), window);
+        add_list(view, kind == DN_USER ? KEYS_MEMBERS : KEYS_GROUPS_OF, entry_key(&other), window);
 }
 
 static void add_named(struct planner *planner, struct str prefix, struct window *window) {
@@ -138,6 +124,22 @@ static void add_prefixed(struct view *view, enum dn_kind kind, struct str prefix
                                                 &(struct prefix_reader){window, 0}, &view->err));
 }
 
+// Serves a substring term without a prefix. Returns false if it has no index.
+static bool add_containing(struct planner *planner, const struct filter_node *term, struct window *window) {
+    struct text_query query = {0};
+    if ((attribute_bit(term->attribute) & TEXT_ATTRIBUTES) == 0 || planner->kind >= DN_UNIX_USER)
+        return false;
+    for (const struct filter_node *piece = term + 1; piece < term + term->size; piece++)
+        text_query_add(&query, text_field_of(term->attribute), filter_value(planner->filter, piece));
+    if (query.count == 0 || ++planner->lists > LISTS_MAX) return false;
+    if (planner->texts == NULL)
+        planner->texts = search_cache_index(planner->view, planner->kind, &planner->texts_until);
+    if (planner->texts_until <= window->after) return false;
+    window_shorten(window, planner->texts_until);
+    text_index_find(planner->texts, &query, window);
+    return true;
+}
+
 // --- planning ---------------------------------------------------------------------------------------------
 
 // Returns true if no entry of the planner's kind can satisfy the term. This needs no query.
@@ -163,12 +165,13 @@ static bool add_term(const struct filter_node *term, struct window *window, void
         add_unique(planner, term->attribute, prefix, window);
         return true;
     }
-    if (prefix.len == 0 || (bit & (is_equality ? NAMES | LINKS : NAMES | ATTRIBUTE_BIT(mail))) == 0 ||
+    if (term->type == FILTER_SUBSTRINGS && prefix.len == 0) return add_containing(planner, term, window);
+    if (prefix.len == 0 || (bit & (is_equality ? NAME_ATTRIBUTES | LINKS : TEXT_ATTRIBUTES)) == 0 ||
         ++planner->lists > LISTS_MAX)
         return false;
     if (bit & LINKS)
         add_linked(view, kind, prefix, window);
-    else if (kind == DN_USER && (bit & NAMES) != 0)
+    else if (kind == DN_USER && (bit & NAME_ATTRIBUTES) != 0)
         add_named(planner, prefix, window);
     else
         add_prefixed(view, kind, prefix, window);

@@ -98,10 +98,14 @@ static void write_length(char *at, size_t length, size_t extra) {
     for (size_t i = extra; i > 0; i--, length >>= 8) at[i] = (char)length;
 }
 
+void codec_reserve(struct codec *codec, size_t bytes) {
+    if (buf_reserve(&codec->message, bytes) != 0) codec->failed = true;
+}
+
 // Adds `count` uninitialized bytes to the message. Returns them, or NULL if writing has failed.
 static char *extend(struct codec *codec, size_t count) {
     struct buf *message = &codec->message;
-    if (message->cap - message->len < count && buf_reserve(message, count) != 0) codec->failed = true;
+    if (message->cap - message->len < count) codec_reserve(codec, count);
     if (codec->failed) return NULL;
     message->len += count;
     return message->data + message->len - count;
@@ -150,7 +154,14 @@ void codec_discard(struct codec *codec) {
 }
 
 int codec_flush(struct codec *codec, struct buf *out) {
-    int rc = codec->failed || codec->depth > 0 ? -1 : buf_append_str(out, buf_str(&codec->message));
+    int rc = codec->failed || codec->depth > 0 ? -1 : 0;
+    if (rc == 0 && out->len == 0 && out->cap < codec->message.len) { // This saves a copy of a large group.
+        const struct buf unused = *out;
+        *out = codec->message;
+        codec->message = unused;
+    } else if (rc == 0) {
+        rc = buf_append_str(out, buf_str(&codec->message));
+    }
     codec_discard(codec);
     return rc;
 }

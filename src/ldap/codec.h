@@ -29,6 +29,8 @@ bool codec_get_bool(struct codec *codec, struct str *input, bool *value);
 bool codec_decode_int(struct str contents, int *number);
 
 // Errors while writing are reported by codec_flush.
+// Makes room for this many more bytes. A long message is otherwise copied several times while it grows.
+void codec_reserve(struct codec *codec, size_t bytes);
 void codec_begin(struct codec *codec, unsigned long tag); // Starts an element that contains other elements.
 void codec_end(struct codec *codec);
 void codec_put(struct codec *codec, unsigned long tag, struct str contents);

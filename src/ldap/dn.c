@@ -190,7 +190,7 @@ int dn_escape(struct str value, struct buf *out) {
     int rc = 0;
     for (size_t i = 0; i < value.len; i++) {
         char c = value.ptr[i];
-        if (c > '\\') continue; // Lowercase letters are the most common characters.
+        if (c > '\\' || (c >= '-' && c <= '9')) continue; // Most logins have only these characters.
         bool special = c == '\0' || is_one_of(c, "\\\"+,;<>=") || (i == 0 && c == '#') ||
                        (c == ' ' && (i == 0 || i == value.len - 1));
         if (!special) continue;

@@ -7,7 +7,6 @@
 #include "ldap/unix_subtree.h"
 
 #define TAG_SEARCH_ENTRY 0x64
-#define MEMBERS_PER_STEP 256
 
 #define OID_ALL_OPERATIONAL  "1.3.6.1.4.1.4203.1.5.1" // "+" in an attribute list (RFC 3673)
 #define OID_ABSOLUTE_FILTERS "1.3.6.1.4.1.4203.1.5.3" // "(&)" and "(|)" (RFC 4526)
@@ -64,7 +63,6 @@ bool entry_is_visible(struct view *view, const struct entry *entry) {
 bool entry_find(struct view *view, const struct dn_target *target, struct entry *entry) {
     char fold[sizeof((struct login *)NULL)->fold];
     entry->kind = target->kind;
-    entry->members = NULL;
     if (target->kind >= DN_UNIX_USER)
         return view_found(view, store_unix_named(view->store, target->name, &entry->posix, &view->err));
     if (target->kind != DN_USER && target->kind != DN_GROUP)
@@ -73,6 +71,26 @@ bool entry_find(struct view *view, const struct dn_target *target, struct entry 
     return view_found(view, target->kind == DN_USER
                                 ? store_find(view->store, fold, &entry->account, NULL, &view->err)
                                 : store_group_named(view->store, fold, &entry->group, &view->err));
+}
+
+bool entry_at(struct view *view, enum dn_kind kind, uint64_t key, struct entry *entry) {
+    entry->kind = kind;
+    return view_found(view, kind == DN_USER ? store_account_at(view->store, key, &entry->account, &view->err)
+                            : kind == DN_GROUP
+                                ? store_group_at(view->store, key, &entry->group, &view->err)
+                                : store_unix_numbered(view->store, key, &entry->posix, &view->err));
+}
+
+bool entry_with_uuid(struct view *view, enum dn_kind kind, const struct uuid *uuid, struct entry *entry) {
+    entry->kind = kind;
+    return view_found(view, kind == DN_USER
+                                ? store_find_uuid(view->store, uuid, &entry->account, NULL, &view->err)
+                                : store_group(view->store, uuid, &entry->group, &view->err));
+}
+
+uint64_t entry_key(const struct entry *entry) {
+    if (entry->kind >= DN_UNIX_USER) return entry->posix.fields.number;
+    return entry->kind == DN_USER ? entry->account.created : entry->group.created;
 }
 
 bool entry_of_client(struct view *view, struct entry *entry) {
@@ -85,61 +103,6 @@ static int append_folded(const char *login, struct buf *out) {
     return string_normalize(str_of(login), 0, out) == NORMALIZED ? 0 : -1;
 }
 
-static void list_member(struct view *view, struct str name, struct member_list *list) {
-    if (view_allocated(view, string_normalize(name, 0, &list->logins) == NORMALIZED ? 0 : -1))
-        (void)view_allocated(view, buf_append(&list->logins, "\n", 1));
-}
-
-struct member_reader {
-    struct view *view;
-    struct member_list *list;
-    unsigned left;
-};
-
-static bool sees_account_at(struct view *view, uint64_t key) {
-    struct account account;
-    return view_found(view, store_account_at(view->store, key, &account, &view->err)) &&
-           view_sees_account(view, &account);
-}
-
-static bool on_member(const struct member_name *member, void *context) {
-    struct member_reader *reader = context;
-    reader->list->after = member->key;
-    if ((member->qualifies && !blocked_any_overdue()) || sees_account_at(reader->view, member->key))
-        list_member(reader->view, member->name, reader->list);
-    return --reader->left > 0 && !reader->view->failed;
-}
-
-// Lets the query recognize most admitted members, which then need no query of their own.
-static void qualify_admitted(const struct app_settings *settings, const struct uuid *group,
-                             struct member_query *query) {
-    query->all_qualify = (settings->flags & APP_EVERYONE) != 0;
-    for (unsigned i = 0; i < settings->group_count; i++)
-        query->all_qualify |= memcmp(&settings->groups[i], group, sizeof *group) == 0;
-    if (!query->all_qualify && settings->group_count > 0) query->other = settings->groups[0];
-}
-
-void entry_read_members(struct view *view, const struct entry *group, struct member_list *list) {
-    bool is_unix = group->kind == DN_UNIX_GROUP;
-    uint64_t created = is_unix ? group->posix.holder : group->group.created;
-    if (list->group != created) {
-        buf_truncate(&list->logins, 0);
-        *list = (struct member_list){.group = created, .logins = list->logins};
-    }
-    if (list->complete) return;
-    if (view->user != NULL) { // A user sees no other members, so they are not read.
-        if (!is_unix && sees_group(view, &group->group)) list_member(view, str_of(view->user->login), list);
-        list->complete = true;
-        return;
-    }
-    // The private group of a Unix user has no members, because no group has the key of an account.
-    struct member_query query = {.group = created, .after = list->after, .unix_names = is_unix};
-    struct member_reader reader = {view, list, MEMBERS_PER_STEP};
-    qualify_admitted(&view->app->settings, is_unix ? &group->posix.owner : &group->group.uuid, &query);
-    (void)view_found(view, store_member_names(view->store, &query, on_member, &reader, &view->err));
-    list->complete = reader.left > 0;
-}
-
 // --- values -----------------------------------------------------------------------------------------------
 
 #define OF_EVERY_ENTRY                                                                                       \
@@ -147,7 +110,6 @@ void entry_read_members(struct view *view, const struct entry *group, struct mem
 #define OF_STORED_ENTRY                                                                                      \
     (OF_EVERY_ENTRY | ATTRIBUTE_BIT(cn) | ATTRIBUTE_BIT(entryUUID) | ATTRIBUTE_BIT(createTimestamp) |        \
      ATTRIBUTE_BIT(modifyTimestamp))
-#define OR_USER_ATTRIBUTE(field, label, ldap, ...) | ATTRIBUTE_BIT(ldap)
 
 uint64_t entry_attributes(enum dn_kind kind) {
     switch (kind) {
@@ -159,9 +121,7 @@ uint64_t entry_attributes(enum dn_kind kind) {
         return OF_EVERY_ENTRY | ATTRIBUTE_BIT(cn) | ATTRIBUTE_BIT(attributeTypes) |
                ATTRIBUTE_BIT(objectClasses);
     case DN_BASE: return OF_EVERY_ENTRY | ATTRIBUTE_BIT(dc) | ATTRIBUTE_BIT(o) | ATTRIBUTE_BIT(ou);
-    case DN_USER:
-        return OF_STORED_ENTRY | ATTRIBUTE_BIT(uid) | ATTRIBUTE_BIT(displayName) | ATTRIBUTE_BIT(mail) |
-               ATTRIBUTE_BIT(memberOf) USER_ATTRIBUTES(OR_USER_ATTRIBUTE);
+    case DN_USER: return OF_STORED_ENTRY | NAME_ATTRIBUTES | ATTRIBUTE_BIT(mail) | ATTRIBUTE_BIT(memberOf);
     case DN_GROUP: return OF_STORED_ENTRY | ATTRIBUTE_BIT(member) | ATTRIBUTE_BIT(uniqueMember);
     case DN_UNIX_USER: return OF_EVERY_ENTRY | UNIX_OF_USER;
     case DN_UNIX_GROUP: return OF_EVERY_ENTRY | UNIX_OF_GROUP;
@@ -254,13 +214,27 @@ static void emit_of_user(struct value_sink *sink, const struct account *account)
     }
 }
 
+// The DN of a user with an empty login has the parts that all members share.
+static void emit_members(struct value_sink *sink, struct str logins) {
+    struct buf *dn = &sink->view->value;
+    char end[sizeof ",ou=people," + DN_BASE_MAX];
+    if (!view_allocated(sink->view, dn_write(sink->view->base, DN_USER, STR(""), dn))) return;
+    size_t start_len = sizeof "uid=" - 1, end_len = dn->len - start_len;
+    memcpy(end, dn->data + start_len, end_len);
+    for (struct str login; !sink->done && text_line(&logins, &login);) {
+        dn->len = start_len;
+        if (view_allocated(sink->view, buf_append_str(dn, login) | buf_append(dn, end, end_len)))
+            emit(sink, buf_str(dn));
+    }
+    buf_truncate(dn, 0);
+}
+
 static void emit_of_group(struct value_sink *sink, const struct entry *entry) {
     const struct group *group = &entry->group;
     if (sink->attribute == ATTRIBUTE_cn) {
         emit(sink, str_of(group->name));
     } else if (attribute_syntax(sink->attribute) == SYNTAX_DN) {
-        struct str logins = buf_str(&entry->members->logins), login;
-        while (!sink->done && text_line(&logins, &login)) emit_dn(sink, DN_USER, login);
+        emit_members(sink, entry->members);
     } else {
         emit_operational(sink, &group->uuid, group->created_ms, group->modified_ms);
     }
@@ -337,14 +311,19 @@ struct matcher {
     const struct filter_node *term;
 };
 
+// Writes the value's normal form to view->normal. Returns false if it has none.
+static bool normalize(struct value_sink *sink, struct str value) {
+    buf_truncate(&sink->view->normal, 0);
+    enum normalized result = attribute_normalize(sink->attribute, value, &sink->view->normal);
+    (void)view_allocated(sink->view, result == NORMALIZED_NO_MEMORY);
+    return result == NORMALIZED;
+}
+
 static bool is_mismatch(struct value_sink *sink, struct str value) {
     struct matcher *matcher = (struct matcher *)sink;
-    struct buf *normal = &sink->view->normal;
     if (matcher->term->type == FILTER_PRESENT) return false;
-    buf_truncate(normal, 0);
-    enum normalized result = attribute_normalize(sink->attribute, value, normal);
-    (void)view_allocated(sink->view, result == NORMALIZED_NO_MEMORY);
-    return result != NORMALIZED || !filter_term_accepts(matcher->filter, matcher->term, buf_str(normal));
+    return !normalize(sink, value) ||
+           !filter_term_accepts(matcher->filter, matcher->term, buf_str(&sink->view->normal));
 }
 
 // Tests `memberOf` of a user or `member` of a group with a lookup, however many values the attribute has.
@@ -376,6 +355,26 @@ bool entry_has(struct view *view, const struct entry *entry, enum attribute attr
     return entry_satisfies(view, entry, &(struct filter){0}, &presence);
 }
 
+struct normalizer {
+    struct value_sink sink;
+    value_callback *each;
+    void *context;
+};
+
+static bool pass_normal(struct value_sink *sink, struct str value) {
+    struct normalizer *normalizer = (struct normalizer *)sink;
+    if (normalize(sink, value))
+        normalizer->each(sink->attribute, buf_str(&sink->view->normal), normalizer->context);
+    return true;
+}
+
+void entry_normal_values(struct view *view, const struct entry *entry, uint64_t selected,
+                         value_callback *each, void *context) {
+    struct normalizer normalizer = {{.view = view, .take = pass_normal}, each, context};
+    for (struct value_sink *sink = &normalizer.sink; selected != 0; sink->attribute++, selected >>= 1)
+        if ((selected & 1) != 0) emit_values(sink, entry);
+}
+
 // --- writing ----------------------------------------------------------------------------------------------
 
 void entry_write_dn(struct view *view, const struct entry *entry, struct buf *out) {
@@ -405,8 +404,16 @@ static bool write_value(struct value_sink *sink, struct str value) {
     return !writer->types_only;
 }
 
+// Returns a little more than the size of a group's entry with both attributes for members.
+static size_t size_with_members(const struct view *view, const struct entry *group) {
+    size_t most = group->members.len / 2, count = group->group.members < most ? group->group.members : most;
+    return 2 * (group->members.len + count * (sizeof "uid=,ou=people," + strlen(view->base->text))) + 1024;
+}
+
 void entry_write(struct view *view, const struct entry *entry, struct codec *codec, int id, uint64_t selected,
                  bool types_only, struct buf *out) {
+    if (entry->kind == DN_GROUP && (selected & MEMBER_ATTRIBUTES) != 0)
+        codec_reserve(codec, size_with_members(view, entry));
     codec_begin(codec, TAG_SEQUENCE);
     codec_put_int(codec, TAG_INTEGER, id);
     codec_begin(codec, TAG_SEARCH_ENTRY);

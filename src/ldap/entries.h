@@ -19,6 +19,7 @@
 // below then return false. The caller must check `failed` before it trusts any result.
 struct view {
     struct store *store;
+    struct search_cache *cache; // of that store
     const struct dn_base *base;
     const struct app *app;       // the application that is bound, or NULL
     const struct account *user;  // the user who is bound, or NULL
@@ -36,14 +37,6 @@ bool view_found(struct view *view, int result);
 // Records a lack of memory unless `rc` is 0, and returns whether it is 0.
 bool view_allocated(struct view *view, int rc);
 
-// The visible members of one group. Reading a large group takes several steps.
-struct member_list {
-    uint64_t group; // its `created` revision, or 0 for none
-    uint64_t after; // the key of the last member that was read
-    bool complete;
-    struct buf logins; // case-folded, each followed by a newline
-};
-
 struct entry {
     enum dn_kind kind;
     union {
@@ -51,26 +44,36 @@ struct entry {
         struct group group;      // DN_GROUP
         struct unix_entry posix; // DN_UNIX_USER, DN_UNIX_GROUP
     };
-    // A group needs this only to write MEMBER_ATTRIBUTES, and for filter.listed.
-    const struct member_list *members;
+    // A group needs its members (members.h) only to write MEMBER_ATTRIBUTES, and for filter.listed. Each line has a Unix
+    // name, or a case-folded login with the escapes of a DN.
+    struct str members;
 };
 
 #define MEMBER_ATTRIBUTES                                                                                    \
     (ATTRIBUTE_BIT(member) | ATTRIBUTE_BIT(uniqueMember) | ATTRIBUTE_BIT(unix_memberUid))
+#define OR_USER_ATTRIBUTE(field, label, ldap, ...) | ATTRIBUTE_BIT(ldap)
+#define LOGIN_ATTRIBUTES                           (ATTRIBUTE_BIT(uid) | ATTRIBUTE_BIT(cn))
+#define NAME_ATTRIBUTES                            (LOGIN_ATTRIBUTES | ATTRIBUTE_BIT(displayName) USER_ATTRIBUTES(OR_USER_ATTRIBUTE))
 
 // Loads the entry that a DN names, whether or not it is visible. Returns false if there is none.
 bool entry_find(struct view *view, const struct dn_target *target, struct entry *entry);
+// The same for a key (store/directory/index_lists.h), and for the UUID of a DN_USER or DN_GROUP.
+bool entry_at(struct view *view, enum dn_kind kind, uint64_t key, struct entry *entry);
+bool entry_with_uuid(struct view *view, enum dn_kind kind, const struct uuid *uuid, struct entry *entry);
+uint64_t entry_key(const struct entry *entry);
 // Loads the entry whose DN view->user has used to bind.
 bool entry_of_client(struct view *view, struct entry *entry);
 bool entry_is_visible(struct view *view, const struct entry *entry);
-// Reads some more members of a group into `list`, which restarts if it holds another group.
-void entry_read_members(struct view *view, const struct entry *group, struct member_list *list);
 
 uint64_t entry_attributes(enum dn_kind kind); // Returns the attributes that such an entry can have.
 // Returns whether the entry satisfies a term of the filter.
 bool entry_satisfies(struct view *view, const struct entry *entry, const struct filter *filter,
                      const struct filter_node *term);
 bool entry_has(struct view *view, const struct entry *entry, enum attribute attribute);
+// Calls `each` with every value of the `selected` attributes, in the normal form in which filters compare it.
+typedef void value_callback(enum attribute attribute, struct str value, void *context);
+void entry_normal_values(struct view *view, const struct entry *entry, uint64_t selected,
+                         value_callback *each, void *context);
 
 void entry_write_dn(struct view *view, const struct entry *entry, struct buf *out);
 // Appends the search result for the request `id`, with those of the `selected` attributes that have values.

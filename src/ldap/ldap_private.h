@@ -3,6 +3,7 @@
 
 #include "auth/principal.h"
 #include "ldap/protocol.h"
+#include "ldap/search_cache.h"
 #include "ldap/search_log.h"
 #include "ldap/searches.h"
 #include "ldap/server.h"
@@ -34,6 +35,7 @@ struct ldap_worker {
     struct timer *timer; // checks deadlines while there are connections
     bool draining;
     struct codec *codec;
+    struct search_cache cache;
     struct view view;     // of the connection that is being served; see bind_view
     uint64_t commits;     // proposer_commits before the current database snapshot
     int64_t active_day;   // the day for which the open connections have been noted as uses

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/timing.h"
 #include "ldap/candidates.h"
+#include "ldap/members.h"
 
 #include <endian.h>
 #include <stdlib.h>
@@ -79,7 +80,7 @@ void ldap_search_close(struct ldap_search *search) {
     buf_free(&search->base);
     buf_free(&search->name);
     filter_free(&search->filter);
-    buf_free(&search->members.logins);
+    buf_free(&search->members.names);
     buf_free(&search->matched);
     free(search);
 }
@@ -132,7 +133,7 @@ static const struct ldap_response *outcome(struct ldap_search *search, struct vi
         (void)finish(search, CODE_UNAVAILABLE, "the server cannot read its database; try again later");
     }
     if (!search->finished) return NULL;
-    if (search->members.logins.cap > KEPT_BYTES) buf_free(&search->members.logins);
+    if (search->members.names.cap > KEPT_BYTES) buf_free(&search->members.names);
     return &search->response;
 }
 
@@ -262,10 +263,9 @@ static bool is_spent(const struct search_step *step) {
 static bool read_members(struct ldap_search *search, struct search_step *step, struct entry *entry,
                          uint64_t attributes) {
     if ((entry_attributes(entry->kind) & attributes & MEMBER_ATTRIBUTES) == 0) return true;
-    entry->members = &search->members;
-    do entry_read_members(step->view, entry, &search->members);
-    while (!search->members.complete && !is_spent(step));
-    return search->members.complete;
+    while (!members_read(step->view, entry, &search->members))
+        if (is_spent(step)) return false;
+    return true;
 }
 
 // Sends the entry if it matches. Returns false if the search has finished or must offer the entry again.

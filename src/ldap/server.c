@@ -142,6 +142,7 @@ static int open_worker(struct ldap_server *server, unsigned index, struct err *e
     worker->server = server;
     worker->drain.deliver = on_drain;
     worker->view.base = &server->base;
+    worker->view.cache = &worker->cache;
     worker->codec = codec_open();
     if (worker->codec == NULL || connection_set_init(&worker->connections, loop, ldap_conn_evict) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
@@ -161,6 +162,7 @@ static void close_worker(struct ldap_worker *worker) {
     end_snapshot(worker);
     store_close(worker->view.store);
     view_free(&worker->view);
+    search_cache_fini(&worker->cache);
     ldap_search_close(worker->search);
     buf_free(&worker->name);
     buf_free(&worker->text);

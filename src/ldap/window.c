@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static void shorten(struct window *window, uint64_t until) {
+void window_shorten(struct window *window, uint64_t until) {
     if (until < window->until) window->until = until;
     while (window->count > 0 && window->keys[window->count - 1] > until) window->count--;
 }
@@ -15,7 +15,7 @@ void window_init(struct window *window, uint64_t after) {
 }
 
 void window_close(struct window *window) {
-    shorten(window, window->after);
+    window_shorten(window, window->after);
 }
 
 bool window_add(struct window *window, uint64_t key) {
@@ -24,7 +24,7 @@ bool window_add(struct window *window, uint64_t key) {
     while (at > 0 && window->keys[at - 1] > key) at--;
     if (at > 0 && window->keys[at - 1] == key) return true;
     if (window->count == WINDOW_KEYS) {
-        shorten(window, (at == WINDOW_KEYS ? key : window->keys[WINDOW_KEYS - 1]) - 1);
+        window_shorten(window, (at == WINDOW_KEYS ? key : window->keys[WINDOW_KEYS - 1]) - 1);
         if (at == WINDOW_KEYS) return false;
     }
     memmove(window->keys + at + 1, window->keys + at, (window->count - at) * sizeof key);
@@ -34,7 +34,7 @@ bool window_add(struct window *window, uint64_t key) {
 }
 
 void window_unite(struct window *window, const struct window *other) {
-    shorten(window, other->until);
+    window_shorten(window, other->until);
     for (unsigned i = 0; i < other->count; i++) (void)window_add(window, other->keys[i]);
 }
 

@@ -16,6 +16,7 @@ struct window {
 
 void window_init(struct window *window, uint64_t after); // Makes it the empty set.
 void window_close(struct window *window);                // Makes it an unknown set: `until` equals `after`.
+void window_shorten(struct window *window, uint64_t until); // Lowers `until`, to no less than `after`.
 // Adds a key, and lowers `until` if the window is full. Returns false if no greater key can be added.
 bool window_add(struct window *window, uint64_t key);
 

@@ -141,6 +141,7 @@ enum {
     X(REQUEST_FROM, true,                                                                                    \
       "SELECT clock, kind, scope, key, fingerprint FROM requests WHERE number >= ?1 ORDER BY number LIMIT "  \
       "1")                                                                                                   \
+    X(SCHEMA_COOKIE, true, "PRAGMA schema_version")                                                          \
     X(SNAPSHOT, true, "BEGIN")                                                                               \
     X(BEGIN, false, "BEGIN IMMEDIATE")                                                                       \
     X(COMMIT, true, "COMMIT")                                                                                \

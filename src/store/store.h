@@ -109,6 +109,8 @@ struct store_meta {
 };
 int store_meta(struct store *store, struct store_meta *meta, struct err *err); // cheap: one row
 int store_clock(struct store *store, uint64_t *clock, struct err *err);
+// Gets a number that changes whenever store_image_take replaces the database, after which a clock may mean another state.
+int store_replacements(struct store *store, uint64_t *count, struct err *err);
 int store_count(struct store *store, uint64_t *accounts, struct err *err);
 
 // BLAKE2b over every row, messages included: only equal states have equal digests. Reads everything.

@@ -192,6 +192,15 @@ int store_clock(struct store *store, uint64_t *clock, struct err *err) {
     return 0;
 }
 
+// SQLite raises the schema cookie of a backup's destination, in the same transaction that copies the pages.
+int store_replacements(struct store *store, uint64_t *count, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_SCHEMA_COOKIE);
+    int found = row_next(&row, err);
+    *count = found == 1 ? row_natural(&row, 0) : 0;
+    row_end(&row);
+    return found < 0 ? -1 : 0;
+}
+
 int store_count_admins(struct store *store, struct err *err) {
     struct row row = ROW_BEGIN(store, STATEMENT_ADMINS_COUNT);
     int count = row_next(&row, err) == 1 ? (int)row_number(&row, 0) : -1;

@@ -3,7 +3,8 @@
 from contextlib import closing
 
 import pytest
-from herald_harness import Http, Server
+from herald_harness import Http, Server, eventually
+from herald_harness.backups import restore
 from herald_harness.dice import new_dice
 from herald_harness.directory import BASE, OPTIONS, PEOPLE, Directory, Ldap, group_dn, paging, search_request, user_dn
 from herald_harness.http import control
@@ -39,9 +40,7 @@ def random_names(dice):
                         {"name": f"{other}  {last}", "first_name": first}, {"last_name": last}, {"name": ""}])
 
 
-@pytest.fixture(scope="module")
-def directory(tmp_path_factory):
-    server = Server(tmp_path_factory.mktemp("indexes") / "data", **OPTIONS)
+def populate(server):
     made, dice = Directory(server), new_dice()
     made.add_groups(*GROUPS)
     with Http(server) as http:
@@ -66,7 +65,13 @@ def directory(tmp_path_factory):
     made.app = made.add_app("mail", groups=["staff"])
     made.hosts = made.add_app("hosts", groups=["staff"], directory=False, unix=True)
     made.everyone = made.add_app("wiki", everyone=True, unix=True)
-    yield made
+    return made
+
+
+@pytest.fixture(scope="module")
+def directory(tmp_path_factory):
+    server = Server(tmp_path_factory.mktemp("indexes") / "data", **OPTIONS)
+    yield populate(server)
     server.finish()
 
 
@@ -84,8 +89,9 @@ def random_filter(dice, entries, depth):
     start = value[:dice.randrange(1, len(value) + 1)]
     if name in ("memberOf", "member", "uniqueMember", "objectClass", "entryUUID", "uidNumber", "gidNumber"):
         return f"({name}={escaped(value)})"
-    pattern = dice.choice(["{0}", "{1}*", "{1}*", "{2}*", "{2}*{3}", "*{3}"])
-    return f"({name}={pattern.format(*map(escaped, (value, start, value[0], value[-1])))})"
+    part = start[dice.randrange(len(start)):]
+    pattern = dice.choice(["{0}", "{1}*", "{1}*", "{2}*", "{2}*{3}", "*{3}", "*{4}*", "*{4}*", "*{0}", "*{2}*{4}*{3}"])
+    return f"({name}={pattern.format(*map(escaped, (value, start, value[0], value[-1], part)))})"
 
 
 def paged(client, query, base, size):
@@ -112,6 +118,55 @@ def test_random_filters_return_the_entries_of_a_scan_in_its_order(directory, bas
             assert paged(app, query, base, 1 + len(scanned) // dice.randrange(1, 6)) == scanned, query
             sizes.append(len(scanned))
     assert sum(size > 0 for size in sizes) > count / 4
+
+
+def change_something(made, dice, number):
+    login, group = dice.choice(sorted(made.users)), dice.choice(["staff", "stars", "Ärzte"])
+    text = f"{dice.choice(['neu', 'Öl'])}{number}x"
+    match number % 9:
+        case 0: made.change_user(login, **random_names(dice) | {"last_name": text})
+        case 1: made.change_user(login, login=text)
+        case 2: made.change_user(login, email=f"{text}@example.org", email_verified=True)
+        case 3: made.change_user(login, disabled=dice.random() < 0.5, expires_at=None)
+        case 4:
+            made.change_user(login, expires_at="2020-01-01")
+            eventually(lambda: "disabled" in made.request("GET", f"/v1/identities/{made.users[login]}"), "the account expires")
+        case 5: made.app_command("modify", name=dice.choice(["mail", "hosts"]), body={"groups": [group]})
+        case 6: made.add_user(text, group, "staff", signs_in=False, **random_names(dice))
+        case 7: made.request("PATCH", f"/v1/groups/{made.groups['arts and crafts']}", {"name": text})
+        case 8: made.request("DELETE", f"/v1/identities/{made.users.pop(login)}")
+    return text
+
+
+def assert_memory_agrees_with_a_scan(app, host, texts):
+    for text in texts:
+        query = "(|" + "".join(f"({name}=*{escaped(text)}*)" for name in ("cn", "displayName", "givenName", "sn", "mail")) + ")"
+        assert app.search(query, "1.1").entries == app.search(f"(!(!{query}))", "1.1").entries, query
+    for group in "staff", "stars":
+        members = [dn for dn, _ in app.search(f"(!(!(memberOf={group_dn(group)})))", "1.1", base=PEOPLE).entries]
+        listed = app.search(f"(cn={group})", "member", "uniqueMember").entries[0][1]
+        assert listed.get("member", []) == listed.get("uniqueMember", []) == members
+    # A compare looks the member up, and reads no list.
+    (dn, listed), = host.search("(cn=starsx)", "memberUid", base=UNIX).entries
+    names = host.search("(objectClass=posixAccount)", "1.1", base=UNIX).names
+    assert sorted(listed.get("memberUid", [])) == sorted(name for name in names if host.compare(dn, "memberUid", name) == 6)
+
+
+def test_text_anywhere_and_member_lists_agree_with_a_scan_after_every_change_and_a_restore(start, home, tmp_path):
+    made, dice, texts = populate(start(**OPTIONS, shards=1)), new_dice(), []
+    with connect(made, made.app) as app, connect(made, made.hosts) as host, Http(made.server) as http:
+        for number in range(27):
+            if number == 9:
+                (tmp_path / "backup").write_bytes(http.request("GET", "/v1/backup", token=made.token).body)
+            texts.append(change_something(made, dice, number)[1:])
+            assert_memory_agrees_with_a_scan(app, host, [texts[-1], dice.choice(WORDS)[:3]])
+        assert len(app.search("(cn=*25x*)", "1.1").entries) == 1
+    made.server.stop()
+    restore(home, tmp_path / "backup", tmp_path / "restored")
+    made.server = start(data=tmp_path / "restored", **OPTIONS)
+    with connect(made, made.app) as app, connect(made, made.hosts) as host:
+        assert_memory_agrees_with_a_scan(app, host, texts)
+        assert [len(app.search(f"(cn=*{text}*)", "1.1", base=f"ou=groups,{BASE}").entries) for text in (texts[7], texts[25])] == [1, 0]
 
 
 def test_every_prefix_of_every_name_finds_its_users(directory):

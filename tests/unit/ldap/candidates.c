@@ -3,6 +3,7 @@
 #include "../store/signin_changes.h"
 
 #include "ldap/candidates.h"
+#include "ldap/search_cache.h"
 
 #define USERS 2100 // more than PREFIX_KEYS_MAX
 #define TEAM  25
@@ -61,7 +62,7 @@ static int fill(void **state) {
     return store_commit(store, NULL);
 }
 
-// Encodes the text of a filter that has only AND, OR, equality, and substrings with one "*" at either end.
+// Encodes the text of a filter that has only AND, OR, equality, and substrings with a "*" at one end or both.
 static void encode(struct codec *codec, const char *text) {
     while (*text != '\0') {
         if (*text == ')' || text[1] == '&' || text[1] == '|') {
@@ -78,9 +79,10 @@ static void encode(struct codec *codec, const char *text) {
         codec_put(codec, TAG_STRING, (struct str){text + 1, (size_t)(value - text - 2)});
         if (initial || final) codec_begin(codec, TAG_SEQUENCE);
         codec_put(codec,
-                  initial ? TAG_INITIAL
-                  : final ? TAG_FINAL
-                          : TAG_STRING,
+                  initial && final ? TAG_ANY
+                  : initial        ? TAG_INITIAL
+                  : final          ? TAG_FINAL
+                                   : TAG_STRING,
                   (struct str){value + final, (size_t)(end - value - initial - final)});
         if (initial || final) codec_end(codec);
         codec_end(codec);
@@ -92,11 +94,16 @@ struct effort {
     unsigned candidates, windows;
 };
 
+static struct search_cache cache;
+
 static struct effort effort_of(void **state, enum dn_kind kind, const char *text) {
     struct app app = {.settings.flags = APP_EVERYONE};
     struct dn_base base;
-    struct view view = {
-        .store = ((struct place *)*state)->store, .base = &base, .app = &app, .sees_people = true};
+    struct view view = {.store = ((struct place *)*state)->store,
+                        .cache = &cache,
+                        .base = &base,
+                        .app = &app,
+                        .sees_people = true};
     struct codec *codec = codec_open();
     struct buf element = {0};
     struct filter filter = {0};
@@ -134,6 +141,19 @@ static void names_and_addresses_are_found_by_prefix(void **state) {
     assert_int_equal(users_for(state, "(mail=m0*)"), 999);
     assert_int_equal(users_for(state, "(|(displayName=s012*)(sn=s012*)(mail=m012*)(uid=u0007))"), 11);
     assert_int_equal(effort_of(state, DN_GROUP, "(cn=sta*)").candidates, 1);
+}
+
+static void text_anywhere_is_found_by_an_index_that_the_first_search_fills(void **state) {
+    const char *filter = "(|(displayName=*N0123*)(sn=*2099)(mail=*m0007@*)(uid=*1500*))";
+    assert_int_equal(users_for(state, "(sn=s012*)") + cache.users.count, 10);
+    struct effort first = effort_of(state, DN_USER, filter), second = effort_of(state, DN_USER, filter);
+    assert_in_range(first.candidates, 4, 8);
+    assert_int_equal(second.candidates, first.candidates);
+    assert_true(first.windows > 1 && second.windows == 1);
+    assert_int_equal(users_for(state, "(mail=*x.org*)"), USERS);
+    assert_int_equal(users_for(state, "(sn=*x.org*)"), 0);
+    assert_int_equal(effort_of(state, DN_GROUP, "(cn=*st*)").candidates, 2);
+    search_cache_fini(&cache);
 }
 
 static void the_smaller_group_leads_in_either_order(void **state) {
@@ -190,6 +210,7 @@ static void a_window_reads_at_most_128_lists_and_16_names_but_any_number_of_sing
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_and_addresses_are_found_by_prefix),
+        cmocka_unit_test(text_anywhere_is_found_by_an_index_that_the_first_search_fills),
         cmocka_unit_test(the_smaller_group_leads_in_either_order),
         cmocka_unit_test(a_group_and_a_prefix_narrow_each_other),
         cmocka_unit_test(a_group_is_not_read_if_other_terms_leave_few_candidates),
