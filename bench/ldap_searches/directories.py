@@ -3,11 +3,12 @@
 import base64
 import contextlib
 import dataclasses
+import itertools
 import json
 import pathlib
 import random
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from identity import identity
@@ -16,7 +17,7 @@ from organization.population import send_all
 from shared import peers
 from shared.campaign import processor
 from shared.common import Failed
-from shared.herald_api import Api
+from shared.herald_api import Api, admin_api
 
 from herald_harness.directory import Directory, Ldap  # shared.servers has put the tests on the path.
 from herald_harness.http import control
@@ -43,6 +44,7 @@ class Served:
 
     pid: int
     clients: dict[str, Ldap]
+    change_account: Callable[[], object] = lambda: None     # A change costs OpenLDAP's later searches nothing.
 
 
 def connect(stack: contextlib.ExitStack, port: int, dn: str, password: str) -> Ldap:
@@ -118,8 +120,17 @@ def create_database(folder: pathlib.Path, size: int, program: str) -> tuple[list
 def herald(folder: pathlib.Path, program: str, credentials: dict[str, tuple[str, str]]) -> Iterator[Served]:
     with identity.herald(folder, *OPTIONS, program=program) as server, contextlib.ExitStack() as stack:
         port = int(server.wait_for(r'msg="listening for LDAP" address=\S+:(\d+)').group(1))
+        api, numbers = stack.enter_context(admin_api(server)), itertools.count()
+        # No application admits this user, so its changes leave the results equal to OpenLDAP's.
+        path = "/v1/identities/" + json.loads(api.send("POST", "/v1/identities", {"login": "changing", "password": None}))["uuid"]
         identity.await_rest(server)
-        yield Served(server.pid, {base: connect(stack, port, *credential) for base, credential in credentials.items()})
+
+        def change_account() -> None:
+            api.close()     # The server may have closed the idle connection.
+            api.send("PATCH", path, {"name": f"Name {next(numbers)}"})
+
+        yield Served(server.pid, {base: connect(stack, port, *credential) for base, credential in credentials.items()},
+                     change_account)
 
 
 # --- OpenLDAP ---------------------------------------------------------------------------------------------------
@@ -131,7 +142,7 @@ def ldif_of(source: Served) -> Iterator[str]:
         entries = client.search("(objectClass=*)", "*", "entryUUID", "modifyTimestamp", base=f"{base},{BASE}").entries
         # Herald returns ou=unix after its children.
         for dn, attributes in sorted(entries, key=lambda entry: entry[0].count(",")):
-            attributes.pop("uniqueMember", None)  # No search requests it, and it would double the size of a group.
+            attributes.pop("uniqueMember", None)  # A group in OpenLDAP has only one of the two attributes.
             yield f"\ndn: {dn}\n" + "".join(f"{name}:: {base64.b64encode(value.encode()).decode()}\n"
                                             for name, values in attributes.items() for value in values)
 

@@ -14,7 +14,7 @@ from typing import Any
 from identity import identity
 from ldap_searches import directories, ldap_page
 from ldap_searches.directories import BASE, Served, User
-from ldap_searches.searches import LARGE, SEARCHES, SLAPD, SMALL, Search
+from ldap_searches.searches import CHANGING, LARGE, SEARCHES, SLAPD, SMALL, Search
 from shared import earlier, peers
 from shared.campaign import Campaign, bound, go
 from shared.common import HERALD, Failed
@@ -26,6 +26,7 @@ from herald_harness.directory import Result, paging, search_request  # shared.se
 
 SIZES, QUICK_SIZES = {SMALL: 2000, LARGE: 20_000}, {SMALL: 100, LARGE: 600}
 SECONDS = 0.15
+LEAST_SEARCHES = 3  # in a round
 SIZE_LIMIT_EXCEEDED = 4
 TICK = 0.01         # the resolution of machine_cpu_time
 
@@ -36,7 +37,7 @@ def answer_of(result: Result, query: str) -> Answer:
     """Returns the entries in a form that does not depend on the order of attributes and values."""
     if result.code not in (0, SIZE_LIMIT_EXCEEDED):
         raise Failed(f"{query} returned {result.code}: {result.text}")
-    return sorted((dn, {name.lower(): sorted(values) for name, values in attributes.items()})
+    return sorted((dn, {name.lower(): sorted(values) for name, values in attributes.items() if name != "uniqueMember"})
                   for dn, attributes in result.entries)
 
 
@@ -55,14 +56,19 @@ class Organization:
         controls = [paging(search.page)] if search.page else []
         return answer_of(self.servers[system].clients[search.base].ask(request, *controls), query)
 
-    def measure(self, system: str, search: Search, seconds: float) -> dict[str, Any]:
+    def measure(self, system: str, search: Search, seconds: float, changing: bool = False) -> dict[str, Any]:
         self.rounds[system, search.name] += 1
         this_round, pid = (search.name, self.rounds[system, search.name]), self.servers[system].pid
         dice = random.Random(this_round[1])
         self.ask(system, search, dice)  # This prepares statements, and reads the upper pages of the indexes.
         answers: list[Answer] = []
         began, server, own, machine = time.monotonic(), cpu_time(pid), time.process_time(), machine_cpu_time()
-        while not answers or time.monotonic() - began < seconds:
+        changes = 0.0
+        while len(answers) < LEAST_SEARCHES or time.monotonic() - began < seconds:
+            if changing:
+                before = cpu_time(pid)
+                self.servers[system].change_account()
+                changes += cpu_time(pid) - before
             answers.append(self.ask(system, search, dice))
         server, own = cpu_time(pid) - server, time.process_time() - own
         others = max(0, machine_cpu_time() - machine - server - own - 2 * TICK) / (time.monotonic() - began)
@@ -70,7 +76,7 @@ class Organization:
             self.round, self.answers = this_round, answers
         elif any(answer != first for answer, first in zip(answers, self.answers)):
             raise Failed(f"the servers return different entries for the case {search.name}")
-        return {"server_cpu_us": server * 1e6 / len(answers), "entries": sum(map(len, answers)) / len(answers),
+        return {"server_cpu_us": (server - changes) * 1e6 / len(answers), "entries": sum(map(len, answers)) / len(answers),
                 "others_cpu": others}
 
 
@@ -99,11 +105,12 @@ def during(arguments: argparse.Namespace) -> Iterator[dict[str, Any]]:
 
 
 def run_once(system: str, search: Search, variant: str, arguments: argparse.Namespace) -> dict[str, Any]:
-    return dict(arguments.organizations[variant].measure(system, search, arguments.seconds))
+    organization = arguments.organizations[LARGE if variant == CHANGING else variant]
+    return dict(organization.measure(system, search, arguments.seconds, variant == CHANGING))
 
 
 def more_options(parser: argparse.ArgumentParser) -> None:
-    earlier.add_option(parser, "to compare the cost of a large group with")
+    earlier.add_option(parser, "to compare each search with")
     parser.add_argument("--heraldd", help="measure this program, and build nothing; the page in docs stays as it is")
 
 

@@ -6,7 +6,9 @@ from shared.common import HERALD
 from shared.earlier import EARLIER
 
 SLAPD = "slapd"
-SMALL, LARGE = "small", "large"     # the variants: two sizes of the directory
+# The variants are two sizes of the directory, and the larger one with a change of an account before each search.
+SMALL, LARGE, CHANGING = "small", "large", "changing"
+INDEXED, CONTAINING, BULKY = "indexed", "containing", "bulky"   # the tables of the page
 PEOPLE, GROUPS, UNIX = "ou=people", "ou=groups", "ou=unix"
 
 
@@ -19,8 +21,8 @@ class Search:
     attributes: str
     page: int = 0               # The search requests only the first page of this size.
     size_limit: int = 0
-    indexed: bool = True        # It asks by equality, prefix or group, and returns at most 50 entries.
-    earlier_target: float | None = None     # the most CPU time, as a multiple of the earlier build's
+    table: str = INDEXED        # INDEXED asks by equality, prefix or group, and returns at most 50 entries.
+    target: float | None = 1    # the most CPU time in the larger directory, as a multiple of OpenLDAP's
     systems: tuple[str, ...] = (HERALD, SLAPD, EARLIER)
     variants: tuple[str, ...] = (SMALL, LARGE)
     repeats: int = 1
@@ -51,10 +53,15 @@ def sharing(name: str, typed: str, *words: str, group: str = "") -> Search:
                   CLOUD_ATTRIBUTES, page=25)
 
 
-def contacts(name: str, mode: str, value: str, indexed: bool = True) -> Search:
+def contacts(name: str, mode: str, value: str) -> Search:
     return Search(f"contacts-{name}", f"Roundcube: address book, {mode}", PEOPLE,
                   f"(&(objectClass=inetOrgPerson){any_of('displayName givenName sn mail', value)})",
-                  "displayName givenName sn mail", size_limit=15, indexed=indexed)
+                  "displayName givenName sn mail", size_limit=15)
+
+
+def containing(name: str, typed: str, text: str, changing: bool = False) -> Search:
+    return dataclasses.replace(contacts(name, typed, f"*{text}*"), table=CONTAINING, target=2,
+                               variants=(SMALL, LARGE, CHANGING) if changing else (SMALL, LARGE))
 
 
 SEARCHES = [
@@ -79,11 +86,20 @@ SEARCHES = [
     Search("sssd-groups", "SSSD: groups of a user", UNIX, f"(&(memberuid={{login}}){UNIX_GROUP})", UNIX_GROUP_ATTRIBUTES),
     contacts("exact", "whole name", "{name}"),
     contacts("prefix", "prefix of 2 letters", "{last:.2}*"),
-    contacts("part", "4 letters anywhere", "*{last:.4}*", indexed=False),
-    Search("gitea-sync", "Gitea: synchronizing all users", PEOPLE, f"(&{STAFF}{any_of('uid mail', '*')})", GITEA_ATTRIBUTES,
-           indexed=False),
-    Search("changed", "Users who have changed since a time", PEOPLE, "(modifyTimestamp>=29990101000000Z)", "uid", indexed=False),
+    containing("part2", "2 letters", "{last:.2}"),
+    containing("absent", "2 letters that nobody has", "q{last:.1}"),
+    containing("part3", "3 letters", "{last:.3}"),
+    containing("part", "4 letters", "{last:.4}", changing=True),
+    containing("part8", "8 letters", "{login:.8}"),
+    Search("contacts-groups", "Roundcube: groups, 4 letters", GROUPS, "(&(objectClass=groupOfNames)(cn=*{team:.4}*))", "cn",
+           size_limit=15, table=CONTAINING, target=2),
+    Search("gitea-groups", "Gitea: groups of a user, with all attributes", GROUPS, "(member={dn})", "", table=BULKY, target=5,
+           variants=(SMALL, LARGE, CHANGING)),
     Search("sssd-staff", "SSSD: the group of all users, as `memberUid`", UNIX, f"(&(cn={{unix_staff}}){UNIX_GROUP})",
-           f"{UNIX_GROUP_ATTRIBUTES} memberuid", indexed=False, earlier_target=0.3),
-    Search("staff", "The group of all users, as `member`", GROUPS, "(cn=staff)", "member", indexed=False, earlier_target=0.3),
+           f"{UNIX_GROUP_ATTRIBUTES} memberuid", table=BULKY, variants=(SMALL, LARGE, CHANGING)),
+    Search("staff", "The group of all users, as `member`", GROUPS, "(cn=staff)", "member", table=BULKY, target=None),
+    Search("gitea-sync", "Gitea: synchronizing all users", PEOPLE, f"(&{STAFF}{any_of('uid mail', '*')})", GITEA_ATTRIBUTES,
+           table=BULKY, target=None),
+    Search("changed", "Users who have changed since a time", PEOPLE, "(modifyTimestamp>=29990101000000Z)", "uid", table=BULKY,
+           target=None),
 ]

@@ -8,7 +8,7 @@ import pytest
 from herald_harness.bench_inquire import package_of
 from herald_harness.server import binary
 from ldap_searches import ldap_page, ldap_runs
-from ldap_searches.searches import GROUPS, LARGE, SEARCHES, SLAPD, SMALL
+from ldap_searches.searches import CHANGING, GROUPS, LARGE, SEARCHES, SLAPD, SMALL
 from shared import peers
 from shared.common import HERALD, Failed
 from shared.earlier import EARLIER
@@ -23,8 +23,11 @@ def results(case, costs):
 
 @pytest.mark.parametrize("case, costs, missed", [
     ("share-2", {}, 0), ("share-2", {(SLAPD, SMALL): 99}, 1), ("share-2", {(SLAPD, LARGE): 199}, 1),
-    ("share-2", {(HERALD, SMALL): 99}, 1), ("share-2", {(EARLIER, LARGE): 1}, 0), ("contacts-part", {(SLAPD, LARGE): 1}, 0),
-    ("staff", {(EARLIER, LARGE): 667}, 0), ("staff", {(EARLIER, LARGE): 666}, 1)])
+    ("share-2", {(HERALD, SMALL): 99}, 1), ("share-2", {(EARLIER, LARGE): 1}, 0), ("changed", {(SLAPD, LARGE): 1}, 0),
+    ("contacts-part", {(SLAPD, LARGE): 100, (SLAPD, SMALL): 1}, 0), ("contacts-part", {(SLAPD, LARGE): 99}, 1),
+    ("gitea-groups", {(SLAPD, LARGE): 40}, 0), ("gitea-groups", {(SLAPD, LARGE): 39}, 1), ("sssd-staff", {(SLAPD, LARGE): 199}, 1),
+    ("sssd-staff", {(HERALD, CHANGING): 9, (EARLIER, CHANGING): 9}, 0),
+    ("sssd-staff", {(HERALD, CHANGING): 9, (EARLIER, CHANGING): 8}, 1)])
 def test_each_target_is_missed_just_beyond_its_bound(case, costs, missed):
     at_the_bounds = {(HERALD, SMALL): 100, (SLAPD, SMALL): 100, (HERALD, LARGE): 200, (SLAPD, LARGE): 200}
     assert ldap_page.targets(results(case, at_the_bounds | costs)).count(NOT_MET) == missed
@@ -39,7 +42,8 @@ def test_openldap_returns_the_same_entries_for_every_search_and_a_difference_is_
         organization = ldap_runs.start(stack, 60, arguments)
         for search in SEARCHES:
             for system in HERALD, SLAPD:
-                assert (organization.measure(system, search, 0.02)["entries"] > 0) == (search.name != "changed"), search.name
+                found = organization.measure(system, search, 0.02, CHANGING in search.variants)["entries"]
+                assert (found > 0) == (search.name not in ("changed", "contacts-absent")), search.name
         assert organization.servers[HERALD].clients[GROUPS].bind("uid=admin,ou=people,dc=bench", "wrong") != 0
         staff = next(search for search in SEARCHES if search.name == "staff")
         with pytest.raises(Failed, match="returned 50"):
