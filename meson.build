@@ -70,9 +70,10 @@ subdir('src/cli')
 
 # Programs that are built with a Debian 13 root use copies of its loader and libraries, so they also run without it.
 # DT_RPATH is required because DT_RUNPATH does not apply to the libraries that other libraries need.
+# -Wl would split a path at a comma. --for-linker is -Xlinker in one word: Meson may insert an option before a word that ends in .so.
 runtime = get_option('runtime_dir')
 runtime_args = runtime == '' ? [] : [
-  '-Wl,--dynamic-linker=' + runtime / 'ld.so', '-Wl,--disable-new-dtags', '-Wl,-rpath,' + runtime]
+  '--for-linker=--dynamic-linker=' + runtime / 'ld.so', '-Wl,--disable-new-dtags', '-Xlinker', '-rpath=' + runtime]
 
 # The programs are defined here, so that their paths are build/heraldd and build/herald.
 executable('heraldd', 'src/daemon/main.c', dependencies: daemon, link_args: runtime_args, install: true)

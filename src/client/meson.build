@@ -30,7 +30,7 @@ library_version = meson.project_version().split('-')[0]
 # The public shared library. The version script exports only the herald_* symbols.
 libherald = shared_library('herald',
   link_whole: client_lib,
-  link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'herald.map'],
+  link_args: ['-Xlinker', '--version-script=' + meson.current_source_dir() / 'herald.map'],
   link_depends: files('herald.map'),
   dependencies: [wire, net_tls, cares],
   version: library_version,

@@ -49,7 +49,7 @@ class Clone:
 def clone(tmp_path):
     needs.program("apt-get")
     needs.namespaces("user")
-    return Clone(tmp_path)
+    return Clone(tmp_path / "herald,2")
 
 
 @pytest.mark.parametrize("release", ["12.11", "bookworm/sid", ""])
@@ -81,12 +81,19 @@ def test_a_restricted_user_gets_the_sudo_command_for_further_packages_if_the_lib
 
 
 SAMPLE_PROJECT = """project('sample', 'c')
-runtime = get_option('runtime_dir')
+{runtime_args}
 foreach name : ['heraldd', 'herald']
-  executable(name, 'main.c', dependencies: dependency('minizip'),
-    link_args: ['-Wl,--dynamic-linker=' + runtime / 'ld.so', '-Wl,--disable-new-dtags', '-Wl,-rpath,' + runtime])
+  executable(name, 'main.c', dependencies: dependency('minizip'), link_args: runtime_args)
 endforeach
+shared_library('herald', 'main.c', dependencies: dependency('minizip'), {version_script})
 """
+
+
+def sample_project():
+    """Returns a small project with those link arguments of Herald's own that contain the path of the clone."""
+    return SAMPLE_PROJECT.format(
+        runtime_args=re.search(r"(?ms)^runtime = .*?\]$", (ROOT / "meson.build").read_text())[0],
+        version_script=re.search(r"link_args: .*herald\.map'\]", (ROOT / "src/client/meson.build").read_text())[0])
 
 
 def imitate_root(clone):
@@ -107,7 +114,8 @@ def test_a_restricted_user_builds_programs_that_outlive_the_cache(clone):
     root = imitate_root(clone)
     shutil.copytree(ROOT / "packaging", clone.path / "packaging")
     shutil.copy(ROOT / "meson_options.txt", clone.path)
-    (clone.path / "meson.build").write_text(SAMPLE_PROJECT)
+    (clone.path / "meson.build").write_text(sample_project())
+    (clone.path / "herald.map").write_text("{ local: *; };")
     (clone.path / "main.c").write_text('#include <unzip.h>\nint main(void) { return unzOpen("absent") ? 1 : 7; }')
     done = clone.run(*RESTRICTED_USER, "scripts/build")
     assert done.returncode == 0, done.stderr
