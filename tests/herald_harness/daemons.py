@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -19,14 +20,11 @@ from .server import ROOT
 
 NOBODY = 65534  # The packages' own system users do not exist in the root of scripts/env.
 APACHE = """ServerName localhost
-Listen 127.0.0.1:{port}
-User #{user}
-Group #{user}
-PidFile {folder}/apache.pid
-DefaultRuntimeDir {folder}
-ErrorLog /dev/stderr
 DocumentRoot {folder}
-StartServers 1
+<Directory {folder}>
+    Require all granted
+    Options +Includes
+</Directory>
 """
 POSTGRES = """data_directory = '{data}'
 hba_file = '{data}/pg_hba.conf'
@@ -117,11 +115,32 @@ class Postgres(Daemon):
         super().close()
 
 
+def copy_apache_configuration(folder: Path, listen: str, modules: list[str]) -> dict[str, str]:
+    """Copies the package's configuration to folder/apache2 without its sites, and enables the modules. Returns its variables."""
+    root, a2enmod = folder / "apache2", needs.program("a2enmod")
+    shutil.copytree("/etc/apache2", root, symlinks=True,
+                    ignore=lambda path, names: names if path.endswith("sites-enabled") else [])
+    (root / "envvars").write_text("")
+    (root / "ports.conf").write_text(listen)
+    variables = {f"APACHE_{name}": str(folder) for name in ("RUN_DIR", "LOCK_DIR", "LOG_DIR", "STATE_DIRECTORY")} | {
+        "APACHE_CONFDIR": str(root), "APACHE_PID_FILE": f"{folder}/pid", "APACHE_RUN_USER": "www-data",
+        "APACHE_RUN_GROUP": "www-data", "PATH": os.environ["PATH"] + ":/usr/sbin"}
+    if not any((root / "mods-enabled").iterdir()):  # An unpacked package has not enabled its default modules.
+        modules = [*"mpm_event alias auth_basic authz_host authz_user deflate dir env reqtimeout".split(), *modules]
+    subprocess.run([a2enmod, "-q", *modules], env=variables, check=True, timeout=patience())
+    return variables
+
+
 def apache(folder: Path, port: int, modules: list[str], site: str) -> Daemon:
-    """Starts Apache, which serves the files of the folder."""
+    """Starts Apache with the package's configuration and the site. It serves the files of the folder."""
     if "auth_openidc" in modules:
         needs.file("/usr/lib/apache2/modules/mod_auth_openidc.so", "libapache2-mod-auth-openidc")
-    loads = "".join(f"LoadModule {name}_module /usr/lib/apache2/modules/mod_{name}.so\n"
-                    for name in ("mpm_event", "authn_core", "authz_core", "authz_user", *modules))
-    return Daemon(folder, loads + APACHE.format(folder=folder, port=port, user=NOBODY) + site, port,
-                  "apache2", "-DFOREGROUND", "-f")
+    variables = copy_apache_configuration(folder, f"Listen 127.0.0.1:{port}\n", modules)
+    config = "Include apache2.conf\nErrorLog /dev/stderr\n" + APACHE.format(folder=folder) + site
+    return Daemon(folder, config, port, "apache2", "-d", variables["APACHE_CONFDIR"], "-DFOREGROUND", "-f", env=variables)
+
+
+def haproxy(folder: Path, port: int, sections: str) -> Daemon:
+    """Starts HAProxy with the package's `defaults`. Its `global` section would need root and system folders."""
+    package = needs.file("/etc/haproxy/haproxy.cfg", "haproxy").read_text()
+    return Daemon(folder, package[package.index("\ndefaults\n"):] + sections, port, "haproxy", "-db", "-n", "200", "-f")

@@ -5,7 +5,6 @@ file of the proxy's Debian package, with the files that the proxy writes moved t
 
 import os
 import re
-import shutil
 import socket
 import subprocess
 from contextlib import suppress
@@ -13,6 +12,7 @@ from pathlib import Path
 
 from . import needs
 from .clock import eventually, patience
+from .daemons import copy_apache_configuration
 from .server import ROOT, reserve_port
 from .veil import make_certificate
 
@@ -126,20 +126,11 @@ class Proxy:
         return [needs.program("caddy"), "run", "--adapter", "caddyfile", "--config", file]
 
     def _apache(self) -> list[str]:
-        root = self.folder / "apache2"
-        shutil.copytree("/etc/apache2", root, symlinks=True, ignore=lambda folder, names: [
-            name for name in names if folder.endswith("sites-enabled")])
-        self._write("apache2/envvars", "")
-        self._write("apache2/ports.conf", f"Listen 127.0.0.1:{self.plain_port}\nListen 127.0.0.1:{self.port} https\n")
-        self._write("apache2/sites-enabled/herald.conf", self._block("apache"))
-        self.environment |= {f"APACHE_{name}": str(self.folder) for name in ("RUN_DIR", "LOCK_DIR", "LOG_DIR", "STATE_DIRECTORY")}
-        self.environment |= {"APACHE_CONFDIR": str(root), "APACHE_PID_FILE": f"{self.folder}/pid",
-                             "APACHE_RUN_USER": "www-data", "APACHE_RUN_GROUP": "www-data"}
         (enable,) = re.findall(r"(?m)^a2enmod (.*)$", "".join(documented("sh")))
-        if not any((root / "mods-enabled").iterdir()):  # An unpacked package has not enabled its default modules.
-            enable = f"mpm_event alias authz_host deflate dir env reqtimeout {enable}"
-        subprocess.run([needs.program("a2enmod"), "-q", *enable.split()], env=self.environment, check=True, timeout=patience())
-        return [needs.program("apache2"), "-d", str(root), "-C", f"ServerName {HOST}", "-DFOREGROUND"]
+        listen = f"Listen 127.0.0.1:{self.plain_port}\nListen 127.0.0.1:{self.port} https\n"
+        self.environment |= copy_apache_configuration(self.folder, listen, enable.split())
+        self._write("apache2/sites-enabled/herald.conf", self._block("apache"))
+        return [needs.program("apache2"), "-d", f"{self.folder}/apache2", "-C", f"ServerName {HOST}", "-DFOREGROUND"]
 
     def _haproxy(self) -> list[str]:
         """The package's `global` section is left out, because it needs root and system folders."""

@@ -51,8 +51,7 @@ class Office:
         site = replaced(code_block(PAGE, "apache"), {
             "https://id.example.org": self.provider.issuer, "https://wiki.example.org": origin, "CLIENT_SECRET": app.secret,
             "/etc/ssl/certs/ca-certificates.crt": str(self.sites.tls[0]), "editors": "family", "OIDCUserInfoRefresh": "#"})
-        return apache(self.folder, port, ["include", "auth_openidc"],
-                      "ForceType text/html\nOptions +Includes\nSetOutputFilter INCLUDES\n" + site)
+        return apache(self.folder, port, ["include", "auth_openidc"], "ForceType text/html\nSetOutputFilter INCLUDES\n" + site)
 
     def start_express(self, modules):
         origin = self.urls["express"] = f"http://127.0.0.1:{(port := reserve_port())}"

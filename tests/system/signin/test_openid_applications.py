@@ -11,7 +11,7 @@ from herald_harness import eventually, make_certificate, needs, reserve_port
 from herald_harness.browser import Driver
 from herald_harness.clock import patience
 from herald_harness.cluster import Cluster, ask, needs_etcd
-from herald_harness.daemons import MINIFLUX, Daemon, Postgres, apache, code_block, public_folder
+from herald_harness.daemons import MINIFLUX, Daemon, Postgres, apache, code_block, haproxy, public_folder
 from herald_harness.openid import Provider
 from herald_harness.proxies import replaced
 
@@ -20,17 +20,13 @@ pytestmark = needs.mark(needs.root)
 PAGE = "admin/openid-connect.md"
 SYSTEM_CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 WIKI_PAGE = 'Wiki of <!--#echo var="REMOTE_USER" --> in <!--#echo var="OIDC_CLAIM_groups" -->'
-WIKI_SITE = "ForceType text/html\nOptions +Includes\nSetOutputFilter INCLUDES\n"
+WIKI_SITE = "ForceType text/html\nSetOutputFilter INCLUDES\n"
 APACHE_TLS = """SSLEngine on
 SSLCertificateFile {folder}/server.crt
 SSLCertificateKeyFile {folder}/server.key
 CustomLog {folder}/requests.log %r
 """
-HAPROXY = """defaults
-    mode http
-    timeout connect 5s
-    timeout client 1m
-frontend web
+HAPROXY = """frontend web
     bind 127.0.0.1:{port} ssl crt {folder}/haproxy.pem
     log stderr format raw local0
     log-format "%s %ST %HM %HP"
@@ -243,8 +239,7 @@ def test_applications_work_through_a_load_balancer_while_a_node_is_killed(folder
     documented = code_block("cluster/features.md", "haproxy", "backend herald")
     backend = replaced(documented, {"/etc/haproxy/nodes.pem": str(folder / "server.crt")} | {
         f"10.0.0.{number + 1}:3781": f"127.0.0.1:{node.http_port}" for number, node in enumerate(cluster.members)})
-    config = HAPROXY.format(port=port, folder=folder) + backend
-    proxy = start.keep(Daemon(folder, config, port, "haproxy", "-db", "-n", "200", "-f"))
+    proxy = start.keep(haproxy(folder, port, HAPROXY.format(port=port, folder=folder) + backend))
     eventually(proxy.listens, "HAProxy listens")
     apps = Applications(start, folder, Provider(cluster.members[0], options["address"]))
 
