@@ -1,45 +1,49 @@
-"""Apache, Dovecot and ldap3 sign users in over LDAPS, with the configurations of docs/admin/ldap.md.
+"""Apache, Dovecot, Roundcube and ldap3 sign users in over LDAPS, with the recipes of the manual.
 
-The documented text is changed only in its addresses, secrets, paths and system user."""
+Each recipe is added to the configuration of the Debian package. Both are changed only in their addresses, secrets, paths and
+system users, and so that a failed login is not delayed."""
 
 import base64
 import http.client
 import imaplib
+import os
+import shutil
+import smtplib
+import subprocess
 from contextlib import closing
 
 import pytest
 from herald_harness import eventually, make_certificate, needs, reserve_port
+from herald_harness.browser import Driver
 from herald_harness.clock import patience
 from herald_harness.cluster import Cluster, ask, needs_etcd
-from herald_harness.daemons import Daemon, apache, code_block, public_folder
+from herald_harness.command import herald_run
+from herald_harness.daemons import Daemon, apache, code_block, haproxy, public_folder
 from herald_harness.directory import OPTIONS, Directory, group_dn, ldap_port
 from herald_harness.proxies import replaced
 
 pytestmark = needs.mark(needs.root)
 
-APACHE_MODULES = "auth_basic ldap authnz_ldap".split()
-DOVECOT = """dovecot_config_version = 2.4.0
-dovecot_storage_version = 2.4.0
-base_dir = {folder}/run
+PAGE = "admin/ldap.md"
+DOVECOT = """base_dir = {folder}/run
 state_dir = {folder}/state
 log_path = /dev/stderr
-protocols = imap
 listen = 127.0.0.1
-ssl = no
-auth_allow_cleartext = yes
+ssl_server_cert_file = {folder}/server.crt
+ssl_server_key_file = {folder}/server.key
 auth_failure_delay = 0
 auth_internal_failure_delay = 0
-login_trusted_networks = 127.0.0.1
 default_login_user = nobody
 default_internal_user = daemon
 default_internal_group = daemon
 first_valid_uid = 1
-mail_driver = maildir
-mail_path = ~/Maildir
 service imap-login {{
   chroot =
   inet_listener imap {{
     port = {port}
+  }}
+  inet_listener imaps {{
+    port = 0
   }}
 }}
 service anvil {{
@@ -49,10 +53,60 @@ service anvil {{
   }}
 }}
 """
+ROUNDCUBE = """
+$config['imap_host'] = '127.0.0.1:{imap}';
+$config['db_dsnw'] = 'sqlite:///{folder}/roundcube.db';
+$config['temp_dir'] = '{folder}';
+$config['log_driver'] = 'php';
+"""
 
 
-def documented(language):
-    return code_block("admin/ldap.md", language)
+def register(directory, name, port, recipe):
+    """Registers the application, and returns its recipe with the secret and the server's address."""
+    return replaced(recipe, {"id.example.org:636": f"127.0.0.1:{port}",
+                             "CLIENT_SECRET": directory.add_app(name, groups=["staff"])[1]})
+
+
+def ldap_recipe(directory, name, port, folder, language):
+    return replaced(register(directory, name, port, code_block(PAGE, language)),
+                    {"/etc/ssl/certs/ca-certificates.crt": str(folder / "server.crt")})
+
+
+class Dovecot(Daemon):
+    def __init__(self, folder, directory, port):
+        package = needs.file("/usr/share/dovecot/conf.d/20-lmtp.conf", "dovecot-lmtpd").parents[1]
+        self.folder, self.password, imap = folder, directory.password, reserve_port()
+        shutil.copytree(package / "conf.d", folder / "conf.d")
+        for name, old, new in ("10-mail.conf", "/var/mail", f"{folder}/spool"), ("10-ssl.conf", "\nssl_server_", "\n#"):
+            (folder / "conf.d" / name).write_text(replaced((package / "conf.d" / name).read_text(), {old: new}))
+        for name in "mail", "spool":
+            (folder / name).mkdir()
+            (folder / name).chmod(0o777)
+        self.shell(replaced(code_block(PAGE, "sh", "sed"), {"/etc/dovecot": str(folder)}))
+        (folder / "local.conf").touch(0o600)
+        (folder / "local.conf").write_text(replaced(
+            ldap_recipe(directory, "mail", port, folder, "dovecot"), {"/var/vmail": f"{folder}/mail", "= vmail": "= www-data"}))
+        config = (package / "dovecot.conf").read_text() + DOVECOT.format(folder=folder, port=imap)
+        super().__init__(folder, config, imap, "dovecot", "-F", "-c")
+
+    def shell(self, commands):
+        return subprocess.check_output(["sh", "-ec", commands], text=True, timeout=patience())
+
+    def deliver(self, address, subject):
+        with smtplib.LMTP(f"{self.folder}/run/lmtp", local_hostname="localhost", timeout=patience()) as client:
+            client.sendmail("sender@example.net", address, f"Subject: {subject}\r\n\r\nHello\r\n")
+
+    def subjects(self, login, password=None, mailbox="INBOX"):
+        """Returns None if the login is refused."""
+        with imaplib.IMAP4("127.0.0.1", self.port, patience()) as client:
+            try:
+                client.login(login, password or self.password)
+            except imaplib.IMAP4.error as error:
+                assert "AUTHENTICATIONFAILED" in str(error)
+                return None
+            count = int(client.select(mailbox)[1][0])
+            headers = (client.fetch(str(number + 1), "(BODY[HEADER.FIELDS (SUBJECT)])")[1][0][1] for number in range(count))
+            return [header.decode().removeprefix("Subject:").strip() for header in headers]
 
 
 class Applications:
@@ -62,22 +116,12 @@ class Applications:
         directory.add_user("Ann", "staff", "editors", "mailboxes", email="ann@example.org", email_verified=True)
         directory.add_user("bob", "staff")
         directory.add_user("outsider", "editors", "mailboxes")
-
-        def recipe(language, name):
-            return replaced(documented(language), {
-                "id.example.org:636": f"127.0.0.1:{port}", "/etc/ssl/certs/ca-certificates.crt": str(folder / "server.crt"),
-                "CLIENT_SECRET": directory.add_app(name, groups=["staff"])[1]})
-
-        web, imap = reserve_port(), reserve_port()
         (folder / "wiki").write_text("the wiki")
-        (folder / "mail").mkdir()
-        (folder / "mail").chmod(0o777)
-        self.apache = start.keep(apache(folder, web, APACHE_MODULES, recipe("apache", "wiki")))
-        config = DOVECOT.format(folder=folder, port=imap) + replaced(
-            recipe("dovecot", "mail"), {"/var/vmail": f"{folder}/mail", "= vmail": "= www-data"})
-        self.dovecot = start.keep(Daemon(folder, config, imap, "dovecot", "-F", "-c"))
+        self.apache = start.keep(apache(folder, reserve_port(), ["authnz_ldap"],
+                                        ldap_recipe(directory, "wiki", port, folder, "apache")))
+        self.dovecot = start.keep(Dovecot(folder, directory, port))
         self.python = {}
-        exec(recipe("python", "portal"), self.python)
+        exec(ldap_recipe(directory, "portal", port, folder, "python"), self.python)
         eventually(lambda: self.apache.listens() and self.dovecot.listens(), "Apache and Dovecot listen")
 
     def wiki_admits(self, login, password):
@@ -87,13 +131,7 @@ class Applications:
             return {200: True, 401: False}[browser.getresponse().status]
 
     def mail_admits(self, login, password):
-        with imaplib.IMAP4("127.0.0.1", self.dovecot.port, patience()) as client:
-            try:
-                client.login(login, password)
-            except imaplib.IMAP4.error as error:
-                assert "AUTHENTICATIONFAILED" in str(error)
-                return False
-            return client.select()[0] == "OK"
+        return self.dovecot.subjects(login, password) is not None
 
     def sign_in(self, login, password=None):
         password = password or self.password
@@ -129,6 +167,88 @@ def test_applications_sign_in_check_groups_and_refuse_a_disabled_user(folder, st
     assert applications.sign_in("ann") == REFUSED
 
 
+@pytest.fixture
+def directory(folder, start):
+    """The address of msmith begins with the login of mary."""
+    directory = Directory(start(**server_options(folder)))
+    directory.add_groups("staff", "mailboxes", "ops")
+    directory.add_user("msmith", "staff", "mailboxes", "ops", name="Mary Smith", email="mary@example.org", email_verified=True)
+    directory.add_user("mary", "staff", "mailboxes", name="Mary Jones", email="m.jones@example.org", email_verified=True)
+    return directory
+
+
+@pytest.fixture
+def dovecot(folder, start, directory):
+    daemon = start.keep(Dovecot(folder, directory, ldap_port(directory.server)))
+    eventually(daemon.listens, "Dovecot listens")
+    return daemon
+
+
+def test_dovecot_delivers_to_the_owner_of_an_address(directory, dovecot):
+    dovecot.deliver("Mary@example.org", "For Smith")
+    assert (dovecot.subjects("msmith"), dovecot.subjects("mary")) == (["For Smith"], [])
+    dovecot.deliver("m.jones@example.org", "For Jones")
+    assert dovecot.subjects("m.jones@example.org") == ["For Jones"]
+    directory.change_user("mary", disabled=True)
+    for address in "msmith@example.org", "m.jones@example.org":
+        with pytest.raises(smtplib.SMTPRecipientsRefused, match="550"):
+            dovecot.deliver(address, "For nobody")
+    directory.add_user("backup", "staff", "mailboxes", email="backup@example.org", email_verified=True)
+    dovecot.deliver("backup@example.org", "Not for the system's account")
+    assert dovecot.subjects("backup") == ["Not for the system's account"]
+
+
+def test_an_inbox_stays_with_a_renamed_user(directory, dovecot, home):
+    directory.add_user("ann", "staff", "mailboxes", email="ann@example.org", email_verified=True)
+    dovecot.deliver("ann@example.org", "Private")
+    directory.change_user("ann", login="anne")
+    assert herald_run(home, "app", "release", "ann", "--data", directory.server.directory).returncode == 0
+    directory.add_user("ann", "staff", "mailboxes")
+    assert (dovecot.subjects("anne"), dovecot.subjects("ann")) == (["Private"], [])
+
+
+def test_the_documented_commands_check_an_address_and_import_old_mail(folder, directory, dovecot):
+    inbox, sent = folder / "spool/mary", folder / "mail" / directory.users["mary"] / "mail/Sent"
+    sent.parent.mkdir(parents=True)
+    for mbox in inbox, sent:
+        mbox.write_text("From sender@example.net Mon Jan  5 10:00:00 2026\nDelivered-To: m.jones@example.org\n"
+                        f"Subject: In {mbox.name}\n\nHello\n\n")
+    dovecot.shell(f"chown -R www-data: {inbox} {sent.parents[1]}")
+    printed = dovecot.shell(replaced(code_block(PAGE, "sh", "doveadm user") + code_block(PAGE, "sh", "doveadm import"), {
+        "doveadm": f"doveadm -c {dovecot.config}", "/var/mail": f"{folder}/spool"}))
+    assert printed == "msmith\nDelivered-To: m.jones@example.org\n" and not inbox.exists()
+    assert (dovecot.subjects("mary"), dovecot.subjects("mary", mailbox="Sent")) == (["In mary"], ["In Sent"])
+
+
+@pytest.mark.long
+def test_roundcube_signs_in_through_dovecot_and_completes_recipients(folder, start, directory, dovecot):
+    package = needs.file("/etc/roundcube/config.inc.php", "roundcube-core")
+    needs.file("/usr/share/php/Net/LDAP3.php", "php-net-ldap3")
+    shutil.copytree(package.parent, folder / "roundcube")
+    recipe = register(directory, "roundcube", ldap_port(directory.server),
+                      code_block("admin/common-applications.md", "php", "$config["))
+    (folder / "roundcube/config.inc.php").write_text(
+        package.read_text() + recipe + ROUNDCUBE.format(folder=folder, imap=dovecot.port))
+    port, variables = reserve_port(), {"ROUNDCUBE_CONFIG_DIR": f"{folder}/roundcube", "SSL_CERT_FILE": f"{folder}/server.crt"}
+    php = start.keep(Daemon(folder, "error_log = /dev/stderr\n", port, "php", "-q", "-S", f"127.0.0.1:{port}",
+                            "-t", "/var/lib/roundcube/public_html", "-c", env=os.environ | variables))
+    eventually(php.listens, "PHP listens")
+    dovecot.deliver("m.jones@example.org", "For Jones")
+
+    window = start.keep(Driver()).open(f"http://127.0.0.1:{port}/")
+    window.type("[name=_user]", "mary")
+    window.type("[name=_pass]", directory.password + "\n")
+    window.reads("For Jones")
+    for text, completion in ("ry Smi", "Mary Smith <mary@example.org>"), ("ops", "ops (1)"):
+        window.go(f"http://127.0.0.1:{port}/?_task=mail&_action=compose")
+        window.type("#compose_to .recipient-input input", text)
+        assert window.wait("document.querySelector('#rcmKSearchpane li')?.parentNode.textContent") == completion
+        window.keys("Enter")
+        window.wait("document.querySelector('#_to').value.includes('Mary Smith <mary@example.org>')")
+    assert "Successfully deleted" in subprocess.check_output(
+        ["/usr/share/roundcube/bin/deluser.sh", "--host=127.0.0.1", "mary"], env=os.environ | variables, text=True)
+
+
 @needs_etcd
 @pytest.mark.long
 def test_applications_work_through_a_load_balancer_while_a_node_is_killed(folder, start, tmp_path):
@@ -140,7 +260,7 @@ def test_applications_work_through_a_load_balancer_while_a_node_is_killed(folder
     balancer = code_block("cluster/features.md", "haproxy", "listen ldaps")
     config = replaced(balancer, {"bind :636": f"bind 127.0.0.1:{port}"} | {
         f"10.0.0.{number + 1}:636": f"127.0.0.1:{ldap_port(node)}" for number, node in enumerate(nodes)})
-    eventually(start.keep(Daemon(folder, config, port, "haproxy", "-db", "-n", "200", "-f")).listens, "HAProxy listens")
+    eventually(start.keep(haproxy(folder, port, config)).listens, "HAProxy listens")
     directory = Directory(nodes[0])
     applications = Applications(start, folder, directory, port)
     cluster.await_same()
