@@ -255,12 +255,16 @@ static bool is_doubtful(const struct ask *ask) {
            memmem(ask->answer.data, ask->answer.len, code, sizeof code - 1) != NULL;
 }
 
+bool servers_is_busy(unsigned status) {
+    return status >= 502 && status <= 504;
+}
+
 static void learn(struct ask *ask, bool failed) {
     struct server_known *server = &ask->servers->list[ask->server];
     struct stamp clock;
     unsigned status = failed ? 0 : ask->request.status;
     server->failed = failed;
-    server->busy = status == 502 || status == 503 || status == 504;
+    server->busy = servers_is_busy(status);
     server->behind = status == 503 && is_behind(ask);
     ask->behind &= ~bit_of(ask->server);
     if (server->behind) {

@@ -135,6 +135,7 @@ void servers_start(struct servers *servers, struct ask *ask, unsigned delay_ms);
 // Returns a finished request. Returns NULL on timeout, or when the descriptor `also` (-1 for none) is
 // readable.
 struct ask *servers_wait(struct servers *servers, int timeout_ms, int also);
+bool servers_is_busy(unsigned status); // Returns true for the statuses of rule 2.
 // Cancels a pending request.
 void servers_drop(struct servers *servers, struct ask *ask);
 // Frees the response and the error text of a request. `ask` can then be reused.

@@ -1,6 +1,8 @@
 // Addresses: text to sockaddr and back, and what limits per address count by.
 #include "base/address.h"
 
+#include "base/scan.h"
+
 #include <arpa/inet.h>
 #include <assert.h>
 #include <net/if.h>
@@ -70,6 +72,16 @@ bool address_join(struct str host, unsigned port, char *text, size_t capacity) {
 const char *address_url_path(const char *url) {
     const char *scheme_end = strstr(url, "://"), *host = scheme_end != NULL ? scheme_end + 3 : url;
     return host + strcspn(host, "/");
+}
+
+struct str address_url_host(struct str url, struct str *port) {
+    struct str host, unused;
+    const char *scheme_end = url.len > 0 ? memmem(url.ptr, url.len, "://", 3) : NULL;
+    if (scheme_end != NULL) url = str_skip(url, (size_t)(scheme_end + 3 - url.ptr));
+    const char *path = url.len > 0 ? memchr(url.ptr, '/', url.len) : NULL;
+    if (path != NULL) url.len = (size_t)(path - url.ptr);
+    address_cut(url, &host, port != NULL ? port : &unused);
+    return host;
 }
 
 bool address_is_base_path(const char *path) {

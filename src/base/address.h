@@ -30,6 +30,8 @@ bool address_join(struct str host, unsigned port, char *text, size_t capacity);
 // Returns the path of a URL: "/herald" for "https://example.org/herald". Without a path, returns the empty
 // string at the end of `url`.
 const char *address_url_path(const char *url);
+// Like address_cut, but also accepts a URL. Returns the host. `port` may be NULL.
+struct str address_url_host(struct str url, struct str *port);
 // Returns whether a server can be published under `path`. The path is empty, or consists of segments of letters, digits and
 // "-._~" that each follow a slash. "." and ".." are not segments. Trailing slashes are allowed.
 bool address_is_base_path(const char *path);

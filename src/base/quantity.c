@@ -3,8 +3,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
-#include <strings.h>
 
 #define KIB          UINT64_C(1024)
 #define DAY_MS       UINT64_C(86400000)
@@ -14,15 +12,6 @@ struct unit {
     const char *names; // separated by spaces
     uint64_t factor;
 };
-
-static bool is_named(const struct unit *unit, struct str word) {
-    for (const char *names = unit->names; *names != '\0';) {
-        size_t len = strcspn(names, " ");
-        if (len == word.len && strncasecmp(names, word.ptr, len) == 0) return true;
-        names += len + (names[len] == ' ');
-    }
-    return false;
-}
 
 // Removes the leading characters from `first` to `last` from *text, and returns them.
 static struct str take(struct str *text, char first, char last) {
@@ -44,7 +33,7 @@ static bool parse(struct str text, const struct unit *unit, uint64_t *number) {
         for (size_t i = 0; i < decimals.len; i++) scale *= 10;
     }
     (void)take(&text, '\0', ' ');
-    while (unit->names && !is_named(unit, text)) unit++;
+    while (unit->names && !text_has_caseless(unit->names, text)) unit++;
     if (!unit->names) return false;
     uint64_t part = fraction * unit->factor / scale;
     *number = whole > (UINT64_MAX - part) / unit->factor ? UINT64_MAX : whole * unit->factor + part;

@@ -88,13 +88,21 @@ bool text_line(struct str *text, struct str *line) {
     return true;
 }
 
-bool text_has(const char *words, struct str word) {
+static bool has_word(const char *words, struct str word, bool (*equal)(struct str, struct str)) {
     while (words && *words) {
         size_t len = strcspn(words, " ");
-        if (str_equal((struct str){words, len}, word)) return true;
+        if (equal((struct str){words, len}, word)) return true;
         words += len + strspn(words + len, " ");
     }
     return false;
+}
+
+bool text_has(const char *words, struct str word) {
+    return has_word(words, word, str_equal);
+}
+
+bool text_has_caseless(const char *words, struct str word) {
+    return has_word(words, word, str_equal_caseless);
 }
 
 void hex_write(const void *bytes, size_t len, char *text) {

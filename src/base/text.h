@@ -36,6 +36,7 @@ bool text_line(struct str *text, struct str *line);
 
 // Whether `word` is one of `words`, which have a blank between them; NULL: there are none.
 bool text_has(const char *words, struct str word);
+bool text_has_caseless(const char *words, struct str word); // Ignores the case of ASCII letters.
 
 // Two digits a byte, and the terminator: 2 * len + 1.
 void hex_write(const void *bytes, size_t len, char *text);

@@ -161,16 +161,6 @@ static struct str trim(struct str text) {
     return trim_end(text);
 }
 
-// Like text_has, but ignores the case of `word`.
-static bool is_one_of(const char *words, struct str word) {
-    while (*words != '\0') {
-        size_t len = strcspn(words, " ");
-        if (len == word.len && strncasecmp(words, word.ptr, len) == 0) return true;
-        words += len + (words[len] == ' ');
-    }
-    return false;
-}
-
 // Returns NULL if `text` has no translation.
 static const char *translate(enum known_type type, struct str text, char spelling[KNOWN_SPELLING_SIZE]) {
     bool on = boolean_parse(text) == BOOLEAN_YES, off = boolean_parse(text) == BOOLEAN_NO;
@@ -179,16 +169,18 @@ static const char *translate(enum known_type type, struct str text, char spellin
     case KNOWN_SWITCH:
     case KNOWN_LINE_SWITCH: return on ? "on" : off ? "off" : NULL;
     case KNOWN_DIRECT:
-        if (is_one_of("shared", text)) return "shared";
-        return on || is_one_of("anyone", text) ? "anyone" : off ? "off" : NULL;
+        if (text_has_caseless("shared", text)) return "shared";
+        return on || text_has_caseless("anyone", text) ? "anyone" : off ? "off" : NULL;
     case KNOWN_CREATORS:
-        return is_one_of("anyone", text) ? "anyone" : is_one_of("admins admin", text) ? "admins" : NULL;
+        return text_has_caseless("anyone", text)         ? "anyone"
+               : text_has_caseless("admins admin", text) ? "admins"
+                                                         : NULL;
     case KNOWN_SIZE: return quantity_parse_size(text, &number) ? quantity_spell_size(number, spelling) : NULL;
     case KNOWN_AGE:
-        if (is_one_of("none never off unlimited", text)) return "";
+        if (text_has_caseless("none never off unlimited", text)) return "";
         return quantity_parse_duration(text, &number) ? quantity_spell_duration(number, spelling) : NULL;
-    case KNOWN_COUNT: return off || is_one_of("none", text) ? "0" : NULL;
-    case KNOWN_PROBLEMS: return off || is_one_of("none", text) ? "" : NULL;
+    case KNOWN_COUNT: return off || text_has_caseless("none", text) ? "0" : NULL;
+    case KNOWN_PROBLEMS: return off || text_has_caseless("none", text) ? "" : NULL;
     case KNOWN_LINE: break;
     }
     return NULL;

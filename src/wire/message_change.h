@@ -63,6 +63,7 @@
 #define MESSAGE_ORIGIN_MAX 70                    // bytes of a server ID followed by ".rooms"
 #define MESSAGE_ID_MAX     (UINT64_C(1) << 53) // IDs stay below this, so JavaScript represents them exactly.
 #define READ_MARKERS_MAX   1024                // markers in one READ change
+#define UNREAD_MAX         100                 // Unread counts stop here.
 #define MESSAGE_FILES_MAX  20
 
 // A wrong wall clock cannot push IDs beyond the first limit. A slow clock, which needs the flag `revised` above that

@@ -4,6 +4,7 @@
 #include "cli/live/chat.h"
 
 #include "cli/live/event_stream.h"
+#include "cli/live/room_messages.h"
 #include "cli/signals.h"
 #include "wire/change.h"
 #include "wire/message_change.h"
@@ -17,7 +18,6 @@
 #define RECENT_COUNT 50
 #define COUNT_MAX    1000u // Counting the unread messages that were not shown stops here.
 #define REQUEST_MS   5000u
-#define UNREAD_MAX   "100" // The server stops counting here.
 #define NO_API       "the address of the HTTP API is unknown; use --server URL"
 #define NO_RESPONSE  "the request to the HTTP API has failed; try again later"
 
@@ -178,7 +178,7 @@ static void print_room(struct chat *chat, const struct value *room) {
     if (name.len == 0) return; // The other user was deleted, so the conversation cannot be opened by name.
     if (!chat_is_here(chat, room))
         (void)snprintf(count, sizeof count, ": %.*s%s unread", (int)unread.len,
-                       unread.len > 0 ? unread.ptr : "", str_equal_text(unread, UNREAD_MAX) ? "+" : "");
+                       unread.len > 0 ? unread.ptr : "", unread_suffix(unread));
     chat_print_about(chat, direct ? "/with " : "/to ", name.ptr, count);
 }
 

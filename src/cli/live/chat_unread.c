@@ -5,6 +5,7 @@
 #include "cli/live/chat.h"
 
 #include "base/clock.h"
+#include "wire/message_change.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,9 +14,8 @@
 #define ROUND_MS   10000u // the pause between two rounds
 #define MARKER_MS  1500u  // A server stores read markers once a second.
 #define REQUEST_MS 5000u
-#define STEP_MS    20   // between two checks for a pending response
-#define UNREAD_MAX 100u // The server stops counting here.
-#define ROOMS_MAX  64u  // Only this many unread rooms are searched for mentions.
+#define STEP_MS    20  // between two checks for a pending response
+#define ROOMS_MAX  64u // Only this many unread rooms are searched for mentions.
 
 struct count {
     uint64_t number;

@@ -16,8 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ROOM_LOG   "/v1/activities/log.rooms/"
-#define UNREAD_MAX "100" // The server stops counting here.
+#define ROOM_LOG "/v1/activities/log.rooms/"
 
 bool message_api_open(struct api *api, struct args *args, enum exits *outcome) {
     if (!api_open(api, args, outcome)) return false;
@@ -267,9 +266,14 @@ static struct str unread_count_of(const struct value *room) {
     return marked_count > unread_count ? marked : unread;
 }
 
+const char *unread_suffix(struct str count) {
+    uint64_t number;
+    return text_parse_u64(count, &number) && number >= UNREAD_MAX ? "+" : "";
+}
+
 static int add_unread(struct buf *out, const struct value *room) {
     struct str unread = unread_count_of(room);
-    return plain_append(out, unread) || (str_equal_text(unread, UNREAD_MAX) && buf_append_text(out, "+"));
+    return plain_append(out, unread) || buf_append_text(out, unread_suffix(unread));
 }
 
 static int add_kind(struct buf *out, const struct value *room) {

@@ -2,8 +2,7 @@
 #pragma once
 
 #include "cli/manage/api.h"
-
-#define MESSAGE_KEY_MAX 255
+#include "wire/message_change.h"
 
 #define MESSAGE_NOT_STORED "the message was delivered but not stored, so it has no ID and --key has no effect"
 
@@ -20,3 +19,5 @@ bool message_key_is_valid(const char *key); // The key must also work as an HTTP
 enum exits message_report_post(const struct args *args, uint64_t count, uint64_t id);
 // Publishes to args->to on behalf of `user`, with an admin token. With --thread, a note gains the fields of a reply.
 enum exits message_post_as(struct args *args, const char *user, struct buf *activity);
+// Returns "+" if the server has stopped counting at this number of unread messages, and otherwise "".
+const char *unread_suffix(struct str count);

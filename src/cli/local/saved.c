@@ -105,15 +105,6 @@ void saved_say_refused(const struct args *args) {
             args->user, args->user);
 }
 
-static struct str host_of(struct str address) {
-    char text[ADDRESS_SIZE];
-    struct str host, port;
-    if (!str_copy(address, text, sizeof text)) return address;
-    size_t start = args_is_url(text) ? strcspn(text, ":") + strlen("://") : 0;
-    address_cut((struct str){address.ptr + start, strcspn(text + start, "/")}, &host, &port);
-    return host;
-}
-
 // A password that was saved for a URL and its stream port goes from both lines, whichever of them the command names.
 static bool is_replaced(const struct line *line, const struct args *args, struct str all) {
     struct line other;
@@ -121,7 +112,7 @@ static bool is_replaced(const struct line *line, const struct args *args, struct
     if (!is_of_user(line, args) || !memchr(line->server.ptr, '/', line->server.len)) return false;
     while (next_line(&all, &other))
         if (is_for(&other, args) && str_equal(other.secret, line->secret) &&
-            str_equal(host_of(other.server), host_of(line->server)))
+            str_equal(address_url_host(other.server, NULL), address_url_host(line->server, NULL)))
             return true;
     return false;
 }

@@ -62,7 +62,7 @@ void file_transfer_fill(const struct file_transfer *transfer, struct ask *ask, c
 static bool is_temporary(struct api *api, const struct ask *ask) {
     if (ask->end != ASK_ANSWERED) return ask->end != ASK_DISTRUSTED;
     if (file_request_has_code(api, ask, "file_missing")) return false;
-    return ask->status == 408 || ask->status == 429 || (ask->status >= 502 && ask->status <= 504);
+    return ask->status == 408 || ask->status == 429 || servers_is_busy(ask->status);
 }
 
 static void warn(struct file_transfer *transfer, const struct ask *ask) {

@@ -16,21 +16,13 @@
 
 // --- node addresses ---------------------------------------------------------------------------------------
 
-static struct str host_and_port(const char *url) {
-    const char *scheme_end = strstr(url, "://"), *host = scheme_end ? scheme_end + 3 : url;
-    return (struct str){host, (size_t)(address_url_path(url) - host)};
-}
-
 bool known_nodes_is_here(const char *url) {
-    struct str host, port;
-    address_cut(host_and_port(url), &host, &port);
-    return address_host_is_loopback(host);
+    return address_host_is_loopback(address_url_host(str_of(url), NULL));
 }
 
 bool known_nodes_may_float(const struct api *api) {
-    struct str host, port;
     if (api->args->server_count != 1) return false;
-    address_cut(host_and_port(api->urls[0]), &host, &port);
+    struct str port, host = address_url_host(str_of(api->urls[0]), &port);
     return !address_host_is_loopback(host) && (port.len == 0 || str_equal_text(port, "443"));
 }
 

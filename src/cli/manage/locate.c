@@ -1,8 +1,8 @@
 // Asks a server's HTTP API for the port of its messaging protocol (the stream port). See locate.h.
 //
-// A server that is offline or too old does not report its port. The default port is then assumed only where
-// it is the obvious one, because a wrong guess would send the password and the messages to a different
-// server.
+// A server that is offline or too old does not report its port. The default port is then assumed only for a URL
+// with no port or port 3781, because a wrong guess would send the password and the messages to a different server.
+// If no URL in HERALD_SERVERS leads to a port, the command also guesses, but warns and uses no password of those URLs.
 #include "cli/manage/locate.h"
 
 #include "base/address.h"
@@ -32,17 +32,10 @@ struct lookup {
     struct buf failures;  // errors of this pass over the servers, shown to the user
 };
 
-static struct str host_of(const char *url, struct str *port) {
-    const char *start = strstr(url, "://") + 3;
-    struct str host;
-    address_cut((struct str){start, strcspn(start, "/")}, &host, port);
-    return host;
-}
-
 static const char *add_stream(struct lookup *lookup, const char *url, unsigned port) {
-    struct str http_port;
     char *stream = lookup->streams[lookup->count];
-    if (!address_join(host_of(url, &http_port), port, stream, sizeof lookup->streams[0])) return NULL;
+    if (!address_join(address_url_host(str_of(url), NULL), port, stream, sizeof lookup->streams[0]))
+        return NULL;
     lookup->count++;
     return stream;
 }
@@ -50,7 +43,7 @@ static const char *add_stream(struct lookup *lookup, const char *url, unsigned p
 // The verified response names the self-signed key of the stream port, which differs from a proxy's key. Otherwise the server
 // uses one certificate for both ports, so a key that is pinned for the URL also applies to the stream port.
 static void inherit_key(const struct api *api, const char *stream, struct str reported) {
-    char key[HTTP_KEY_SIZE] = "", wanted[HTTP_KEY_SIZE];
+    char key[HTTP_KEY_SIZE], wanted[HTTP_KEY_SIZE];
     struct err err = {0};
     bool is_reported = str_starts_with(reported, "SHA256:") && str_copy(reported, wanted, sizeof wanted) &&
                        strpbrk(wanted, " \r\n") == NULL;
@@ -74,7 +67,7 @@ static void take_response(struct lookup *lookup, struct api *api, const struct a
     unsigned port = read_port(about);
     bool https = strncmp(url, "https://", 8) == 0;
     bool lacks_tls = port > 0 && !value_is_true(value_member(about, "stream_tls"));
-    bool is_stopped = ask->end == ASK_ANSWERED && ask->status >= 502 && ask->status <= 504;
+    bool is_stopped = ask->end == ASK_ANSWERED && servers_is_busy(ask->status);
     lookup->args->api_responded |= ask->end == ASK_ANSWERED && !is_stopped;
     lookup->is_behind_proxy |= is_stopped;
     if (is_stopped && clock_monotonic_ms() < lookup->deadline_ms) {
@@ -87,7 +80,7 @@ static void take_response(struct lookup *lookup, struct api *api, const struct a
         return;
     }
     if (https && !lacks_tls) lookup->args->tls = true;
-    (void)host_of(url, &http_port);
+    (void)address_url_host(str_of(url), &http_port);
     if (port == 0 && (http_port.len == 0 || str_equal_text(http_port, "3781"))) port = STREAM_PORT;
     if (port > 0) {
         const char *stream = add_stream(lookup, url, port);

@@ -107,8 +107,7 @@ int store_view_may_post(struct store *store, const struct uuid *account, const s
 
 // --- read markers ----------------------------------------------------------------------------------------------
 
-#define UNREAD_MAX  100  // Unread counts stop here.
-#define UNREAD_SCAN 2000 // They consider only this many of a room's newest rows.
+#define UNREAD_SCAN 2000 // Unread counts consider only this many of a room's newest rows.
 
 struct room_unread {
     uint64_t read;   // The account's read marker, or 0.
