@@ -320,3 +320,10 @@ const struct value *api_value(struct api *api, const struct ask *ask) {
     say("%s: cannot parse the response; check that this is a Herald server", api->urls[ask->server]);
     return NULL;
 }
+
+bool api_has_code(struct api *api, const struct ask *ask, const char *code) {
+    struct err err;
+    if (ask->end != ASK_ANSWERED || ask->status < 400) return false;
+    return str_equal_text(value_member_text(value_read(api->parser, buf_str(&ask->answer), &err), "code"),
+                          code);
+}

@@ -94,3 +94,5 @@ const char *refusal_words(struct parser *parser, const struct ask *ask, struct b
 
 // The answer as a value; NULL: it was said that it cannot be understood.
 const struct value *api_value(struct api *api, const struct ask *ask);
+// Returns true if the response is a refusal with this code. Prints nothing.
+bool api_has_code(struct api *api, const struct ask *ask, const char *code);

@@ -57,7 +57,7 @@ static bool awaits_repair(struct download *download) {
 // Only a command that has reached a server waits for its return, unless --timeout asks for that.
 static bool retries(struct download *download) {
     struct api *api = download->transfer.api;
-    if (file_request_has_code(api, &download->ask, "file_missing")) return awaits_repair(download);
+    if (api_has_code(api, &download->ask, "file_missing")) return awaits_repair(download);
     bool waits = download->written > 0 || download->ask.end == ASK_ANSWERED || api->args->timeout_ms > 0;
     return download->failure == 0 && waits && file_transfer_retries(&download->transfer, &download->ask);
 }

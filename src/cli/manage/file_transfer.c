@@ -11,13 +11,6 @@ bool file_request_succeeded(const struct ask *ask) {
     return ask->end == ASK_ANSWERED && ask->status / 100 == 2;
 }
 
-bool file_request_has_code(struct api *api, const struct ask *ask, const char *code) {
-    struct err err;
-    if (ask->end != ASK_ANSWERED || ask->status < 400) return false;
-    return str_equal_text(value_member_text(value_read(api->parser, buf_str(&ask->answer), &err), "code"),
-                          code);
-}
-
 uint64_t file_field_number(const struct value *object, const char *field) {
     uint64_t number;
     return text_parse_u64(value_member_text(object, field), &number) ? number : 0;
@@ -61,7 +54,7 @@ void file_transfer_fill(const struct file_transfer *transfer, struct ask *ask, c
 
 static bool is_temporary(struct api *api, const struct ask *ask) {
     if (ask->end != ASK_ANSWERED) return ask->end != ASK_DISTRUSTED;
-    if (file_request_has_code(api, ask, "file_missing")) return false;
+    if (api_has_code(api, ask, "file_missing")) return false;
     return ask->status == 408 || ask->status == 429 || servers_is_busy(ask->status);
 }
 

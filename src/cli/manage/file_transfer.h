@@ -32,6 +32,5 @@ bool file_transfer_retries(struct file_transfer *transfer, const struct ask *ask
 enum exits file_transfer_failed(struct file_transfer *transfer, const struct ask *ask);
 
 bool file_request_succeeded(const struct ask *ask);
-bool file_request_has_code(struct api *api, const struct ask *ask, const char *code);
 // Returns the number in a field of a response, or 0.
 uint64_t file_field_number(const struct value *object, const char *field);

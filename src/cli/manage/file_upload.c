@@ -157,8 +157,7 @@ static bool take_response(struct sending *sending, const struct ask *ask, uint64
         adapt(sending, ask, elapsed_ms);
         return take_received(sending, ask);
     }
-    if (file_request_has_code(sending->transfer->api, ask, "offset_mismatch"))
-        return take_received(sending, ask);
+    if (api_has_code(sending->transfer->api, ask, "offset_mismatch")) return take_received(sending, ask);
     if (ask->status == 413 && ask->body.len > PIECE_MIN) { // A proxy has a lower limit than the server.
         sending->piece_max = ask->body.len / 2;
         resize(sending, sending->piece_max);

@@ -154,14 +154,30 @@ static int note_group(void *context, struct buf *out, const struct value *group)
     return 0;
 }
 
+static enum exits refuse_non_member(const struct talk *talk, const char *login) {
+    say("%s is not a member of %s; herald group list GROUP shows the members", login,
+        talk->api->args->words[0]);
+    return EXIT_REFUSED;
+}
+
 static enum exits need_member(struct talk *talk, const char *login, const char *uuid) {
     char path[128];
     (void)snprintf(path, sizeof path, "/v1/identities/%s/groups?" PAGES_LIMIT, uuid);
     talk->is_in = false;
     enum exits outcome = pages_visit(talk->api, path, NULL, "groups", note_group, talk);
-    if (outcome != EXIT_DONE || talk->is_in) return outcome;
-    say("%s is not a member of %s; herald group list GROUP shows the members", login,
-        talk->api->args->words[0]);
+    return outcome != EXIT_DONE || talk->is_in ? outcome : refuse_non_member(talk, login);
+}
+
+// The server responds in the same way for an unknown user and for a user who is not a member.
+static enum exits remove_member(struct talk *talk, const char *login, const char *path) {
+    struct ask ask;
+    api_fill(talk->api, &ask, "DELETE", path, (struct str){0});
+    ask.changes = true;
+    if (!api_wait(talk->api, &ask) || !api_has_code(talk->api, &ask, "identity_absent"))
+        return exchange_finish(talk->api, &ask, NULL);
+    ask_fini(&ask);
+    if (strcmp(talk->api->args->words[0], GENERAL_ALIAS) != 0) return refuse_non_member(talk, login);
+    say("every user is a member of " GENERAL_ALIAS "; to stop a user's posts, use herald group mute");
     return EXIT_REFUSED;
 }
 
@@ -174,9 +190,9 @@ static enum exits change_member(struct talk *talk, const char *login, const stru
         outcome = need_member(talk, login, uuid);
     if (outcome != EXIT_DONE) return outcome;
     (void)snprintf(path, sizeof path, GROUPS "/%s/members/%s", talk->uuid, uuid);
-    outcome = exchange_write(talk->api, deed->body ? "PUT" : "DELETE", path, "", deed->body, NULL);
-    if (outcome != EXIT_DONE) return outcome;
-    return tell(talk, login, deed->words, deed->json);
+    outcome = deed->body ? exchange_write(talk->api, "PUT", path, "", deed->body, NULL)
+                         : remove_member(talk, login, path);
+    return outcome == EXIT_DONE ? tell(talk, login, deed->words, deed->json) : outcome;
 }
 
 // Applies a membership change to each user on the command line, even after the server refuses one. Returns

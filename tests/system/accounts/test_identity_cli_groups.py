@@ -31,6 +31,9 @@ def test_a_group_is_made_filled_renamed_and_deleted(run):
     assert run("group", "list", group).stdout.split() == [carla, carl]
     assert group in run("group", "list").stdout.split()
     assert run("group", "remove", group, carl).stdout == f"{group}: {carl} is no member any more\n"
+    for name, cause in (group, f"{carl} is not a member of {group}"), ("@general", "every user is a member"):
+        refused = run("group", "remove", name, carl)
+        assert refused.returncode == REFUSED and cause in refused.stderr and "not found" not in refused.stderr, refused
     assert run("group", "rename", group, group + " b").stdout == f"{group}: renamed\n"
     members = run("group", "list", group + " b", "--json")
     assert [json.loads(line)["login"] for line in members.stdout.splitlines()] == [carla]
