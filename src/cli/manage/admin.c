@@ -210,7 +210,7 @@ static enum exits send_action(const struct args *args, const char *argument, con
     if (!status && argument)
         status = buf_printf(&line, ",\"%s\":", action->member) || value_write_text(&line, str_of(argument));
     enum exits outcome = status ? output_out_of_memory() : control_request(args, &line, &response);
-    if (outcome == EXIT_UNKNOWN && action->show != show_health)
+    if (outcome == EXIT_UNKNOWN && action->member != NULL) // The other subcommands only read.
         control_hint(args, "to check the result",
                      action->show == show_privacy               ? "admin private"
                      : subcommand_length(args->subcommand) == 1 ? "admin list"

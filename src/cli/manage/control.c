@@ -114,6 +114,7 @@ bool control_is_reachable(const struct args *args) {
     return fd >= 0;
 }
 
+// With --timeout, this function waits for a stopped server.
 static enum exits dial(const struct args *args, int *fd) {
     char path[PLACE_MAX];
     struct err err = {0};
@@ -121,7 +122,9 @@ static enum exits dial(const struct args *args, int *fd) {
         say("%s", err.text);
         return EXIT_USAGE;
     }
-    *fd = connect_to(path);
+    uint64_t until = clock_monotonic_ms() + args->timeout_ms;
+    while ((*fd = connect_to(path)) < 0 && control_is_stopped(errno) && clock_monotonic_ms() < until)
+        (void)poll(NULL, 0, RETRY_MS);
     return *fd >= 0 ? EXIT_DONE : control_say_unreachable(args, errno);
 }
 
