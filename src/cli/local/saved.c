@@ -109,7 +109,9 @@ void saved_say_refused(const struct args *args) {
 static bool is_replaced(const struct line *line, const struct args *args, struct str all) {
     struct line other;
     if (is_for(line, args)) return true;
-    if (!is_of_user(line, args) || !memchr(line->server.ptr, '/', line->server.len)) return false;
+    bool port_is_unknown = args->command == CLI_logout && args_is_url(args->servers[0]);
+    if (!is_of_user(line, args) || !(port_is_unknown || memchr(line->server.ptr, '/', line->server.len)))
+        return false;
     while (next_line(&all, &other))
         if (is_for(&other, args) && str_equal(other.secret, line->secret) &&
             str_equal(address_url_host(other.server, NULL), address_url_host(line->server, NULL)))

@@ -9,7 +9,7 @@
 
 #include "cli/args.h"
 
-// Returns 1 after it has appended the password, 0 if there is none, and -1 with `err`.
+// Returns 1 after it has appended the password, 0 if there is none, and -1 with `err`. Both may be NULL.
 int saved_find(const struct args *args, struct buf *password, struct err *err);
 bool saved_has_user(const struct args *args);       // Returns true if the user has a password at any address.
 int saved_load(struct args *args, struct err *err); // Works like saved_find, and sets args->secret.

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/secret.h"
 #include "cli/local/known.h"
+#include "cli/local/saved.h"
 #include "cli/manage/api.h"
 #include "cli/output.h"
 
@@ -205,6 +206,8 @@ static enum exits locate(struct lookup *lookup) {
     args->may_use_http =
         can_use_http(args) && (args->api_responded || (args->timeout_ms == 0 && !lookup->is_behind_proxy));
     if (lookup->count == 0 && lookup->plain_port != 0 && locate_fall_back(args)) return EXIT_DONE;
+    if (lookup->count == 0 && args->command == CLI_logout && saved_find(args, NULL, NULL) > 0)
+        return EXIT_DONE; // The password that was saved for the URL leads to that of the stream port.
     // Existing scripts rely on the default port of the hosts in HERALD_SERVERS.
     args->guesses_port = lookup->count == 0 && lookup->plain_port == 0 && args->source != SOURCE_OPTION;
     args->may_use_http &= !args->guesses_port;
@@ -241,6 +244,8 @@ static enum exits locate_in_directory(struct args *args) {
         }
         args->may_use_http = can_use_http(args);
     }
+    if (outcome == EXIT_UNREACHABLE && args->command == CLI_logout)
+        say("to log out without the server, name its address with --server");
     secret_wipe(&local, sizeof local);
     return outcome;
 }

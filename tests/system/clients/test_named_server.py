@@ -197,6 +197,22 @@ def test_a_saved_password_needs_user_and_goes_only_to_its_own_server(start, home
     assert (home / ".config/herald/secrets").read_text() == ""
 
 
+def test_logout_by_url_needs_no_running_server(start, home):
+    def check():
+        server, secrets = start(listen="127.0.0.1:4000"), home / ".config/herald/secrets"
+        named, other = with_ann(server, home), "ann@127.0.0.1:3780 another password\n"
+        succeeds(home, "login", *ANN, "--save", "--server", url(server))
+        saved = secrets.read_text()
+        server.stop()
+        for words, variables in (["--server", url(server)], {}), ([], {"HERALD_SERVERS": url(server)}):
+            secrets.write_text(other + saved)
+            succeeds(home, "logout", "ann", *words, **variables)
+            assert secrets.read_text() == other
+        done = herald_run(home, "logout", "ann", "--data", named["HERALD_DATA"])
+        assert done.returncode == UNREACHABLE and "name its address with --server" in done.stderr, done
+    apart(home, check)
+
+
 def test_a_token_wins_over_user_only_where_it_did(start, home):
     server = start()
     named = with_ann(server, home) | {"HERALD_TOKEN": admin(server)}
