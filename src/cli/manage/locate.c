@@ -171,7 +171,8 @@ bool locate_fall_back(struct args *args) {
 void locate_advise(const struct args *args) {
     enum cli_command command = args->command;
     if (CAN_USE_HTTP) {
-        say("the stream port cannot be reached, and --tls rules out an http URL; use an https URL");
+        say("the stream port cannot be reached, and the options for TLS rule out an http URL; use an https "
+            "URL");
         return;
     }
     say("%s needs the server's stream port, which a reverse proxy does not forward; an admin can open "
