@@ -181,6 +181,9 @@ static int check_options(struct walk *walk, const char *const *given) {
             return args_refuse(walk, given[i], "needs a command; herald --help lists the commands");
         return args_refuse(walk, given[i], "is not an option of %s; see herald %s --help", name, name);
     }
+    if (str_equal_text(str_of(given[CLI_OPTION_secret]), "-s") &&
+        (given[CLI_OPTION_stream_password] || walk->args->secret_file))
+        return args_refuse(walk, "-s", "is the password here, so two are given; name a server with --server");
     return 0;
 }
 

@@ -106,6 +106,8 @@ static int take_secret(struct walk *walk, const char *name, char *value) {
     args->ask_secret = !value;
     args->secret_on_stdin = value && !literal && strcmp(value, "-") == 0;
     if (args->ask_secret || args->secret_on_stdin) return 0;
+    if (strcmp(name, "--secret") == 0 && args_is_url(value))
+        say("warning: the password looks like a URL; this command needs --server for a server, not -s");
     int status = args_set_secret(args, str_of(value));
     if (!value[0]) return args_refuse(walk, name, "must not be empty; omit the value to be prompted for it");
     secret_wipe(value, strlen(value)); // argv is visible in ps
