@@ -138,10 +138,12 @@ static void help_common_options(struct buf *out) {
         "127.0.0.1.\n"
         "A URL works for every remote command, but chat and register also need the stream port (3780).\n"
         "Credentials: --user with a saved password or a prompt, or a token in HERALD_TOKEN or --token-file.\n"
-        "Root on the server needs none.\n"
+        "Root on the server needs none for administration.\n"
         "Exit status: 0 done, 1 refused, 2 wrong options, 3 no server reachable, 4 outcome unknown.\n\n"
         "Prefer --server and --password to -s, which has two meanings.\n\n"
-        "Options of the API commands, which are all commands except those below:\n");
+        "The local commands restore and shrink take only --data, --yes and --json of the options below.\n"
+        "The local commands admin and apply also take --timeout. top, chat and mirror have no --json.\n\n"
+        "Options of the API commands, which are neither local nor stream commands:\n");
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++)
         if (is_common(i) && cli_accepts(CLI_group, i)) append_option(out, i);
     buf_append_text(
@@ -149,6 +151,9 @@ static void help_common_options(struct buf *out) {
         "\nOptions of the stream commands: chat, post, follow, register, login, logout and no command:\n");
     for (unsigned i = 0; i < CLI_OPTION_COUNT; i++)
         if (cli_accepts(is_common(i) ? CLI_post : CLI_course, i)) append_option(out, i);
+    buf_append_text(
+        out, "logout takes no password, --discover or --timeout. Only post and follow take --token-file.\n"
+             "--save is for register, login and no command.\n");
     buf_printf(out, "\nWithout a command:\n%s [-u USER [--password PASSWORD]] [-rh HOST] [-rp PORT]\n",
                USAGE);
     append_wrapped(out, 0, cli_command(CLI_course)->more);
