@@ -303,6 +303,17 @@ static enum exits report_restored(const struct args *args, const char *directory
     return outcome;
 }
 
+// The backup does not say whether its server had a key.
+static void report_key(const char *directory, const struct store_restored *restored) {
+    char path[PLACE_MAX];
+    (void)snprintf(path, sizeof path, "%s/%s", directory, store_papers[0]);
+    if (restored->stay) say("kept the existing TLS key; the key in the backup is not used");
+    if (access(path, F_OK) != 0)
+        say("with tls = auto, the server will create a new TLS key, and clients that pinned the old key will "
+            "refuse it; to avoid that, first copy %s and %s from the old data directory",
+            store_papers[0], store_papers[1]);
+}
+
 static void report_effects(const char *directory, const struct store_restored *restored) {
     report_files(directory, restored);
     say("later changes and messages are lost, and messages that were deleted later are back");
@@ -337,7 +348,7 @@ static void report_effects(const char *directory, const struct store_restored *r
             restored->paused_webhooks, restored->paused_webhooks == 1 ? "" : "s");
     if (restored->incoming_webhooks > 0)
         say("incoming webhooks that were deleted after the backup work again; check herald webhook list");
-    if (restored->stay) say("kept the existing TLS key; the key in the backup is not used");
+    report_key(directory, restored);
     if (restored->accounts == 0)
         say("warning: this backup has no accounts; if it was taken after a loss, restore an earlier backup "
             "instead");
@@ -415,8 +426,8 @@ const struct cli_row restore_command = {
     .run = restore_run,
     .more =
         "The command contacts no server and never overwrites an existing database. Changes and messages "
-        "after the backup are lost, and all sessions end. Clients and other servers need no "
-        "reconfiguration.\n"
+        "after the backup are lost, and all sessions end. With tls = auto, the server gets a new key, "
+        "unless the backup was made with --with-key or the directory has the old key.\n"
         "A backup that was taken with backup_files = shared needs its folder files-NODE-EPOCH beside FILE.",
     .manual = "An existing directory keeps its owner. It also keeps its uploaded files, which root gives to "
               "that owner. The command reports how many files are still missing. The restored server "

@@ -496,7 +496,18 @@ def test_a_backup_goes_through_a_pipe_and_takes_the_key_along(start, home, tmp_p
         assert (data / name).read_bytes() == (server.directory / name).read_bytes()
     again = start(tls="auto", data=data)
     prints = [one.wait_log(msg="TLS certificate").fields["fingerprint"] for one in (server, again)]
-    assert prints[0] == prints[1]
+    assert prints[0] == prints[1] and "new TLS key" not in done.stderr
+
+
+@pytest.mark.parametrize("has_key", [False, True])
+def test_a_restore_warns_of_a_new_tls_key_unless_the_directory_has_one(backup, home, tmp_path, has_key):
+    data, file = tmp_path / "data", tmp_path / "herald.backup"
+    file.write_bytes(backup)
+    data.mkdir(mode=0o700)
+    if has_key:
+        (data / "tls_key.pem").write_text("the old key")
+    done = herald_run(home, "restore", file, "--data", data)
+    assert done.returncode == 0 and ("new TLS key" in done.stderr) != has_key, done
 
 
 def test_root_restores_for_whom_the_directory_belongs_to(backup, home, tmp_path):
