@@ -131,6 +131,11 @@ def await_problem(server, seconds=None):
     return problem(server)
 
 
+def await_unfinished(server):
+    """The server reports a slow backup only after a grace period, which can use up the default deadline."""
+    assert "has not finished" in await_problem(server, seconds=60)["cause"]
+
+
 def inhabited(server):
     """Gives the server an account, without which it takes no backup."""
     server.register()
@@ -451,7 +456,7 @@ def test_a_disk_that_hangs_is_reported_and_leaves_no_partial_backup(start, folde
     eventually(lambda: names(folder) and not set(leftovers) & set(names(folder)), "another backup begins")
     server.stop()
     server = start.restart(server, **options)
-    assert "has not finished" in await_problem(server, seconds=60)["cause"]
+    await_unfinished(server)
     file.unlink()
     eventually(lambda: not problem(server), "the problem clears")
     server.stop()
@@ -467,7 +472,8 @@ def test_a_backup_that_stalls_for_ten_minutes_is_aborted_and_no_longer_keeps_del
     eventually(lambda: names(folder), "the backup begins")
     upload = ann.upload(b"contents")
     assert ann.delete(upload).status == 204
-    assert "has not finished" in str(await_problem(server)) and bytes_on_disk(server, upload) == b"contents"
+    await_unfinished(server)
+    assert bytes_on_disk(server, upload) == b"contents"
     with file.open("r+") as letter:  # Truncating the file would end the stall.
         letter.write("l")
     # The clock's jump also delays the storage thread's timer, so each write wakes that thread.
@@ -484,7 +490,7 @@ def test_a_first_backup_that_begins_slowly_is_not_aborted(start, folder, fault):
     server.stop()
     file.write_text("o")
     server = start(data=server.directory, backup_dir=folder, backup_every="1s", env=env)
-    assert "has not finished" in str(await_problem(server))
+    await_unfinished(server)
     file.write_text("")
     server.wait_log(msg="backup created")
     assert "stalled for ten minutes" not in server.log_text()
