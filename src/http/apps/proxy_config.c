@@ -118,7 +118,7 @@ static const char *const nginx[] = {
     IF_HERALD_TLS "        proxy_ssl_verify on;",
     IF_HERALD_TLS "        proxy_ssl_verify_depth 4;",
     IF_HERALD_TLS "        proxy_ssl_trusted_certificate /etc/ssl/certs/ca-certificates.crt; "
-                  "# CHANGE: if your CA certificates are elsewhere",
+                  "# CHANGE: if your CAs are not in Debian's file",
     "    }",
     "",
     "    # auth_request cannot pass a redirect on, so Herald sends it as 401.",
