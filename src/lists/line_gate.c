@@ -104,9 +104,11 @@ static unsigned find_effects(const struct line_plan *plan, const struct line_use
                              const struct line_account *account) {
     unsigned effects = flag_if(plan->shares_address, SHARES_ADDRESS);
     if (line_plan_creates(plan)) return effects | CREATES;
+    bool gains_history = plan->changes_address && user->has_history; // Like a group, it opens messages.
     return effects | USES_ACCOUNT | plan->sets | flag_if(plan->renames, RENAMES) |
            flag_if(plan->changes_address, CHANGES_ADDRESS) | flag_if(plan->verifies, VERIFIES) |
-           flag_if(plan->joins, JOINS) | flag_if(line_enables(plan, user, account), ENABLES) |
+           flag_if(plan->joins || gains_history, JOINS) |
+           flag_if(line_enables(plan, user, account), ENABLES) |
            flag_if(plan->sets_expiry, CHANGE_SETS_EXPIRY) | flag_if(plan->extends, EXTENDS) |
            flag_if(plan->promotes, PROMOTES);
 }
@@ -121,8 +123,9 @@ static unsigned find_unmet(const struct line_plan *plan, const struct line_user 
     if (account == NULL) return unmet;
     bool has_names = options->name_checked || (user->name.len > 0 && account->name.len > 0);
     bool has_left = account->disabled || account->expired;
-    // A leaver's first address counts too, because its holder could reset the password.
-    bool replaces_address = plan->changes_address && (account->email.len > 0 || has_left);
+    // A leaver's first address counts too, because its holder could reset the password. So does one that brings a history.
+    bool replaces_address =
+        plan->changes_address && (account->email.len > 0 || has_left || user->has_history);
     return unmet | flag_if(has_left || plan->sets & CHANGE_SETS_DISABLED, ACTIVE) |
            flag_if(account->bot && !user->bot, PERSON) |
            flag_if(plan->renames && (account->name.len > 0 || replaces_address), SAME_NAME) |

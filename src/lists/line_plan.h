@@ -25,7 +25,7 @@ struct line_user {
     struct str name_parts; // the list of user attributes that `name` stands for, or empty for a full name
     struct uuid uuid;      // nil if the line has none
     bool moved, bot;       // See line_is_moved and line_is_bot.
-    bool one_part, exported, expired, declared_verified; // See struct list_record.
+    bool one_part, exported, expired, declared_verified, has_history; // See struct list_record.
 };
 struct line_user line_user_of(const struct list_record *record);
 

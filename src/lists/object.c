@@ -369,6 +369,7 @@ enum list_result record_take_object(struct list *reader, struct str text, struct
         err_set(err, ERR_INVALID, "a line must be a JSON object");
     else if (object && read_members(object, &members, err) == 0 && check_size(&members, err) == 0)
         result = record_take_members(reader, &members, record, err);
+    record->has_history = item != NULL;
     parser_forget(reader->parser);
     return result;
 }

@@ -66,12 +66,23 @@ def test_a_piped_export_creates_members_with_passwords_and_disables_guests_and_l
 
 
 def test_a_taken_login_does_not_lead_to_an_update_of_all_users(command):
-    """An update would give a nameless user's verified address, and with it the history, to the login's owner."""
+    """An update would rename or disable the accounts of other people with the same logins."""
     login = new_name()
     assert command.command("-", "--format", "csv", input=f"login,name\n{login},Another Person\n").returncode == DONE
     done = command.command("-", "--format", "jsonl", input=export(VERSION, user(login)))
     assert done.returncode == REFUSED and "preview of herald message import" in done.stderr, done.stderr
     assert "--update" not in done.stderr
+
+
+@pytest.mark.parametrize("has_address", [True, False])
+def test_an_update_gives_a_nameless_users_address_to_no_account_until_an_admin_confirms_it(importer, has_address):
+    login = importer.add(name="Another Person", **({"email": f"{new_name()}@example.org"} if has_address else {}))
+    before, text = importer.user(login), export(VERSION, user(login, first_name="", last_name=""))
+    report = importer.report(text, "update", "verified", name="import.jsonl")
+    assert importer.user(login) == before and f"herald user modify {login} --email {login}@example.org" in report, report
+    importer.modify(login, email=f"{login}@example.org")
+    importer.report(text, "update", "verified", name="import.jsonl")
+    assert importer.user(login)["email_verified"]
 
 
 @pytest.mark.parametrize("version", [[VERSION], [{"type": "version", "version": 1}]], ids=["mattermost", "mmetl"])
