@@ -122,9 +122,10 @@ void cli_help_overview(struct buf *out) {
         for (unsigned i = 0; i < CLI_course; i++) {
             const struct cli_row *row = cli_command(i);
             if (row->section != section) continue;
-            bool same = cli_is_user_subcommand(i);
-            buf_printf(out, "  %-*s%s%s\n", NAME_COLUMN - 2, row->name, same ? "the same as user " : "",
-                       same ? row->name : row->does);
+            bool is_short = cli_is_user_subcommand(i), prompts = i == CLI_modify || i == CLI_delete;
+            buf_printf(out, "  %-*s%s%s%s\n", NAME_COLUMN - 2, row->name, is_short ? "like user " : "",
+                       is_short ? row->name : row->does,
+                       prompts ? ", but may ask for the user's password on the server too" : "");
         }
     }
     buf_append_text(out, "For details, run herald help COMMAND [SUBCOMMAND]. For --server and --password: "

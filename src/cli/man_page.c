@@ -83,7 +83,7 @@ static void put_command(struct buf *out, enum cli_command command, const struct 
     if (row->words[0]) buf_printf(out, " No \"%s\"", row->words);
     buf_append_text(out, "\n");
     if (cli_is_user_subcommand(command)) {
-        buf_printf(out, "The same as\n.Cm user %s .\n", name);
+        buf_printf(out, "A short form of\n.Cm user %s .\n", name);
     } else {
         put_summary(out, &(struct buf){0}, row->does);
         put_text(out, row->more);

@@ -47,7 +47,9 @@ static const struct cli_row subcommands[] = {
          "password (it prompts if none is "
          "given), an admin token, or an admin's --user and --password. A new password or "
          "--disabled yes signs the user out of Herald. Setting a password, even the same one, also removes "
-         "other credentials, which the command lists. Only admins can change the first and last name.",
+         "other credentials, which the command lists. Only admins can change the first and last name.\n"
+         "The short form herald modify needs credentials on the server too, unless it has --data or makes a "
+         "change that only admins can make.",
      .manual =
          "Changing the login or the password, or disabling the account, closes the user's stream "
          "connections. An admin's account can be changed by an admin user, but not with an admin token.",
@@ -63,10 +65,11 @@ static const struct cli_row subcommands[] = {
      .more = NEEDS_ADMIN, .example = "dan"},
     {"delete", "LOGIN", 1, 1, "delete a user account", .section = CLI_SHORT_FORMS, .run = account_delete,
      .long_form = "--delete", .short_form = "-d",
-     .more = "Except on the server, herald user delete needs the user's password (it prompts if none is "
-             "given), an admin token, or an "
-             "admin's --user and --password. The user's messages and files stay; herald user erase removes "
-             "them too.",
+     .more =
+         "Except on the server, herald user delete needs the user's password (it prompts if none is "
+         "given), an admin token, or an "
+         "admin's --user and --password. The user's messages and files stay; herald user erase removes "
+         "them too.\nThe short form herald delete needs credentials on the server too, unless it has --data.",
      .example = "erin"},
     {"erase", "LOGIN | UUID", 1, 1, "delete a user with all messages, reactions, files and names",
      .run = user_erase_run, .options = "--conversations --yes",

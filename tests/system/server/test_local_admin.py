@@ -151,6 +151,8 @@ def test_commands_that_work_anonymously_or_as_a_user_gain_no_rights(shell):
         assert (local.stdout, local.stderr) == (named.stdout, named.stderr)
     for line in "delete ann", "modify ann --name Ann", "credential add ann phone", "mail verify ann", "rooms", "room create a":
         shell(line, USAGE)
+    for name in "delete", "modify":
+        assert f"like user {name}, but may ask for the user's password on the server too" in shell("--help").stdout
     shell("user token ann", REFUSED)
     for line in "user show ann", "user export --with-secrets", f"user export --data {site.server.directory}":
         assert "ann@example.org" in shell(line).stdout
