@@ -71,15 +71,23 @@ bool keeps_majority(const struct roster *roster, const bool *online, const struc
     return working * 2 > voters;
 }
 
+static size_t count_votes(const struct roster *roster) {
+    size_t votes = 0;
+    for (size_t i = 0; i < roster->count; i++) votes += roster_votes(&roster->members[i]);
+    return votes;
+}
+
+static bool can_take_vote(const struct roster_member *member, bool online) {
+    return online && member->ready && !member->unfit;
+}
+
 size_t policy_voters(const struct policy *policy, const struct roster *roster,
                      const struct roster_member *leaver) {
-    size_t nodes = 0, votes = 0;
-    for (size_t i = 0; i < roster->count; i++) {
+    size_t nodes = 0;
+    for (size_t i = 0; i < roster->count; i++)
         nodes += &roster->members[i] != leaver && roster->members[i].role != ROSTER_LEAVING;
-        votes += roster_votes(&roster->members[i]);
-    }
     if (policy->voters == 1 || nodes < 2) return 1;
-    if (nodes == 2) return policy->voters == 2 || votes >= 2 ? 2 : 1;
+    if (nodes == 2) return policy->voters == 2 || count_votes(roster) >= 2 ? 2 : 1;
     return policy->voters == 5 && nodes >= 5 ? 5 : 3;
 }
 
@@ -100,7 +108,7 @@ static struct rest count_rest(const struct roster *roster, const bool *online,
             rest.working++;
         else if (member->role == ROSTER_VOTER)
             rest.down = i;
-        else if (online[i] && member->ready && !member->unfit)
+        else if (can_take_vote(member, online[i]))
             rest.spares++;
         else
             rest.hindered = i;
@@ -137,8 +145,7 @@ int check_removal(const struct policy *policy, const struct roster *roster, cons
 // Rules 4 and 9, for a leaving node.
 static enum membership_change settle_removal(const struct policy *policy, const struct roster *roster,
                                              const bool *online, const struct roster_member *leaver) {
-    size_t votes = 0;
-    for (size_t i = 0; i < roster->count; i++) votes += roster_votes(&roster->members[i]);
+    size_t votes = count_votes(roster);
     if (roster_votes(leaver) && votes <= 2 && votes <= policy_voters(policy, roster, leaver))
         return count_rest(roster, online, leaver).spares == 0 ? MEMBERSHIP_RETAIN : MEMBERSHIP_NONE;
     return keeps_majority(roster, online, leaver) ? MEMBERSHIP_DISMISS : MEMBERSHIP_NONE;
@@ -177,7 +184,7 @@ static struct staff count_staff(const struct roster *roster, const struct presen
         const struct roster_member *member = &roster->members[i];
         uint64_t away_ms = presence_away_ms(presence, member->id, now_ms);
         if (member->role == ROSTER_LEARNER) staff.learner = member;
-        bool is_spare = member->role == ROSTER_STANDBY && away_ms == 0 && member->ready && !member->unfit;
+        bool is_spare = member->role == ROSTER_STANDBY && can_take_vote(member, away_ms == 0);
         staff.has_spare |= is_spare;
         if (is_spare && !staff.next && !is_address_in_etcd(roster, member->address)) staff.next = member;
         if (member->role != ROSTER_VOTER) continue;
