@@ -633,6 +633,7 @@ def test_nodes_see_each_others_problems_and_mail_a_shared_problem_once(site, sta
     second, third = cluster.join(**options), cluster.join(env=clock.env)
     cluster.await_ready()
     cluster.await_voters(3)
+    await_problems(third, "cluster", seconds=30)  # A difference between nodes must last ten seconds, and its e-mail five more.
     assert "Node:    s3" in site.mail.wait(ADMIN).text  # The third node lacks smtp, so another node tells the admin.
     site.fill_history(85)
     for node, lack in (first, "cluster@s3"), (second, "cluster@s3"), (third, "cluster"):
