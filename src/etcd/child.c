@@ -264,6 +264,12 @@ static void take_end(struct child *child, int status, uint64_t now_ms) {
     words_say(child->words, child->why, now_ms);
 }
 
+static void note_suspension(struct child *child, bool is_suspended, uint64_t now_ms) {
+    const char *why = "this node's etcd process is stopped: send it SIGCONT, or restart this node";
+    str_copy(str_of(is_suspended ? why : ""), child->why, sizeof child->why);
+    if (is_suspended) words_say(child->words, why, now_ms);
+}
+
 enum child_state child_step(struct child *child, uint64_t now_ms) {
     int status;
     if (version_check_is_running(&child->check)) {
@@ -271,6 +277,7 @@ enum child_state child_step(struct child *child, uint64_t now_ms) {
     } else if (child->state == CHILD_RUNS) {
         look_for_log(child);
         bool ended = process_ended(&child->process, &status);
+        note_suspension(child, !ended && process_is_suspended(&child->process), now_ms);
         listen_to(child, now_ms < child->started + STARTING_MS, now_ms);
         // A removed etcd waits for its requests before it exits, and one to a dead machine has no timeout.
         if (ended || words_report_removal(child->words)) take_end(child, ended ? status : SIGKILL, now_ms);

@@ -58,7 +58,7 @@ enum child_state child_await_start(struct child *child, uint64_t now_ms);
 uint64_t child_uptime_ms(const struct child *child, uint64_t now_ms);
 // Returns etcd's major.minor version from the settings, or else that of the etcd that was found.
 const char *child_series(const struct child *child);
-const char *child_why(const struct child *child); // why etcd is not running; empty while it runs
+const char *child_why(const struct child *child); // why etcd is down or suspended; otherwise empty
 // Stops etcd and waits for it to exit. Sends SIGTERM, then SIGKILL after `patience_ms`. With 0, it sends
 // SIGKILL at once, which loses no data.
 void child_close(struct child *child, uint32_t patience_ms); // accepts NULL

@@ -138,6 +138,11 @@ bool process_ended(struct process *process, int *status) {
     return true;
 }
 
+bool process_is_suspended(const struct process *process) {
+    siginfo_t info = {0};
+    return waitid(P_PID, (id_t)process->pid, &info, WSTOPPED | WNOHANG | WNOWAIT) == 0 && info.si_pid != 0;
+}
+
 void process_kill(struct process *process) {
     if (process->pid > 0) {
         kill(process->pid, SIGKILL);

@@ -26,5 +26,7 @@ void process_read(struct process *process, struct buf *said, size_t most);
 void process_wait(const struct process *process, int timeout_ms);
 // Returns whether the child has exited, and sets `status` as waitpid does. Its output can still be read.
 bool process_ended(struct process *process, int *status);
+// Returns whether a signal such as SIGSTOP has suspended the child.
+bool process_is_suspended(const struct process *process);
 // Kills the child unless it has exited, waits for it, and closes the pipe.
 void process_kill(struct process *process);

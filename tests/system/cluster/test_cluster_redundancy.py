@@ -163,10 +163,11 @@ def test_a_stopped_etcd_process_gets_no_advice_about_a_firewall(start, tmp_path)
         signal_etcd(cluster.members[2], signal.SIGSTOP)
         stack.callback(signal_etcd, cluster.members[2], signal.SIGCONT)
         await_status(cluster, 0, "gets no response from s3", 60)
-        await_status(cluster, 2, "restart this node", 90)
+        await_status(cluster, 2, "this node's etcd process is stopped: send it SIGCONT, or restart this node", 90)
         assert ONE_MORE not in cluster_status(cluster, 0)
         for number in range(3):
             assert not FIREWALL.search(text := status_of(cluster, number) + cluster_status(cluster, number)), text
     eventually(lambda: ONE_MORE in cluster_status(cluster, 0), lambda: cluster_status(cluster, 0), 60)
+    await_status(cluster, 2, "problems: none", 60)
     cluster.kill(0)
     Writer(cluster, "writer").make("ann")
