@@ -491,10 +491,13 @@ static void check_nodes(struct problem_checks *checks) {
         (void)snprintf(cause + end, sizeof cause - end, "%s runs without quorum, and reports \"%s\"",
                        view->roster.members[outside].name, view->outside[outside]);
     bool offline = has_lasted(checks, LISTED_OFFLINE, cause[0] != '\0', CLUSTER_DELAY_MS);
-    report(LISTED_OFFLINE, offline && !is_ignored(checks, LISTED_OFFLINE), cause,
-           count == 0
-               ? "follow that report, and run herald status on the node's machine for the details"
-               : "start the node; if it is lost for good, run herald cluster remove NODE" LISTED_AS_ADMIN);
+    char remedy[LISTED_TEXT_SIZE] =
+        "follow that report, and run herald status on the node's machine for the details";
+    if (count > 0)
+        (void)snprintf(remedy, sizeof remedy,
+                       "start the node; if it is lost for good, run herald cluster remove %s" LISTED_AS_ADMIN,
+                       count == 1 ? names : "NODE");
+    report(LISTED_OFFLINE, offline && !is_ignored(checks, LISTED_OFFLINE), cause, remedy);
 }
 
 static void check_two_nodes(struct problem_checks *checks) {

@@ -24,7 +24,7 @@ const REMEDIES = [
     "#health",
     "Go to Health",
   ],
-  ["cluster remove NODE", "Start the node. If it is lost for good, remove it.", "#servers", "Go to Servers"],
+  ["cluster remove ", "Start the node. If it is lost for good, remove it.", "#servers", "Go to Servers"], // A name follows.
   ["room join", "Check the webhook’s URL. Then delete it, or join its room and resume it.", ...WEBHOOKS],
   ["webhook resume", "Check the webhook’s URL and its receiver, and resume the webhook if it is paused.", ...WEBHOOKS],
   [

@@ -90,4 +90,4 @@ def test_a_coordinator_without_power_is_replaced_at_once(start, tmp_path, addres
 def test_the_status_advises_to_remove_a_lost_node(start, tmp_path):
     cluster = Cluster.of_three(start, tmp_path)
     cluster.kill(2)
-    await_status(cluster, 0, "if it is lost for good, run herald cluster remove NODE")
+    await_status(cluster, 0, "if it is lost for good, run herald cluster remove " + cluster.told(2)["name"])
