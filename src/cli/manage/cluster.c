@@ -310,6 +310,13 @@ static enum exits await_generation(const struct args *args) {
         enum exits outcome = control_command(args, "cluster_standing", &response);
         bool there = outcome == EXIT_DONE && value_is_true(value_member(response.value, "majority"));
         uint64_t generation = number_of(response.value, "generation");
+        struct str why = value_member_text(response.value, "why");
+        bool is_late = outcome == EXIT_DONE && !there && clock_monotonic_ms() > end_ms;
+        if (is_late && why.len > 0)
+            say("outcome unknown: recovery has failed so far, and the server keeps trying: %.*s",
+                (int)why.len, why.ptr);
+        else if (is_late)
+            say("outcome unknown: recovery has not finished; check the server's log");
         control_response_fini(&response);
         if (there) {
             outcome = output_change(
@@ -320,10 +327,7 @@ static enum exits await_generation(const struct args *args) {
             return outcome;
         }
         if (outcome != EXIT_DONE) return outcome;
-        if (clock_monotonic_ms() > end_ms) {
-            say("outcome unknown: recovery is still in progress; check the server's log");
-            return EXIT_UNKNOWN;
-        }
+        if (is_late) return EXIT_UNKNOWN;
         (void)nanosleep(&pause, NULL);
     }
 }

@@ -99,6 +99,7 @@ struct member_view {
     char better[ROSTER_ADDRESS]; // a node with quorum, or else with newer data; empty if none
     bool better_reached;
     char cause[ROSTER_TROUBLE]; // see member_lost_cause
+    struct err recovery;        // why the latest recovery has failed; it is retried if the code is ERR_BUSY
 };
 void member_look(struct member *member, struct member_view *view);
 // Lists the other online nodes, which link into a tree to relay messages (tree/cluster_peers.h). Returns

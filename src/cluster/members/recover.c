@@ -184,17 +184,21 @@ static void find_elsewhere(struct member *member, char address[ROSTER_ADDRESS]) 
     pthread_mutex_unlock(&member->mutex);
 }
 
+static void fail_recovery(struct member *member, bool retries, const struct err *err) {
+    log_error(L_MSG(retries ? "cluster recovery failed and will be retried" : "cluster recovery failed"),
+              L_STR("why", err->text));
+    pthread_mutex_lock(&member->mutex);
+    (void)err_set(&member->view.recovery, retries ? ERR_BUSY : ERR_INVALID, "%s", err->text);
+    pthread_mutex_unlock(&member->mutex);
+}
+
 // `person` is true if an operator requested the recovery, and false if it is automatic (--survive).
 static void recover(struct member *member, struct proposer *proposer, bool person) {
     struct err err;
     struct state next = member->state;
     char elsewhere[ROSTER_ADDRESS] = "";
     if (person) find_elsewhere(member, elsewhere);
-    if (gather_remains(member, proposer, elsewhere, &err) != 0) {
-        log_error(L_MSG("cluster recovery failed"), L_STR("why", err.text));
-        return_to_old(member, proposer);
-        return;
-    }
+    int rc = gather_remains(member, proposer, elsewhere, &err);
     member_name_journal(&next);
     next.generation++;
     if (person) next.root = next.generation;
@@ -202,11 +206,11 @@ static void recover(struct member *member, struct proposer *proposer, bool perso
     next.count = 0;
     note_lost(&next, &member->state);
     next.votes = next.founding = true;
-    if ((person || member_save_fork(member, next.journal, &err) == 0) &&
-        state_write(member->home, &next, &err) == 0) {
+    if (rc == 0 && !person) rc = member_save_fork(member, next.journal, &err);
+    if (rc == 0 && state_write(member->home, &next, &err) == 0) {
         member->state = next;
     } else {
-        log_error(L_MSG("cluster recovery failed"), L_STR("why", err.text));
+        fail_recovery(member, false, &err);
         return_to_old(member, proposer);
     }
     secret_wipe(&next, sizeof next);
@@ -235,7 +239,7 @@ int member_may_recover(struct member *member, struct err *err) {
 int member_recover(struct member *member, struct err *err) {
     pthread_mutex_lock(&member->mutex);
     int rc = may_recover(&member->view, err);
-    if (rc == 0) member->asked.recovers = true;
+    if (rc == 0) member->asked.recovers = true, member->view.recovery = (struct err){0};
     pthread_cond_broadcast(&member->changed);
     pthread_mutex_unlock(&member->mutex);
     return rc;
@@ -362,9 +366,7 @@ void member_renew(struct member *member, struct proposer *proposer, uint64_t now
     member_take_heard(member);
     if (take_request(member, &member->asked.recovers)) recover(member, proposer, true);
     if (member->state.founding) {
-        if (found_next(member, proposer, &err) != 0)
-            log_error(L_MSG("cannot bootstrap the next generation of the cluster yet"),
-                      L_STR("why", err.text));
+        if (found_next(member, proposer, &err) != 0) fail_recovery(member, true, &err);
         member->reach.last_ms = clock_monotonic_ms(); // restart the no-quorum timer
         return;
     }

@@ -2,7 +2,8 @@
 //
 //   {"command":"cluster_losses"}      ──► {"ok":true,"clock":314,"others":[{"name":"s2","clock":320}]}
 //   {"command":"cluster_recover"}     ──► {"ok":true}   The recovery has begun.
-//   {"command":"cluster_standing"}    ──► {"ok":true,"generation":2,"majority":true}
+//   {"command":"cluster_standing"}    ──► {"ok":true,"generation":2,"majority":true}   It is refused after a failed
+//                                         recovery. While a recovery is retried, "why" gives the cause.
 //   {"command":"cluster_conflicts"}   ──► {"ok":true,"changes":[...]}   Each entry of the change log has its object as it
 //                                         was on this node ("here") and as it is now ("cluster").
 #include "http/internal/control_private.h"
@@ -66,6 +67,14 @@ void control_cluster_recover(struct talk *talk, const struct value *line) {
     if (buf_append_text(&talk->out, "{\"ok\":true}\n") != 0) talk->over = true;
 }
 
+static int write_standing(struct buf *out, const struct member_view *view) {
+    int rc = buf_printf(out, "{\"ok\":true,\"generation\":%" PRIu64 ",\"majority\":%s", view->generation,
+                        view->reached ? "true" : "false");
+    if (!view->reached && view->recovery.code == ERR_BUSY)
+        rc |= buf_append_text(out, ",\"why\":") | value_write_text(out, str_of(view->recovery.text));
+    return rc | buf_append_text(out, "}\n");
+}
+
 void control_cluster_standing(struct talk *talk, const struct value *line) {
     struct member_view *view = malloc(sizeof *view);
     (void)line;
@@ -74,8 +83,9 @@ void control_cluster_standing(struct talk *talk, const struct value *line) {
         return;
     }
     member_look(talk->control->member, view);
-    if (buf_printf(&talk->out, "{\"ok\":true,\"generation\":%" PRIu64 ",\"majority\":%s}\n", view->generation,
-                   view->reached ? "true" : "false") != 0)
+    if (view->recovery.code == ERR_INVALID)
+        talk_refuse(talk, "refused", view->recovery.text);
+    else if (write_standing(&talk->out, view) != 0)
         talk->over = true;
     free(view);
 }
