@@ -153,6 +153,7 @@ void member_play_role(struct member *member) {
     if (!own) return;
     bool voted = local_etcd_votes(&member->local), has_news = member_keep_state(member);
     if (has_news && !member_uses_own_etcd(member) && !roster_votes(own)) member_connect(member);
+    if (member->child && member->local.mode == LOCAL_VOTER && roster_votes(own)) return; // Nothing changes.
     enum local_event role = roster_votes(own)             ? LOCAL_IS_VOTER
                             : own->role == ROSTER_LEARNER ? LOCAL_IS_LEARNER
                                                           : LOCAL_IS_STANDBY;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/text.h"
+#include "store/journal.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,6 +24,7 @@ enum member_trouble {
     TROUBLE_ROLL,    // the account database differs from that of the other nodes
     TROUBLE_ADDRESS, // the other nodes or a local proxy cannot reach this node's addresses
     TROUBLE_VOTERS,  // a node that should vote does not, or cannot leave; reported by the coordinator
+    TROUBLE_REMOVAL, // this node has cancelled an accepted removal
     TROUBLE_PORTS,   // this node cannot reach a port of another node (member_ports.h)
     TROUBLE_TWIN,    // a copy of this node's data was started elsewhere
     TROUBLE_ANEW,    // a second cluster runs on this cluster's data; reported by the coordinator
@@ -65,7 +67,11 @@ void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms);
 struct setup_check {              // It starts zeroed.
     uint64_t right_voters_ms;     // when no voter was last missing or leaving
     uint64_t mail_ms, version_ms; // since when each of these has differed between the nodes, or 0
+    char kept[STORE_MEMBER_SIZE]; // the node of TROUBLE_REMOVAL
+    uint64_t kept_until_ms;
 };
+// Logs and lists a cancelled removal. `why` ends with a colon and the remedy. Call it on the cluster thread.
+void member_cancel_removal(struct member *member, const struct roster_member *node, const char *why);
 // Updates TROUBLE_ADDRESS, TROUBLE_VOTERS, TROUBLE_ETCD and the differences between nodes. Call it on the cluster thread.
 void member_check_setup(struct member *member, uint64_t now_ms);
 // Returns a node whose cluster address is not on loopback, or NULL.

@@ -74,7 +74,7 @@ static int take_out(struct member *member, const struct member_write *removal, b
     if (check_removal(&member->settings.policy, &view->roster, view->there, found, err) >= 0)
         return mark_leaving(member->etcd, &view->roster, found, err);
     *done = clock_monotonic_ms() >= removal->retry_until_ms;
-    if (*done) log_warn(L_MSG("the removal of a node was cancelled"), L_STR("why", err->text));
+    if (*done) member_cancel_removal(member, found, err->text);
     return 0;
 }
 

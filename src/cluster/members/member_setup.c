@@ -9,6 +9,7 @@
 #define PROMOTION_MS 30000u // A working node that has the database gets its vote in less time.
 // A starting node reports its mail settings sooner than this, and a scripted change reaches every node sooner.
 #define DIFFERENCE_MS 10000u
+#define CANCELLED_MS  600000u // how long a cancelled removal is listed
 
 const struct roster_member *member_find_remote(const struct roster *roster) {
     for (size_t i = 0; i < roster->count; i++)
@@ -56,6 +57,15 @@ static const struct roster_member *find_leaving_voter(const struct roster *roste
     return NULL;
 }
 
+void member_cancel_removal(struct member *member, const struct roster_member *node, const char *why) {
+    char text[ROSTER_TROUBLE];
+    (void)snprintf(text, sizeof text, "the removal of %s was cancelled, because %.500s", node->name, why);
+    log_warn(L_MSG("the removal of a node was cancelled"), L_STR("node", node->name), L_STR("why", why));
+    memcpy(member->setup.kept, node->id, sizeof node->id);
+    member->setup.kept_until_ms = member->reach.last_ms + CANCELLED_MS;
+    (void)member_trouble(member, TROUBLE_REMOVAL, text);
+}
+
 static void check_voters(struct member *member, uint64_t now_ms) {
     const struct roster_member *missing = member->leads.now ? find_missing_voter(member) : NULL;
     const struct roster_member *leaving = member->leads.now ? find_leaving_voter(&member->view.roster) : NULL;
@@ -75,14 +85,16 @@ static void check_voters(struct member *member, uint64_t now_ms) {
                        "that are offline or that this node cannot reach",
                        leaving->name);
     (void)member_trouble(member, TROUBLE_VOTERS, text);
+    if (now_ms >= member->setup.kept_until_ms || !roster_find(&member->view.roster, member->setup.kept))
+        (void)member_trouble(member, TROUBLE_REMOVAL, "");
 }
 
 // A standby needs no etcd as long as the cluster has enough voters, and none of them needs a replacement.
 static void check_etcd(struct member *member, uint64_t now_ms) {
     const struct roster *roster = &member->view.roster;
     bool is_ousted = member->local.mode == LOCAL_OUSTED;
-    if ((is_ousted || member->local.mode == LOCAL_VOTER) && !member->state.founding &&
-        !member_has_etcd_log(member)) {
+    bool is_stopped = is_ousted || (member->local.mode == LOCAL_VOTER && member->child == NULL);
+    if (is_stopped && !member->state.founding && !member_has_etcd_log(member)) {
         const char *text =
             is_ousted ? "this node's etcd has no log, and resyncs once the other voters have quorum; "
                         "if they cannot, run herald cluster recover"

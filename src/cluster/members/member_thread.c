@@ -206,8 +206,8 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
     if (change_membership(member->etcd, roster, &decision, member->state.id, member->leads.lease, &err) != 0)
         log_warn(L_MSG("a cluster membership change failed and will be retried"), L_STR("why", err.text));
     if (decision.change == MEMBERSHIP_RETAIN)
-        log_warn(L_MSG("the removal of a node was cancelled"), L_STR("node", decision.member->name),
-                 L_STR("why", "its vote is needed, and no other node can take it"));
+        member_cancel_removal(member, decision.member,
+                              "no other node can take its vote: repair or add a node, and try again");
     member->hurries = decision.change != MEMBERSHIP_NONE;
     if (!ours) (void)member_trouble(member, TROUBLE_ANEW, ""); // the coordinator reports this
     if (!ours) return;
@@ -308,6 +308,7 @@ static void *member_thread(void *context) {
     if (rc == 0) member_check_saved(member);
     member->reach.last_ms = clock_monotonic_ms();
     pthread_mutex_lock(&member->mutex);
+    memcpy(member->view.journal, member->state.journal, sizeof member->view.journal);
     member->start.done = true;
     member->start.rc = rc;
     member->start.err = err;

@@ -80,7 +80,7 @@ static int put_cluster(struct buf *out, const struct member_view *view, struct p
                        bool with_election, bool with_redundancy) {
     const struct roster_member *coordinator = roster_find(&view->roster, view->roster.coordinator);
     int rc = buf_printf(out, "{\"id\":\"%s\",\"epoch\":%" PRIu64 ",\"clock\":%" PRIu64 ",\"majority\":%s",
-                        view->roster.journal, proposer_epoch(proposer), proposer_clock(proposer),
+                        view->journal, proposer_epoch(proposer), proposer_clock(proposer),
                         view->reached ? "true" : "false") |
              put_text(out, "election", election_name(&view->election)) |
              put_text(out, "coordinator", coordinator != NULL && view->reached ? coordinator->name : "") |
@@ -156,7 +156,8 @@ static void cluster_remove(struct call *call) {
         call_reply(call, 202, NULL);
         return;
     }
-    const char *body = "{\"warning\":\"two voters remain, so writes stop while either is down; add a node "
+    // A coordinator of release 0.6.0, or one with `voters = 1`, keeps only one voter.
+    const char *body = "{\"warning\":\"at most two voters remain, so one failure can stop writes; add a node "
                        "with etcd, or set voters = 1 on every node to depend on one machine and one copy\"}";
     if (buf_append_text(&call->worker->body, body) != 0) call->conn->doomed = true;
     call_json(call, 202);

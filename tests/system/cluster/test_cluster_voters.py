@@ -11,7 +11,7 @@ from herald_harness import Http, admin, binary, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.cluster_admin import addresses, at_home, await_status, remove, status_of
 from herald_harness.command import DONE, REFUSED
-from herald_harness.earlier import LEVEL_27, earlier
+from herald_harness.earlier import LEVEL_27, LEVEL_28, earlier
 from herald_harness.faults import Spread
 from herald_harness.network import network
 from herald_harness.places import Volume
@@ -44,7 +44,7 @@ def test_a_removal_is_refused_while_the_remaining_voters_would_have_no_quorum(st
     Writer(cluster, "writer").make("ann")
     done = at_home(cluster, 0, "remove", "s2")
     assert (done.returncode, done.stdout) == (DONE, "s2 is leaving the cluster\n"), done
-    assert "writes stop while either is down" in done.stderr and "voters = 1" in done.stderr, done
+    assert "one failure can stop writes" in done.stderr and "voters = 1" in done.stderr, done
     eventually(lambda: list(addresses(cluster)) == ["s1", "s3"], "s2 has gone")
     await_cluster_status(cluster, 0, NO_MORE + "s1 or s3\n")
     assert_kept_vote(*cluster.living())
@@ -129,6 +129,26 @@ def test_a_removal_is_cancelled_if_the_only_standby_fails_before_its_promotion(s
     cluster.members[gone] = None
     cluster.await_voters(2)
     await_cluster_status(cluster, 0, NO_MORE + f"s1 or {kept}\n")
+    await_status(cluster, 0, f"the removal of {kept} was cancelled, because no other node can take its vote")
+    await_cluster_status(cluster, 3 - gone, f"the removal of {kept} was cancelled")
+    for name in "s4", kept:
+        remove(cluster, name)
+    assert cluster.members[3 - gone].wait_exit() == 0
+    await_status(cluster, 0, "problems: none")
+
+
+@pytest.mark.long
+def test_the_warning_of_a_removal_promises_no_second_voter_while_a_node_of_0_6_0_coordinates(start, tmp_path):
+    cluster = Cluster(start, tmp_path)
+    cluster.found(program=earlier(LEVEL_28))
+    cluster.join()
+    cluster.join()
+    cluster.await_voters(3)
+    await_cluster_status(cluster, 1, ONE_MORE)
+    assert "at most two voters remain" in at_home(cluster, 1, "remove", "s3").stderr
+    assert cluster.members[2].wait_exit() == 0
+    cluster.members[2] = None
+    cluster.await_voters(1)
 
 
 @pytest.mark.long

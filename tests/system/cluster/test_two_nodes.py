@@ -3,8 +3,8 @@
 import pytest
 from herald_harness import admin, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
-from herald_harness.cluster_admin import await_status, goes_on, recover, status_of
-from herald_harness.command import DONE, REFUSED, herald_run, url
+from herald_harness.cluster_admin import at_home, await_status, goes_on, recover, status_of
+from herald_harness.command import DONE, REFUSED, UNKNOWN, herald_run, url
 
 pytestmark = needs_etcd
 
@@ -90,3 +90,40 @@ def test_the_status_has_a_notice_until_a_third_node_votes(start, tmp_path, voter
     cluster.await_voters(3)
     eventually(lambda: "two_nodes" not in status_of(cluster, 1), "the notice ends")
     assert command(cluster, "status").stderr == ""
+
+
+@pytest.mark.long
+def test_a_node_that_restarts_without_quorum_shows_the_cluster_id(start, tmp_path):
+    cluster = pair(start, tmp_path, 2)
+    cluster_id = cluster.status()["id"]
+    cluster.kill(1)
+    cluster.kill(0)
+    cluster.back(0)
+    assert eventually(lambda: "id" in (status := cluster.status()) and status, "the node responds")["id"] == cluster_id
+
+
+@pytest.mark.long
+def test_a_failed_recovery_reports_its_cause_and_can_be_repeated(start, tmp_path):
+    cluster = pair(start, tmp_path, 2)
+    cluster.kill(1)
+    eventually(lambda: "nothing was changed" in at_home(cluster, 0, "recover").stderr, "a recovery is allowed", 30)
+    obstacle = cluster.options[0]["data"] / "cluster" / "member.json.new"
+    obstacle.mkdir()
+    done = at_home(cluster, 0, "recover", "--yes")
+    assert done.returncode == REFUSED and "member.json" in done.stderr, done
+    obstacle.rmdir()
+    recover(cluster, 0)
+
+
+@pytest.mark.long
+def test_a_recovery_that_waits_for_the_etcd_program_says_so(start, tmp_path):
+    cluster = Cluster(start, tmp_path)
+    cluster.found()
+    cluster.options.append(cluster._options() | {"data": tmp_path / "second", "etcd": tmp_path / "absent"})
+    cluster.members.append(None)
+    cluster.back(1, join_file=cluster.token)
+    cluster.await_ready()
+    cluster.kill(0)
+    eventually(lambda: "nothing was changed" in at_home(cluster, 1, "recover").stderr, "a recovery is allowed", 30)
+    done = at_home(cluster, 1, "recover", "--yes", "--timeout", "5s")
+    assert done.returncode == UNKNOWN and "keeps trying: etcd is not installed" in done.stderr, done
