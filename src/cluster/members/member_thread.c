@@ -49,6 +49,7 @@ static uint64_t lag_of(const struct member *member, uint64_t applied, uint64_t n
 static void publish(struct member *member, const struct roster *roster, uint64_t now_ms) {
     pthread_mutex_lock(&member->mutex);
     if (roster) member->view.roster = *roster;
+    if (roster) member->asked.recovers = false; // It must not wait for the next loss of quorum.
     member->view.reached = roster != NULL;
     member->view.moves = member->moves;
     memcpy(member->view.self, member->state.id, sizeof member->view.self);

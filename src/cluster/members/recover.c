@@ -239,7 +239,8 @@ int member_may_recover(struct member *member, struct err *err) {
 int member_recover(struct member *member, struct err *err) {
     pthread_mutex_lock(&member->mutex);
     int rc = may_recover(&member->view, err);
-    if (rc == 0) member->asked.recovers = true, member->view.recovery = (struct err){0};
+    if (rc == 0) member->asked.recovers = true;
+    if (rc == 0) member->view.recovery = (struct err){0};
     pthread_cond_broadcast(&member->changed);
     pthread_mutex_unlock(&member->mutex);
     return rc;
