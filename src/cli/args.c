@@ -183,7 +183,7 @@ static int check_options(struct walk *walk, const char *const *given) {
     }
     if (str_equal_text(str_of(given[CLI_OPTION_secret]), "-s") &&
         (given[CLI_OPTION_stream_password] || walk->args->secret_file))
-        return args_refuse(walk, "-s", "is the password here, so two are given; name a server with --server");
+        say("warning: -s is the password here, so two are given; name a server with --server");
     return 0;
 }
 

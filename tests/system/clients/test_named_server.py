@@ -217,7 +217,7 @@ def test_a_server_after_the_short_option_s_is_not_silently_taken_for_a_password(
     def check():
         for other in ["--password", PASSWORD], ["--password-file", home / "file"]:
             done = herald_run(home, "post", "-u", "ann", "-s", "127.0.0.1:4000", *other, "hello")
-            assert done.returncode == USAGE and "name a server with --server" in done.stderr, done
+            assert "warning: -s is the password here" in done.stderr and "name a server with --server" in done.stderr, done
         assert "looks like a URL" in herald_run(home, "post", "-u", "ann", "-s", "http://127.0.0.1:4001", "hello").stderr
     apart(home, check)
 
