@@ -306,9 +306,9 @@ static enum exits report_restored(const struct args *args, const char *directory
 // The backup does not say whether its server had a key.
 static void report_key(const char *directory, const struct store_restored *restored) {
     char path[PLACE_MAX];
-    (void)snprintf(path, sizeof path, "%s/%s", directory, store_papers[0]);
+    int len = snprintf(path, sizeof path, "%s/%s", directory, store_papers[0]);
     if (restored->stay) say("kept the existing TLS key; the key in the backup is not used");
-    if (access(path, F_OK) != 0)
+    if ((size_t)len < sizeof path && access(path, F_OK) != 0)
         say("with tls = auto, the server will create a new TLS key, and clients that pinned the old key will "
             "refuse it; to avoid that, first copy %s and %s from the old data directory",
             store_papers[0], store_papers[1]);
