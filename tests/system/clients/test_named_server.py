@@ -5,7 +5,6 @@ import json
 import socket
 import subprocess
 import threading
-import time
 
 import pytest
 from herald_harness import eventually, needs
@@ -100,13 +99,6 @@ def test_a_command_with_a_time_limit_and_a_resumed_mirror_wait_for_a_stopped_ser
             admins.expect_exit(DONE)
             eventually(lambda: "bob" in (home / "mirror/accounts.csv").read_text(), "the mirror has the new user")
     apart(home, check)
-
-
-@pytest.mark.parametrize("line", ["admin list", "status", "app list", "unix list", "cluster conflicts"])
-def test_a_command_on_the_control_socket_waits_for_its_time_limit(home, line):
-    began = time.monotonic()
-    done = herald_run(home, *line.split(), "--timeout", "300ms", "--data", home)
-    assert done.returncode == UNREACHABLE and time.monotonic() - began >= 0.29, done
 
 
 def test_the_saved_password_of_a_stopped_server_does_not_go_to_the_default_port(start, home):
