@@ -404,16 +404,18 @@ static bool write_value(struct value_sink *sink, struct str value) {
     return !writer->types_only;
 }
 
-// Returns a little more than the size of a group's entry with both attributes for members.
-static size_t size_with_members(const struct view *view, const struct entry *group) {
+// Returns a little more than the size of one attribute with a group's members.
+static size_t members_size(const struct view *view, const struct entry *group) {
     size_t most = group->members.len / 2, count = group->group.members < most ? group->group.members : most;
-    return 2 * (group->members.len + count * (sizeof "uid=,ou=people," + strlen(view->base->text))) + 1024;
+    return group->members.len + count * (sizeof "uid=,ou=people," + strlen(view->base->text)) + 1024;
 }
 
 void entry_write(struct view *view, const struct entry *entry, struct codec *codec, int id, uint64_t selected,
                  bool types_only, struct buf *out) {
-    if (entry->kind == DN_GROUP && (selected & MEMBER_ATTRIBUTES) != 0)
-        codec_reserve(codec, size_with_members(view, entry));
+    uint64_t lists = entry->kind == DN_GROUP && !types_only
+                         ? selected & MEMBER_ATTRIBUTES & entry_attributes(DN_GROUP)
+                         : 0;
+    if (lists != 0) codec_reserve(codec, (size_t)__builtin_popcountll(lists) * members_size(view, entry));
     codec_begin(codec, TAG_SEQUENCE);
     codec_put_int(codec, TAG_INTEGER, id);
     codec_begin(codec, TAG_SEARCH_ENTRY);

@@ -104,7 +104,7 @@ void ldap_conn_respond(struct ldap_conn *conn, int id, enum ldap_operation opera
                        struct ldap_response response);
 // Serves waiting requests, sends, and sets the deadline. Every callback ends with it, and it may free `conn`.
 void ldap_conn_settle(struct ldap_conn *conn);
-// These start to close, the second after a notice of disconnection. ldap_conn_settle must follow.
+// Both start to close, and ldap_conn_disconnect first sends a notice of disconnection. ldap_conn_settle must follow.
 void ldap_conn_finish(struct ldap_conn *conn);
 void ldap_conn_disconnect(struct ldap_conn *conn, enum ldap_code code, const char *text);
 void ldap_conn_close(struct ldap_conn *conn);

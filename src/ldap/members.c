@@ -2,7 +2,6 @@
 #include "ldap/members.h"
 
 #include "auth/blocked.h"
-#include "ldap/search_cache.h"
 
 #define MEMBERS_PER_STEP 1024
 
@@ -50,7 +49,7 @@ static void read_more(struct view *view, const struct entry *group, struct membe
     } else {
         // The private group of a Unix user has no members, because no group has the key of an account.
         struct member_query query = {
-            .group = list->group, .after = list->after, .unix_names = reader.is_unix};
+            .group = list->key.group, .after = list->after, .unix_names = reader.is_unix};
         qualify_admitted(&view->app->settings, reader.is_unix ? &group->posix.owner : &group->group.uuid,
                          &query);
         (void)view_found(view, store_member_names(view->store, &query, on_member, &reader, &view->err));
@@ -60,17 +59,20 @@ static void read_more(struct view *view, const struct entry *group, struct membe
 
 bool members_read(struct view *view, struct entry *group, struct member_list *list) {
     bool is_unix = group->kind == DN_UNIX_GROUP;
-    const struct list_key key = {is_unix ? group->posix.holder : group->group.created,
-                                 view->app != NULL ? view->app->version : 0, is_unix};
-    uint64_t version = view->app != NULL ? search_cache_lists_version(view) : 0;
+    struct list_key key = {is_unix ? group->posix.holder : group->group.created, is_unix};
+    uint64_t version = 0;
+    if (view->app != NULL) {
+        key.app_version = view->app->version;
+        key.app_modified_ms = view->app->modified_ms;
+        version = search_cache_lists_version(view);
+    }
     if (version != 0 && search_cache_find_list(view->cache, &key, &group->members)) return true;
-    if (list->group != key.group) {
+    if (list->key.group != key.group) {
         buf_truncate(&list->names, 0);
-        *list = (struct member_list){
-            .group = key.group, .version = version, .app = key.app, .names = list->names};
+        *list = (struct member_list){.key = key, .version = version, .names = list->names};
     }
     // A list that spans a change, or a time with an overdue account, is right only for the search that has read it.
-    if (version != list->version || key.app != list->app) list->version = 0;
+    if (version != list->version || memcmp(&key, &list->key, sizeof key) != 0) list->version = 0;
     if (!list->complete) read_more(view, group, list);
     if (blocked_any_overdue() || view->failed) list->version = 0;
     group->members = buf_str(&list->names);

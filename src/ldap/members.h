@@ -1,14 +1,13 @@
 // Lists the members of a group that a client may see. An application's lists are kept (search_cache.h).
 #pragma once
 
-#include "ldap/entries.h"
+#include "ldap/search_cache.h"
 
 // A list that is being read, which takes several steps for a large group. A zeroed list is valid.
 struct member_list {
-    uint64_t group;   // its `created` revision, or 0 for none
-    uint64_t after;   // the key of the last member that was read
-    uint64_t version; // search_cache_lists_version when the reading began, or 0 if the list must not be kept
-    uint64_t app;     // the application's version at that time
+    struct list_key key; // when the reading began; its `group` is 0 for none
+    uint64_t version;    // search_cache_lists_version at that time, or 0 if the list must not be kept
+    uint64_t after;      // the key of the last member that was read
     bool complete;
     struct buf names; // as in entry.members
 };

@@ -38,7 +38,7 @@ static void drop_lists(struct search_cache *cache) {
     cache->drops++;
 }
 
-// Makes it the list that was used last. Frees it and returns false when out of memory.
+// Adds the list as the most recently used one. When out of memory, frees the list and returns false.
 static bool append_list(struct search_cache *cache, struct kept_list *list) {
     HASH_ADD(hh, cache->lists, key, sizeof list->key, list);
     if (list->hh.tbl != NULL) return true;
@@ -120,7 +120,7 @@ void search_cache_fini(struct search_cache *cache) {
 }
 
 // These changes come with signing in and chatting. Most others do not change a list either, but they are rare.
-static bool leaves_lists(enum change_kind kind) {
+static bool keeps_lists(enum change_kind kind) {
     enum change_family family = change_family(kind);
     return kind == CHANGE_RENEW || change_is_of_user_room(kind) || family == FAMILY_PREFERENCE ||
            family == FAMILY_AVATAR || family == FAMILY_CREDENTIAL;
@@ -130,7 +130,7 @@ static bool leaves_lists(enum change_kind kind) {
 static bool follow(const struct logged *logged, void *context) {
     struct view *view = context;
     struct search_cache *cache = view->cache;
-    if (!leaves_lists(logged->kind)) drop_lists(cache);
+    if (!keeps_lists(logged->kind)) drop_lists(cache);
     if (logged->kind == CHANGE_MODIFY) index_again(view, &cache->users, DN_USER, &logged->uuid);
     if (logged->kind == CHANGE_GROUP_MODIFY) index_again(view, &cache->groups, DN_GROUP, &logged->group);
     return !view->failed;

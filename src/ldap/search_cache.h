@@ -2,14 +2,14 @@
 // member lists that applications have requested. Only searches fill it, so it costs writes nothing.
 //
 // Before each use, the cache reads the change log of the view's own snapshot, so it is never older than that snapshot.
-// A changed name is added to the index. A change of an account, a group or an application drops all member lists. Both
-// start again if the database was replaced, or if the cache has missed more than CACHE_CHANGES_MAX changes.
+// A changed name is added to the index. A change of an account, a group or an application drops all member lists. The
+// cache starts again if the database was replaced, or if the cache has missed more than CACHE_CHANGES_MAX changes.
 #pragma once
 
 #include "ldap/entries.h"
 #include "ldap/text_index.h"
 
-#define CACHE_CHANGES_MAX 1024 // It reads them without a pause, which blocks other clients.
+#define CACHE_CHANGES_MAX 1024                      // Other clients wait while the cache reads the log.
 #define CACHE_LISTS_BYTES ((size_t)4 * 1024 * 1024) // The lists that were used least recently make room.
 
 #define TEXT_ATTRIBUTES (NAME_ATTRIBUTES | ATTRIBUTE_BIT(mail))
@@ -29,10 +29,13 @@ void search_cache_fini(struct search_cache *cache);
 // which is WINDOW_END once it is complete, and 0 if the view has failed.
 const struct text_index *search_cache_index(struct view *view, enum dn_kind kind, uint64_t *until);
 
+// Keys are compared as bytes, so the struct has no padding.
 struct list_key {
-    uint64_t group;   // its `created` revision
-    uint64_t app;     // the version of the application's settings with which the list is read
-    uint64_t is_unix; // a whole word, because keys are compared as bytes
+    uint64_t group; // its `created` revision
+    uint64_t is_unix;
+    // These name the settings with which the list is read. A replaced database can have others under the same version.
+    uint64_t app_version;
+    int64_t app_modified_ms;
 };
 // Returns a number that stays the same while no member list can have changed, or 0 if lists must be neither used nor kept.
 uint64_t search_cache_lists_version(struct view *view);

@@ -155,7 +155,7 @@ static bool begin(struct ldap_search *search, struct view *view, const struct ld
     search->paged = request->operation == OPERATION_SEARCH && request->search.paged;
     search->scope = SCOPE_BASE;
     search->cursor = (struct search_cursor){0};
-    search->members.group = 0;
+    search->members.key.group = 0;
     search->finished = false;
     enum normalized result = locate_base(search, view, request->name);
     (void)view_allocated(view, result == NORMALIZED_NO_MEMORY);

@@ -119,5 +119,6 @@ static bool find_in_block(const struct text_block *block, const struct text_quer
 void text_index_find(const struct text_index *index, const struct text_query *query, struct window *window) {
     assert(query->count > 0);
     const struct text_block *block = block_from(index, window->after + 1);
-    while (block != NULL && find_in_block(block, query, window)) block = block->next;
+    while (block != NULL && block->keys[0] <= window->until && find_in_block(block, query, window))
+        block = block->next;
 }

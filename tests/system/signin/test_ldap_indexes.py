@@ -121,9 +121,9 @@ def test_random_filters_return_the_entries_of_a_scan_in_its_order(directory, bas
 
 
 def change_something(made, dice, number):
-    login, group = dice.choice(sorted(made.users)), dice.choice(["staff", "stars", "Ärzte"])
+    login, group = dice.choice([login for login in sorted(made.users) if not login.endswith("x")]), dice.choice(["staff", "stars", "Ärzte"])
     text = f"{dice.choice(['neu', 'Öl'])}{number}x"
-    match number % 9:
+    match number % 12:
         case 0: made.change_user(login, **random_names(dice) | {"last_name": text})
         case 1: made.change_user(login, login=text)
         case 2: made.change_user(login, email=f"{text}@example.org", email_verified=True)
@@ -132,9 +132,14 @@ def change_something(made, dice, number):
             made.change_user(login, expires_at="2020-01-01")
             eventually(lambda: "disabled" in made.request("GET", f"/v1/identities/{made.users[login]}"), "the account expires")
         case 5: made.app_command("modify", name=dice.choice(["mail", "hosts"]), body={"groups": [group]})
-        case 6: made.add_user(text, group, "staff", signs_in=False, **random_names(dice))
+        case 6:
+            made.add_user(text, "staff", "stars", "Ärzte", signs_in=False, **random_names(dice))
+            made.newcomer = text
         case 7: made.request("PATCH", f"/v1/groups/{made.groups['arts and crafts']}", {"name": text})
         case 8: made.request("DELETE", f"/v1/identities/{made.users.pop(login)}")
+        case 9: made.set_member("DELETE", "stars", made.newcomer)
+        case 10: made.set_member("PUT", "stars", made.newcomer)
+        case 11: add_unix(made.server, user=made.users[made.newcomer], name=f"new{number}")
     return text
 
 
@@ -155,18 +160,28 @@ def assert_memory_agrees_with_a_scan(app, host, texts):
 def test_text_anywhere_and_member_lists_agree_with_a_scan_after_every_change_and_a_restore(start, home, tmp_path):
     made, dice, texts = populate(start(**OPTIONS, shards=1)), new_dice(), []
     with connect(made, made.app) as app, connect(made, made.hosts) as host, Http(made.server) as http:
-        for number in range(27):
-            if number == 9:
+        for number in range(24):
+            if number == 12:
                 (tmp_path / "backup").write_bytes(http.request("GET", "/v1/backup", token=made.token).body)
             texts.append(change_something(made, dice, number)[1:])
             assert_memory_agrees_with_a_scan(app, host, [texts[-1], dice.choice(WORDS)[:3]])
-        assert len(app.search("(cn=*25x*)", "1.1").entries) == 1
+        assert len(app.search("(cn=*19x*)", "1.1").entries) == 1
     made.server.stop()
     restore(home, tmp_path / "backup", tmp_path / "restored")
     made.server = start(data=tmp_path / "restored", **OPTIONS)
     with connect(made, made.app) as app, connect(made, made.hosts) as host:
         assert_memory_agrees_with_a_scan(app, host, texts)
-        assert [len(app.search(f"(cn=*{text}*)", "1.1", base=f"ou=groups,{BASE}").entries) for text in (texts[7], texts[25])] == [1, 0]
+        assert [len(app.search(f"(cn=*{text}*)", "1.1", base=f"ou=groups,{BASE}").entries) for text in (texts[7], texts[19])] == [1, 0]
+
+
+def test_a_search_continues_beyond_the_users_that_the_index_has_reached(start):
+    """The first search indexes 256 users. Users beyond the limit of the index take the same path."""
+    directory = Directory(start(**OPTIONS, shards=1))
+    directory.import_users("login\n" + "".join(f"user{number}\n" for number in range(300)))
+    with connect(directory, directory.add_app("mail", everyone=True)) as app:
+        cookie = app.ask(search_request("(uid=*)", "1.1", base=PEOPLE), paging(280)).cookie
+        assert app.ask(search_request("(uid=*r29*)", "1.1", base=PEOPLE), paging(99, cookie)).names == [
+            f"user{number}" for number in range(290, 300)]
 
 
 def test_every_prefix_of_every_name_finds_its_users(directory):

@@ -163,7 +163,7 @@ static void assert_members(const char *expected, bool is_kept) {
     struct entry group = staff();
     assert_true(members_read(&view, &group, &list));
     assert_true(str_equal_text(group.members, expected));
-    assert_int_equal(list.group == 0, is_kept);
+    assert_int_equal(list.key.group == 0, is_kept);
     buf_free(&list.names);
 }
 
@@ -189,6 +189,8 @@ static void a_list_belongs_to_one_version_of_one_application(void **state) {
     assert_members("u1x\nu2x\nu3x\n", false);
     app = (struct app){.version = 2, .settings.account = uuid_of(3)};
     assert_members("u3x\n", false);
+    app = (struct app){.version = 2, .modified_ms = 1, .settings.account = uuid_of(1)};
+    assert_members("u1x\n", false);
 }
 
 static void no_list_is_used_or_kept_while_an_account_is_overdue(void **state) {
