@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <utlist.h>
 
 #define SLICE_MS      2u    // After this time, the other transports get their turn.
 #define REST_MS       1000u // Rounds follow the wall clock, which can jump.
@@ -31,8 +32,9 @@ struct missed {
     const char *directory;
     struct store *reader; // It belongs to the mail thread.
     atomic_uint queued;
-    pthread_mutex_t lock; // It protects `address`.
+    pthread_mutex_t lock; // It protects `address` and `held`.
     char address[ADDRESS_SIZE];
+    struct tracked_email *held; // These e-mails were queued when their users paused notifications.
 
     // The remaining fields belong to the sender's thread.
     struct missed_selector selector;
@@ -161,7 +163,25 @@ static int count_unread(struct counting *counting, const struct missed_candidate
 struct tracked_email {
     struct outgoing_email email; // It comes first, so that outgoing_email_free frees the whole struct.
     struct uuid account;
+    int64_t composed_ms;
+    struct tracked_email *next; // in missed.held
 };
+
+// An e-mail's messages are already covered, so no later round would find them. A copy waits outside the mailer's queue.
+static void hold(struct missed *missed, const struct tracked_email *queued) {
+    struct tracked_email *copy = malloc(sizeof *copy);
+    if (copy == NULL) return;
+    *copy = *queued;
+    copy->email.tracker = NULL;
+    copy->email.message = (struct buf){0};
+    if (buf_append_str(&copy->email.message, buf_str(&queued->email.message)) != 0) {
+        outgoing_email_free(&copy->email);
+        return;
+    }
+    pthread_mutex_lock(&missed->lock);
+    LL_PREPEND(missed->held, copy);
+    pthread_mutex_unlock(&missed->lock);
+}
 
 // An e-mail can wait for an hour while the mail server fails. If the database cannot be read, the e-mail is sent.
 static bool is_outdated(const struct outgoing_email *email) {
@@ -174,14 +194,38 @@ static bool is_outdated(const struct outgoing_email *email) {
     if (found == 1) found = store_find_uuid(missed->reader, uuid, &account, NULL, NULL);
     if (found != 1) return found == 0;
     bool has_visited = user.unanswered == 0;
-    return !user.reachable || account_is_blocked(&account) || user.turned_off || has_visited ||
-           strcmp(account.email, email->to) != 0 ||
-           store_is_paused(missed->reader, uuid, clock_wall_ms(), NULL) == 1;
+    if (!user.reachable || account_is_blocked(&account) || user.turned_off || has_visited ||
+        strcmp(account.email, email->to) != 0)
+        return true;
+    bool is_paused = store_is_paused(missed->reader, uuid, clock_wall_ms(), NULL) == 1;
+    if (is_paused) hold(missed, (const struct tracked_email *)email);
+    return is_paused;
 }
 
 static void on_freed(const struct outgoing_email *email) {
     struct missed *missed = email->context;
     missed->queued--;
+}
+
+static const struct email_tracker tracker = {is_outdated, on_freed};
+
+// Queues the held e-mails whose pause has ended, and frees those that are too old.
+static void release_held(struct missed *missed, struct store *store) {
+    struct tracked_email *held, *next;
+    int64_t now_ms = clock_wall_ms();
+    pthread_mutex_lock(&missed->lock);
+    LL_FOREACH_SAFE(missed->held, held, next) {
+        bool is_old = now_ms - held->composed_ms > MISSED_AGE_MAX_MS;
+        if (!is_old && store_is_paused(store, &held->account, now_ms, NULL) != 0) continue;
+        LL_DELETE(missed->held, held);
+        held->email.tracker = &tracker;
+        missed->queued++;
+        if (is_old)
+            outgoing_email_free(&held->email);
+        else
+            (void)mailer_submit(missed->mailer, &held->email);
+    }
+    pthread_mutex_unlock(&missed->lock);
 }
 
 static void on_result(void *context, bool done) {
@@ -209,11 +253,11 @@ static int submit(struct missed *missed, struct change *change, const struct cod
 // Returns NULL if the address is unsafe or memory runs out.
 static struct outgoing_email *compose(struct missed *missed, struct store *store,
                                       const struct missed_letter *letter) {
-    static const struct email_tracker tracker = {is_outdated, on_freed};
     struct tracked_email *tracked = malloc(sizeof *tracked);
     if (tracked == NULL) return NULL;
     struct outgoing_email *email = &tracked->email;
     tracked->account = letter->account.uuid;
+    tracked->composed_ms = clock_wall_ms();
     *email = (struct outgoing_email){
         .kind = EMAIL_MISSED, .lasts_ms = EMAIL_LASTS_MS, .tracker = &tracker, .context = missed};
     missed->queued++;
@@ -311,6 +355,7 @@ static int step(void *context, const struct sender_step *now, uint64_t *again_ms
     unsigned wait_ms = may_send ? 0 : REST_MS;
     uint64_t end_ms = clock_monotonic_ms() + SLICE_MS;
     missed->selector.reader.following = sender_has_following(missed->sender);
+    release_held(missed, now->store);
     while (wait_ms == 0 && !missed->proposing && clock_monotonic_ms() < end_ms) {
         if (work(missed, now->store, &wait_ms, err) == 0) continue;
         reset(missed);
@@ -354,6 +399,8 @@ void missed_stop(struct missed *missed) {
 
 void missed_close(struct missed *missed) {
     if (missed == NULL) return;
+    struct tracked_email *held, *next;
+    LL_FOREACH_SAFE(missed->held, held, next) outgoing_email_free(&held->email);
     outgoing_email_free(missed->email);
     pthread_mutex_destroy(&missed->lock);
     free(missed);

@@ -78,7 +78,7 @@ def test_the_email_about_a_missed_message_follows_after_the_pause(site):
     assert site.received(paused, marker) == [1, 1]
 
 
-def test_a_pause_withdraws_a_queued_email(site):
+def test_a_queued_email_waits_for_the_end_of_a_pause(site):
     users = other, paused = site.users(2)
     site.smtp.quota = 0
     site.post("to=@general")
@@ -92,6 +92,9 @@ def test_a_pause_withdraws_a_queued_email(site):
     site.smtp.wait(other.email)
     await_zero(site, "herald_mail_queued")
     assert site.received(*users) == [1, 0]
+    set_status(site, paused, {})
+    site.smtp.wait(paused.email)
+    site.await_counts(sent=2, dropped=0)
 
 
 def test_a_pause_withholds_the_reminder_to_sign_in(site, service):
