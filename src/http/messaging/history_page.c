@@ -96,8 +96,10 @@ static int write_fields(struct page *page, const struct stored_message *message)
         return message_write_fields(page->store, &page->json, &placeholder, &page->view, NULL, err);
     }
     if (message->implicitly && page->request->timeline) json_put_bool(&page->json, "in_room", true);
-    if (page_authors_add(&page->authors, &page->view, &message->author, err) != 0 ||
-        room_name_write_saved(&page->request->name, page->store, message->id, &page->json, err) != 0)
+    if (page_authors_add(&page->authors, &page->view, &message->author, err) != 0) return -1;
+    if (page->request->saved)
+        json_put_bool(&page->json, "saved", true); // take_message has checked it.
+    else if (room_name_write_saved(&page->request->name, page->store, message->id, &page->json, err) != 0)
         return -1;
     return message_write_fields(page->store, &page->json, message, &page->view, &page->request->name.reader,
                                 err);
