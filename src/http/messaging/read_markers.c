@@ -34,17 +34,37 @@ struct room_list {
     bool failed;
 };
 
+// The import gives an author without an account a name with a space, which no login has.
+static bool copy_imported_name(const struct stored_message *message, void *context) {
+    struct account *peer = context;
+    struct parser *parser = message->imported ? parser_open(STORED_MESSAGE_MAX, PARSER_DEPTH_MAX) : NULL;
+    if (parser == NULL) return false;
+    struct str name =
+        value_member_text(value_read(parser, message->body, &(struct err){0}), "authenticated_user");
+    if (name.len > 0 && name.len < sizeof peer->name && memchr(name.ptr, ' ', name.len) != NULL)
+        (void)str_copy(name, peer->name, sizeof peer->name);
+    parser_close(parser);
+    return false;
+}
+
+// Without an account, only an imported author's name is filled in. Returns 0 or -1.
+static int find_peer(struct room_list *list, const struct room_view *view, struct account *peer) {
+    struct err *err = &list->request->job.err;
+    int found = store_find_uuid(list->store, &view->ref.uuid, peer, NULL, err);
+    if (found != 0) return found < 0 ? -1 : 0;
+    struct message_query first = {.kinds = MESSAGES_HISTORY, .scan_max = 100, .author = &view->ref.uuid};
+    return store_messages_in(list->store, view, 1, &first, copy_imported_name, peer, err) < 0 ? -1 : 0;
+}
+
 static int write_title(struct room_list *list, const struct room_view *view) {
-    struct account peer;
-    int found = view->ref.direct
-                    ? store_find_uuid(list->store, &view->ref.uuid, &peer, NULL, &list->request->job.err)
-                    : 0;
+    struct account peer = {0};
+    if (view->ref.direct && find_peer(list, view, &peer) != 0) return -1;
     const char *title = view->number == ROOM_GENERAL ? GENERAL_NAME
                         : view->user_room            ? view->name + 1
                                                      : view->name;
-    json_put_text(&list->json, "name", found == 1 && peer.name[0] != '\0' ? peer.name : title);
-    if (found == 1 && peer.avatar != 0) json_put_int(&list->json, "avatar", (int64_t)peer.avatar);
-    return found < 0 ? -1 : 0;
+    json_put_text(&list->json, "name", peer.name[0] != '\0' ? peer.name : title);
+    if (peer.avatar != 0) json_put_int(&list->json, "avatar", (int64_t)peer.avatar);
+    return 0;
 }
 
 static int write_permissions(struct room_list *list, const struct room_view *view) {
@@ -223,7 +243,7 @@ static const struct step list_steps[] = {
 
 // --- PUT /v1/read ------------------------------------------------------------------------------------------
 
-bool read_marker_prepare(struct call *call, const struct room_ref *room, uint64_t id) {
+static bool prepare_marker(struct call *call, const struct room_ref *room, uint64_t thread, uint64_t id) {
     const struct read_marker marker = {.account = call->account.uuid, .room = *room, .id = id};
     if (!edit_new(call, CHANGE_READ)) return false;
     struct change *change = &call->edit->proposal.change;
@@ -232,11 +252,13 @@ bool read_marker_prepare(struct call *call, const struct room_ref *room, uint64_
         return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     message_change_init(change, CHANGE_READ, clock_wall_us());
     change->value = buf_str(value);
+    change->extension.reads_thread = thread != 0;
+    change->extension.thread = thread;
     return true;
 }
 
-bool read_marker_prepare_mark(struct call *call, const struct room_ref *room, uint64_t thread,
-                              const struct value *unread) {
+static bool prepare_mark(struct call *call, const struct room_ref *room, uint64_t thread,
+                         const struct value *unread) {
     uint64_t id = 0;
     if (value_kind(unread) != VALUE_NULL &&
         (value_kind(unread) != VALUE_NUMBER || !text_parse_u64(value_text(unread), &id) || id == 0))
@@ -251,27 +273,39 @@ bool read_marker_prepare_mark(struct call *call, const struct room_ref *room, ui
     return true;
 }
 
-static bool prepare_update(struct call *call) {
-    struct room_view view;
+bool read_marker_prepare(struct call *call, const struct room_ref *room, uint64_t thread,
+                         const struct value *body) {
+    const char *field = thread != 0 ? "read" : "id";
+    const struct value *read = value_member(body, field), *unread = value_member(body, "unread");
     uint64_t id;
-    bool timeline;
-    if (!room_name_resolve(call, false, &view) || !history_read_timeline(call, &timeline)) return false;
-    const struct value *body = fields_read_object(call);
-    if (body == NULL) return false;
-    const struct value *read = value_member(body, "id"), *unread = value_member(body, "unread");
-    if (value_count(body) == 1 && unread != NULL) return read_marker_prepare_mark(call, &view.ref, 0, unread);
-    if (value_count(body) != 1 || value_kind(read) != VALUE_NUMBER || !text_parse_u64(value_text(read), &id))
+    if (value_count(body) == 1 && unread != NULL) return prepare_mark(call, room, thread, unread);
+    if (value_count(body) == 1 && value_kind(read) == VALUE_NUMBER && text_parse_u64(value_text(read), &id))
+        return prepare_marker(call, room, thread, id);
+    if (thread == 0)
         return call_refuse(
             call, PROBLEM_FIELD,
             "send only the field id, with the ID of the last message that was read, or only the field unread",
-            "id");
-    if (!read_marker_prepare(call, &view.ref, id)) return false;
-    call->edit->proposal.change.extension.reads_timeline = timeline;
+            field);
+    return call_refuse(call, PROBLEM_FIELD,
+                       "send one field: read with the ID of a reply, following with true or false, or unread",
+                       value_member(body, "following") != NULL ? "following" : field);
+}
+
+static bool prepare_update(struct call *call) {
+    struct room_view view;
+    bool timeline;
+    if (!room_name_resolve(call, false, &view) || !history_read_timeline(call, &timeline)) return false;
+    const struct value *body = fields_read_object(call);
+    if (body == NULL || !read_marker_prepare(call, &view.ref, 0, body)) return false;
+    struct change *change = &call->edit->proposal.change;
+    change->extension.reads_timeline = timeline && change->kind == CHANGE_READ;
     return true;
 }
 
 static enum step_result step_update_response(struct call *call) {
     const struct answer *answer = &call->edit->proposal.answer;
+    if (answer->outcome == OUTCOME_ABSENT && text_has(call->route->query, STR("thread")))
+        return step_refuse(call, PROBLEM_NO_ACTIVITY, HISTORY_NO_SUCH_THREAD, "thread");
     if (answer->outcome == OUTCOME_ABSENT)
         return step_refuse(
             call, PROBLEM_NO_ACTIVITY,
@@ -282,7 +316,7 @@ static enum step_result step_update_response(struct call *call) {
     return STEP_OVER;
 }
 
-static const struct step update_steps[] = {
+const struct step read_marker_steps[] = {
     STEPS_AUTHORIZE, STEP(step_change), STEP(step_propose), STEP(step_copies), STEP(step_update_response),
 };
 
@@ -296,7 +330,7 @@ static const struct route routes[] = {
               "room.",
      .gives = "200 Conversations,404"},
     {METHOD_PUT, "/v1/read", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
-     .steps = update_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with replies",
+     .steps = read_marker_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with replies",
      .operation = "markRead", .tag = "activities", .summary = "Mark a room as read or unread",
      .about = "Advances the user's read marker in a room. A lower ID changes nothing. The server stores "
               "markers once a "

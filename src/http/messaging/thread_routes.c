@@ -8,8 +8,7 @@
 #include "http/messaging/thread_list.h"
 #include "wire/value.h"
 
-#define NEEDS_THREAD   "name a thread of the room with thread=ID"
-#define NO_SUCH_THREAD TRANSLATABLE("you cannot read this thread; it may have been deleted")
+#define NEEDS_THREAD "name a thread of the room with thread=ID"
 
 // --- GET /v1/threads ---------------------------------------------------------------------------------------
 
@@ -35,7 +34,7 @@ static enum step_result step_list_request(struct call *call) {
 static enum step_result step_list_response(struct call *call) {
     const struct thread_request *request = call->kept;
     if (request->job.result == 0 && request->has_room)
-        return step_refuse(call, PROBLEM_NO_ACTIVITY, NO_SUCH_THREAD, "thread");
+        return step_refuse(call, PROBLEM_NO_ACTIVITY, HISTORY_NO_SUCH_THREAD, "thread");
     return step_history_job(call);
 }
 
@@ -60,44 +59,18 @@ static bool prepare_choice(struct call *call, const struct room_ref *room, uint6
     return true;
 }
 
-static bool prepare_marker(struct call *call, const struct room_ref *room, uint64_t thread, uint64_t id) {
-    if (!read_marker_prepare(call, room, id)) return false;
-    struct change_extension *extension = &call->edit->proposal.change.extension;
-    extension->reads_thread = true;
-    extension->thread = thread;
-    return true;
-}
-
 static bool prepare_update(struct call *call) {
     struct room_view view;
-    uint64_t thread, id;
+    uint64_t thread;
     if (!room_name_resolve(call, false, &view) || !history_read_thread(call, &thread)) return false;
     if (thread == 0) return call_refuse(call, PROBLEM_PARAMETER, NEEDS_THREAD, "thread");
     const struct value *body = fields_read_object(call);
     if (body == NULL) return false;
-    const struct value *read = value_member(body, "read"), *following = value_member(body, "following");
-    if (value_count(body) == 1 && value_kind(read) == VALUE_NUMBER && text_parse_u64(value_text(read), &id))
-        return prepare_marker(call, &view.ref, thread, id);
+    const struct value *following = value_member(body, "following");
     if (value_count(body) == 1 && value_kind(following) == VALUE_BOOL)
         return prepare_choice(call, &view.ref, thread, value_is_true(following));
-    if (value_count(body) == 1 && value_member(body, "unread") != NULL)
-        return read_marker_prepare_mark(call, &view.ref, thread, value_member(body, "unread"));
-    return call_refuse(call, PROBLEM_FIELD,
-                       "send one field: read with the ID of a reply, following with true or false, or unread",
-                       following != NULL ? "following" : "read");
+    return read_marker_prepare(call, &view.ref, thread, body);
 }
-
-static enum step_result step_update_response(struct call *call) {
-    const struct answer *answer = &call->edit->proposal.answer;
-    if (answer->outcome == OUTCOME_ABSENT)
-        return step_refuse(call, PROBLEM_NO_ACTIVITY, NO_SUCH_THREAD, "thread");
-    call_changed(call, answer);
-    return STEP_OVER;
-}
-
-static const struct step update_steps[] = {
-    STEPS_AUTHORIZE, STEP(step_change), STEP(step_propose), STEP(step_copies), STEP(step_update_response),
-};
 
 // --- the routes --------------------------------------------------------------------------------------------
 
@@ -112,7 +85,7 @@ static const struct route routes[] = {
          "feature `following`.",
      .gives = "200 Threads,404"},
     {METHOD_PUT, "/v1/threads", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
-     .steps = update_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with thread",
+     .steps = read_marker_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with thread",
      .operation = "updateThread", .tag = "activities", .summary = "Follow a thread, or mark it",
      .about = "Needs a room, `thread` and the feature `following`. A marker can take a second, never moves "
               "back, and is ignored unless the user follows the thread. `unread` needs the feature `habits`, "

@@ -24,11 +24,11 @@ export const formatTopic = (topic) => make("bdi", { className: "topic", translat
 
 // Returns the short facts that follow the name. Falsy values stand for facts that do not apply.
 /** @param {Room} room @param {About} about @param {string} presence */
-function detailsOf({ info, isDirect, isPublic }, about, presence) {
+function detailsOf({ info, isDirect, isPublic, peerLogin }, about, presence) {
   if (isPublic)
     return [about.anonymous === "accept" ? t("Visible to everyone, also without an account") : t("Visible to all users")];
   if (!info) return [];
-  if (isDirect) return [info.name && `@${info.with}`, PRESENCE_LABELS[presence], info.blocked && t("Blocked")];
+  if (isDirect) return [peerLogin && `@${peerLogin}`, PRESENCE_LABELS[presence], info.blocked && t("Blocked")];
   return [
     info.temporary && t("Temporary"),
     info.members && memberCount(info.members),

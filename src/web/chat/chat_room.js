@@ -185,6 +185,11 @@ export class Room {
     return this.isDirect && this.uuid === this.#me?.uuid;
   }
 
+  // The other user's login in a direct conversation. It is empty if that user has no account, and `with` is a UUID.
+  get peerLogin() {
+    return (this.info?.with !== this.uuid && this.info?.with) || "";
+  }
+
   // Whether the room is a conversation of several users, or could become one when its members change.
   get hasSuggestedName() {
     return Boolean(this.info?.private && /-\d{6}$/.test(this.info.name));

@@ -144,10 +144,10 @@ export class RoomList {
     room.describe(info, requestedAt);
     this.#state.unreadMarks.learn(room, info.marked, requestedAt);
     for (const user of info.participants ?? []) this.#state.people.learn(user);
-    if (info.peer && info.with && info.name)
+    if (info.peer && room.peerLogin)
       this.#state.people.learn({
         uuid: info.peer,
-        login: info.with,
+        login: room.peerLogin,
         name: info.name === info.with ? "" : info.name,
         avatar: info.avatar,
       });

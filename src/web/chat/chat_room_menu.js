@@ -58,7 +58,7 @@ export function roomMenuItems(state) {
       (info) => info.user_room,
       async (room) => (await loadRoomBrowser()).leave(state, room),
     ),
-    item(t("Block user…"), (info, room) => room.isDirect && !room.isWithSelf && info.name && !info.blocked, block(true)),
+    item(t("Block user…"), (info, room) => room.peerLogin && !room.isWithSelf && !info.blocked, block(true)),
     item(t("Unblock user"), (info) => info.blocked, block(false)),
   ];
 }

@@ -57,14 +57,14 @@ function drawBadge(badge, count) {
 }
 
 /** @param {Room} room */
-export function roomSymbol({ isPublic, isDirect, info }) {
+export function roomSymbol({ isPublic, isDirect, info, peerLogin }) {
   // A long name can push the other names out of sight, but not this number.
   if (info?.participants) {
     const label = tn("{count} member", "{count} members", info.members ?? 0);
     return make("span", { className: "room-status head-count", role: "img", "aria-label": label }, `${info.members}`);
   }
   if (!isDirect) return info?.user_room ? userRoomSymbol(info) : icon(isPublic ? "globe" : info ? "people" : "stream");
-  return avatarOf({ ...info, uuid: info?.peer ?? "", login: info?.name ? (info.with ?? "") : "anonymous" });
+  return avatarOf({ ...info, uuid: info?.peer ?? "", login: peerLogin || "anonymous" });
 }
 
 // Marks a room whose notification level is not its default. Users expect every direct message to notify them.

@@ -190,6 +190,7 @@ def test_bots_webhooks_and_leavers_get_names_that_no_account_has(start, tmp_path
     assert {one["activity"]["authenticated_user"]: one["author"] for one in [*in_rooms, farewell]} == authors
     assert sorted(authors) == ["bob (imported)", "ci (imported)", "gone (imported)", "webhook (imported)"]
     assert (by_webhook["with"], by_webhook["activity"]["actor"]["name"]) == ("ann", "bob (imported)")
+    assert move.get("bob", f"/v1/read?with={authors['gone (imported)']}")["rooms"][0]["name"] == "gone (imported)"
     purge = herald_run(tmp_path, "message", "purge", "--by", authors["ci (imported)"], "--data", move.data)
     cards = "Build ❌\nLog\nok\nBranch\nmain"
     assert purge.returncode == DONE and move.texts("bob") == [cards, "ping", cards, "farewell"]

@@ -66,7 +66,9 @@ def test_invited_members_find_their_history_and_continue_it(start, driver, tmp_p
     look(ann, "mattermost-arrival")
     check_nothing_is_unread(ann)
     group = title_of("Bob Lee", "Mara Lee")
-    ann.lists_names(DIRECT_MESSAGES, group, "Deleted user", "Leo Lee", "Bob Lee")
+    ann.lists_names(DIRECT_MESSAGES, group, "deploy (imported)", "Leo Lee", "Bob Lee")
+    open_room(ann, "deploy (imported)")
+    assert "@" not in ann.run("return document.querySelector('.chat-title').textContent")
     open_room(ann, group)
     ann.receives("Who brings the cake, @Ann Lee?")
 
