@@ -18,9 +18,6 @@ export class SavedMessages {
   // The number of entries to request next, or 0.
   #wanted = 1;
   #isBusy = false;
-  // Requests wait for each other, so that saving and removing a message arrive in order.
-  /** @type {Promise<unknown>} */
-  #requests = Promise.resolve();
   #state;
   #changed;
 
@@ -38,16 +35,13 @@ export class SavedMessages {
   // Shows the result at once, and undoes it after a refusal.
   /** @param {ChatMessage} message @param {boolean} saved */
   set({ id, key }, saved) {
-    const state = this.#state;
     /** @param {Refused} why */
     const undo = (why) => {
       toast(t("Not saved: {reason}", { reason: why.message }));
       this.reload();
     };
     this.#change(id, saved);
-    this.#requests = this.#requests.then(() =>
-      state.persist(() => state.herald.attempt(saved ? "PUT" : "DELETE", `/v1/activities/${key}/saved`), undo),
-    );
+    this.#state.sendInOrder(saved ? "PUT" : "DELETE", `/v1/activities/${key}/saved`, undefined, undo);
   }
 
   /** @param {number} id @param {boolean} saved */

@@ -87,6 +87,8 @@ export class ChatState {
   #doubtsHabits = false;
   // The number of `missedRooms` events that wait for their reload.
   #losses = 0;
+  /** @type {Promise<unknown>} */
+  #writes = Promise.resolve();
   #closed = new AbortController();
   #observer;
   /** @type {RoomList} */
@@ -178,6 +180,12 @@ export class ChatState {
   /** @param {() => Promise<unknown>} task @param {(why: Refused) => void} refused */
   persist(task, refused = () => {}) {
     return this.herald.persist(task, this.#closed.signal).catch(refused);
+  }
+
+  // Persists with a request after the earlier ones have ended, so that a change and its reversal arrive in order.
+  /** @param {string} method @param {string} path @param {unknown} body @param {(why: Refused) => void} refused */
+  sendInOrder(method, path, body, refused) {
+    this.#writes = this.#writes.then(() => this.persist(() => this.herald.attempt(method, path, body), refused));
   }
 
   // Returns the room with this key, and creates it if necessary.

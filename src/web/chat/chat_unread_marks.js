@@ -12,9 +12,6 @@ const NEWEST_LIMIT = 20;
 export class UnreadMarks {
   /** @type {WeakMap<Place, number>} When each mark was last set, because a response can be older than an event. */
   #setAt = new WeakMap();
-  // Requests wait for each other, so that a mark and its removal arrive in order.
-  /** @type {Promise<unknown>} */
-  #requests = Promise.resolve();
   #state;
   #changed;
 
@@ -55,15 +52,14 @@ export class UnreadMarks {
 
   /** @param {Place} place @param {number | null} unread */
   #send(place, unread) {
-    const state = this.#state,
-      path = place instanceof Room ? `/v1/read?${place.query}` : place.path;
+    const path = place instanceof Room ? `/v1/read?${place.query}` : place.path;
     /** @param {Refused} why */
     const undo = (why) => {
       if (unread) toast(t("Not saved: {reason}", { reason: why.message }));
       this.#recount(place);
     };
     this.#changed();
-    this.#requests = this.#requests.then(() => state.persist(() => state.herald.attempt("PUT", path, { unread }), undo));
+    this.#state.sendInOrder("PUT", path, { unread }, undo);
   }
 
   // --- what the server reports ---
