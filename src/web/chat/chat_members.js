@@ -34,6 +34,8 @@ export class Members {
   // The number of rows of a large room that the user has asked for.
   #limit = PAGE;
   #pollIsDue = false;
+  /** @type {string[]} The members whose rows came from an event, which never has the status. The next poll reads them. */
+  #joined = [];
   /** @type {Set<DetailsEvent[]>} For each running request, the events that may be newer than its response. */
   #requests = new Set();
   /** @type {Set<string>} */
@@ -103,9 +105,9 @@ export class Members {
       polls = this.#pollIsDue && isWatched;
     if (!info || this.isBusy) return;
     if (this.#loadedAs !== this.#mode || (polls && !this.hasDetails)) this.#load("");
-    else if (polls && isLarge && !this.problem) {
+    else if (polls && (isLarge || this.#joined.length > 0) && !this.problem) {
       this.#pollIsDue = false;
-      this.fetch(onScreen().slice(0, USERS_MAX)).catch(() => {});
+      this.fetch((isLarge ? onScreen() : this.#joined.splice(0)).slice(0, USERS_MAX)).catch(() => {});
     }
   }
 
@@ -148,6 +150,7 @@ export class Members {
     if (!after) {
       this.#loadedAs = this.#mode;
       this.#pollIsDue = false;
+      this.#joined = [];
     }
     try {
       await this.#request(this.#peer ? this.#filter : `&limit=${limit}${this.#filter}${after}`, ({ members, next }) => {
@@ -215,7 +218,7 @@ export class Members {
   /** @param {DetailsEvent} event */
   #applyToRows({ user = "", member, online, deleted }) {
     const row = this.rows.get(user);
-    // An event never has the status.
+    if (member && !row && !this.#peer && !this.#source.isLarge) this.#joined.push(user);
     if (member !== undefined || deleted) this.#put(user, member && { ...member, status: row?.status });
     else if (row) this.rows.set(user, { ...row, online });
   }

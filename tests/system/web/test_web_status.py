@@ -248,6 +248,22 @@ def test_a_change_causes_no_request_from_another_users_page_and_is_read_when_sho
 
 
 @pytest.mark.long
+def test_the_next_poll_reads_the_status_of_a_member_who_has_joined(driver, team):
+    team.create("ann", "lunch")
+    set_status(team, "bob", text="At lunch")
+    with observed(driver, team) as chat:
+        chat.visit("ann", "lunch").find(".member")
+        traffic(chat)
+        team.ask("PUT", team.member_path("lunch", "bob"), {})
+        chat.find(BOB)
+        chat.run("poll()")
+        shows(chat, f"{BOB} .user-status", "At lunch")
+        traffic(chat)
+        chat.run("poll()")
+        assert traffic(chat)[0] == []
+
+
+@pytest.mark.long
 def test_only_an_admin_can_delete_a_status_from_the_profile(driver, team, chat):
     set_status(team, "bob", text="Rude", paused_until=after(30))
     chat.visit("mara", "7b").click(BOB)
