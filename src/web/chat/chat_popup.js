@@ -11,13 +11,13 @@ const GAP = 8;
 const outside = (start, end, size, min, max) => [end + GAP, start - GAP - size].find((at) => at >= min && at + size <= max);
 
 // Puts a dialog to one side of a rectangle, or else below or above it. A phone's keyboard is outside the visual viewport.
-/** @param {HTMLDialogElement} dialog @param {DOMRect} rect @param {VisualViewport} view */
-function place(dialog, rect, view) {
+/** @param {HTMLDialogElement} dialog @param {DOMRect} rect @param {VisualViewport} view @param {boolean} mayBeBeside */
+function place(dialog, rect, view, mayBeBeside) {
   dialog.style.maxHeight = `${view.height - 2 * GAP}px`;
   const { width, height } = dialog.getBoundingClientRect(),
     [left, right] = [view.offsetLeft + GAP, view.offsetLeft + view.width - GAP],
     [top, bottom] = [view.offsetTop + GAP, view.offsetTop + view.height - GAP];
-  const x = outside(rect.left, rect.right, width, left, right),
+  const x = mayBeBeside ? outside(rect.left, rect.right, width, left, right) : undefined,
     y = x === undefined ? outside(rect.top, rect.bottom, height, top, bottom) : undefined;
   dialog.style.left = `${x ?? Math.max(left, Math.min(rect.left, right - width))}px`;
   dialog.style.top = `${y ?? Math.max(top, Math.min(rect.top, bottom - height))}px`;
@@ -42,7 +42,8 @@ export function popup(click, className, title, ...content) {
   measure();
   const dialog = box(title, ...content),
     view = /** @type {VisualViewport} */ (visualViewport),
-    update = () => place(dialog, measure(), view),
+    // Beside a button of the message field, the dialog would cover the draft or Send.
+    update = () => place(dialog, measure(), view, !opener.closest(".composer")),
     observer = new ResizeObserver(update);
   dialog.classList.add("popup", className);
   closeOnNavigation(dialog);

@@ -31,7 +31,8 @@ def test_the_picker_loads_on_demand_and_inserts_an_emoji_at_the_caret(team, chat
     assert chat.draft() == "Well🎉!done"
 
     chat.click(EMOJI)
-    chat.find(".emoji-picker")
+    chat.wait("document.querySelector('.emoji-picker').getBoundingClientRect().bottom"
+              " <= document.querySelector('.composer .main').getBoundingClientRect().top")
     chat.keys("Escape")
     chat.find(f"{EMOJI}:focus")
     chat.send()
