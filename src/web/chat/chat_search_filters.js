@@ -51,6 +51,8 @@ function roomsNamed(state, typed, following) {
     isQuoted = value !== typed,
     all = candidates(state, value),
     identified = all.filter((room) => room.uuid === value || (room.isDirect && spellingOf(room) === value));
+  // As in from:me, the word means the user. It must not select a room such as #meetings.
+  if (typed.toLowerCase() === "me") return { rooms: all.filter((room) => room.isWithSelf), taken: 0 };
   if (identified.length > 0) return { rooms: identified, taken: 0 };
   for (let taken = isQuoted ? 0 : following.length; taken >= 0; taken--) {
     const name = [value, ...following.slice(0, taken)].join(" "),

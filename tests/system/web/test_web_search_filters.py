@@ -62,6 +62,18 @@ def test_in_names_rooms_and_direct_conversations(team, chat):
 
 
 @pytest.mark.long
+def test_in_me_searches_the_users_notes_and_no_room_that_starts_like_it(team, chat):
+    team.create("ann", "meetings")
+    team.post("ann", "meetings", "plan of the room")
+    chat.visit("ann", "7b")
+    assert "None of your conversations matches “in:me”" in search(chat, "plan in:me")
+    team.post("ann", "ann", "my plan")
+    chat.wait("document.querySelector('.sidebar a[href*=with]')")
+    assert search(chat, "in:me") == ["my plan"]
+    assert search(chat, "in:#me") == ["plan of the room"]
+
+
+@pytest.mark.long
 def test_an_ambiguous_name_offers_choices_that_keep_the_other_filters(team, chat):
     team.add_group("design", "ann", "bob")
     team.share("bob", "poster of the group", team.files("bob").upload(b"1"), room="design")
