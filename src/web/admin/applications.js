@@ -7,6 +7,7 @@ import { appValues, showSecret } from "./app_values.js";
 import { box, button, closer, focusedCloser, form, inRow, make, name, toast } from "../dom.js";
 import { Refused } from "../herald.js";
 import { address, byName, list, search } from "../list.js";
+import { SITE_FILE_RESTORES } from "./manual.js";
 import { columns, Edits, Entry, panel } from "../panel.js";
 import { allGroups } from "./users.js";
 
@@ -74,7 +75,8 @@ async function application({ herald, about }, id, on) {
     entry.remove(
       id,
       [
-        make("p", {}, "Users can no longer sign in to this application, and its tokens stop working. This cannot be undone."),
+        make("p", {}, "Users can no longer sign in to this application, and its tokens stop working."),
+        make("p", {}, SITE_FILE_RESTORES),
         ...(app().unix ? [disconnectAdvice()] : []),
       ],
       () => {

@@ -5,3 +5,7 @@ export const seeManual = (page) => `See docs/${page} in the manual.`;
 
 // Every server option is described on this page.
 export const SEE_OPTIONS = seeManual("reference/configuration.md");
+
+// Ends a dialog that deletes something which a site file can list.
+export const SITE_FILE_RESTORES =
+  "If it comes from a site file, the next run of herald apply creates it again. Otherwise this cannot be undone.";

@@ -3,6 +3,7 @@ import { copyList } from "./app_values.js";
 import { box, button, closer, form, inRow, make, name, toast } from "../dom.js";
 import { Refused } from "../herald.js";
 import { address, byName, list, search } from "../list.js";
+import { SITE_FILE_RESTORES } from "./manual.js";
 import { checkbox, columns, Entry, lockDialog, panel } from "../panel.js";
 
 // The label and the explanation of each type.
@@ -140,9 +141,9 @@ async function details(herald, id, on) {
   };
   const consequence =
     webhook.direction === "incoming"
-      ? "Its URL stops working at once. Its bot and its messages remain. This cannot be undone."
-      : "Nothing more is sent to its URL. This cannot be undone.";
-  const remove = () => entry.remove(webhook.name, [make("p", {}, consequence)], on.close);
+      ? "Its URL stops working at once. Its bot and its messages remain."
+      : "Nothing more is sent to its URL.";
+  const remove = () => entry.remove(webhook.name, [make("p", {}, consequence), make("p", {}, SITE_FILE_RESTORES)], on.close);
   const { error, paused } = webhook;
 
   const whole = panel(on.close, name(webhook.name), make("span", "mark", TYPES[typeOf(webhook)][0]));

@@ -465,7 +465,7 @@ def test_the_dialogs_say_what_to_run_on_every_linux_host(window, server):
     window.press("Done")
     window.wait("!document.querySelector('dialog')")
     window.press("Delete…")
-    window.reads("This cannot be undone.")
+    window.reads("the next run of herald apply creates it again")
     assert "sssd" not in window.text()
     window.press("Cancel")
 

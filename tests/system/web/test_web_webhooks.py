@@ -86,6 +86,7 @@ def test_an_incoming_webhook_is_added_paused_and_deleted_by_keyboard(window, ser
     tab_to(window, "Delete…")
     window.keys("Enter")
     window.wait(FOCUS_HAS, "dialog input")
+    window.reads("the next run of herald apply creates it again")
     window.keys(name, "Enter")
     window.wait("!document.querySelector('.admin aside') && !document.querySelector('.admin').innerText.includes(a[0])", name)
     assert webhook(server, name) is None
