@@ -220,12 +220,7 @@ def test_a_tab_does_not_take_a_module_from_a_node_of_another_version(start, team
     chat.press("Settings")
     chat.wait("!document.querySelector('.chat').checkVisibility()")  # The chat has a form too.
     chat.type("#page > :not([hidden]) form input", "unsaved")
-
-    def balance(request):
-        team.proxy.upstream_port = (older if " /web/" in request else team.server).http_port
-        return "pass"
-
-    team.proxy.rule = balance
+    team.proxy.port_for = lambda request: (older if " /web/" in request else team.server).http_port
     chat.press("Groups")
     chat.reads("This page could not be loaded.")
 

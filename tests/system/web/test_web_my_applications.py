@@ -145,8 +145,10 @@ def test_a_late_response_takes_nobody_away_from_the_chat(window, provider, then)
     if then == "chats":
         window.press("Chat")
     else:
-        window.run("fail(new TypeError('offline'))")
+        # The retry is held too. If its response came before the chat is drawn, the page would rightly open the applications.
+        window.run(f"delete window.release; {HOLD_APPS} fail(new TypeError('offline'))")
     window.type(".composer textarea", "a draft")
+    window.wait("'release' in window")
     window.run("release()")
     window.find("#tabs [href='#my-apps']")
     window.type(".composer textarea", " and more")

@@ -1,5 +1,7 @@
 """Threads in the web UI, in Chromium."""
 
+from itertools import dropwhile
+
 import pytest
 from herald_harness import eventually
 from herald_harness.chat_files import FileChat
@@ -109,6 +111,10 @@ def requests_until(chat, text):
 def open_at_end(chat):
     read_all(chat.team)
     chat.visit("ann", "10a").find("[title='Attach files']")
+    # The page loads both lists once it has subscribed. A marker or a message before that would cause further requests.
+    await_list(chat.team)
+    eventually(lambda: any(request.startswith("GET /v1/read") for request, _ in dropwhile(
+        lambda entry: not entry[0].startswith("GET /v1/activities"), chat.team.proxy.log)), "the request for the list of rooms")
     chat.enter("7b")
     post(chat.team, "bob", "subscribed")
     chat.receives("subscribed")
@@ -771,7 +777,6 @@ def test_replies_cause_no_request_and_deletions_only_after_a_random_delay(team, 
     own, root = post(team, "ann", "Tea?"), post(team, "bob", "Lunch?")
     counted = [post(team, "mara", text, thread=root) for text in "abc"]
     open_at_end(chat)
-    await_list(team)
     post(team, "mara", "Green", thread=own)
     has_badge(chat, 1)
     chat.run(RECORD_HISTORY)
@@ -791,7 +796,6 @@ def test_a_reply_in_the_room_requests_its_distant_root_only_after_a_random_delay
     root = post(team, "bob", "Tea?")
     post(team, "bob", *numbered("line", 70))
     open_at_end(chat)
-    await_list(team)
     chat.run(RECORD_HISTORY)
     post(team, "mara", "Gladly", thread=root, in_room=True)
     assert requests_until(chat, "replied") == 0
