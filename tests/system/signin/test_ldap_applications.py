@@ -214,8 +214,8 @@ def test_the_documented_commands_check_an_address_and_import_old_mail(folder, di
         mbox.write_text("From sender@example.net Mon Jan  5 10:00:00 2026\nDelivered-To: m.jones@example.org\n"
                         f"Subject: In {mbox.name}\n\nHello\n\n")
     dovecot.shell(f"chown -R www-data: {inbox} {sent.parents[1]}")
-    printed = dovecot.shell(replaced(code_block(PAGE, "sh", "doveadm user") + code_block(PAGE, "sh", "doveadm import"), {
-        "doveadm": f"doveadm -c {dovecot.config}", "/var/mail": f"{folder}/spool"}))
+    commands = "".join(code_block("admin/old-releases.md", "sh", command) for command in ("doveadm user", "doveadm import"))
+    printed = dovecot.shell(replaced(commands, {"doveadm": f"doveadm -c {dovecot.config}", "/var/mail": f"{folder}/spool"}))
     assert printed == "msmith\nDelivered-To: m.jones@example.org\n" and not inbox.exists()
     assert (dovecot.subjects("mary"), dovecot.subjects("mary", mailbox="Sent")) == (["In mary"], ["In Sent"])
 

@@ -7,7 +7,7 @@ from herald_harness.server import ROOT
 
 CHANGELOG = (ROOT / "CHANGES.md").read_text()
 RELEASES = {release.split()[0]: release for release in CHANGELOG.split("\n## ")[1:]}
-PAGES_ABOUT_OLD_RELEASES = {"upgrading.md", "old-releases.md", "client-protocol.md", "server-protocol.md"}
+PAGES_ABOUT_OLD_RELEASES = {"upgrading.md", "old-releases.md"}
 
 
 def releases_since(version):
@@ -70,8 +70,8 @@ def test_the_upgrade_page_has_the_schema_of_this_version():
     assert re.search(r"(?m)^\| \d+\.\d+\.\w+ \|.* (\d+) \|$", (ROOT / "docs" / "admin/upgrading.md").read_text())[1] == schema
 
 
-def test_pages_name_old_releases_and_only_the_upgrade_page_and_the_protocols_describe_them():
+def test_pages_name_old_releases_and_only_the_upgrade_pages_describe_them():
     for page in [ROOT / "README.md", *MANUAL, *(ROOT / "docs" / "man").iterdir()]:
         prose = " ".join(re.sub(r"(?ms)^```.*?^```$", "", page.read_text()).split())
         assert not re.findall(r"(?i)\b(?:earlier|older|previous) (?:Herald )?(?:release|version)", prose), page.name
-        assert page.name in PAGES_ABOUT_OLD_RELEASES or not re.findall(r"(?<![\d.])0\.1\.0", prose), page.name
+        assert page.name in PAGES_ABOUT_OLD_RELEASES or not re.findall(r"(?<![\d.])0\.\d\.0(?![\d.]\d)", prose), page.name
