@@ -35,8 +35,8 @@ METHOD = """\
   and at most 15 entries for the address book.
 - All users are in Herald's index of names, which is filled every 512 changes of the database. Until then, a search for a
   name also reads the newer users, so it costs more just after an import.
-- Each worker fills its index for `*text*` during its first such searches, which then cost a little more than a scan. The rounds
-  begin after one search that is not measured.
+- Each worker fills its index for `*text*` during its first such searches, which then cost a little more than a scan. Each round
+  begins with one search that is not measured. Gitea's rounds have only a few searches, so they also request the departments first.
 - OpenLDAP uses LMDB, with an index for every searched attribute and sorted member lists. The client binds as its root DN,
   which bypasses access control. Herald checks the application's access to each entry."""
 

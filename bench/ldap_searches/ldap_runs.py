@@ -5,6 +5,7 @@ All servers stay up and take turns. In each round, they get the same sequence of
 import argparse
 import collections
 import contextlib
+import dataclasses
 import random
 import shutil
 import time
@@ -61,6 +62,8 @@ class Organization:
         this_round, pid = (search.name, self.rounds[system, search.name]), self.servers[system].pid
         dice = random.Random(this_round[1])
         self.ask(system, search, dice)  # This prepares statements, and reads the upper pages of the indexes.
+        if search.warm_up:
+            self.ask(system, dataclasses.replace(search, filter=search.warm_up), dice)
         answers: list[Answer] = []
         began, server, own, machine = time.monotonic(), cpu_time(pid), time.process_time(), machine_cpu_time()
         changes = 0.0

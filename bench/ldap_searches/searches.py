@@ -23,6 +23,7 @@ class Search:
     size_limit: int = 0
     table: str = INDEXED        # INDEXED asks by equality, prefix or group, and returns at most 50 entries.
     target: float | None = 1    # the most CPU time in the larger directory, as a multiple of OpenLDAP's
+    warm_up: str = ""           # a further filter that precedes each round
     systems: tuple[str, ...] = (HERALD, SLAPD, EARLIER)
     variants: tuple[str, ...] = (SMALL, LARGE)
     repeats: int = 1
@@ -94,7 +95,7 @@ SEARCHES = [
     Search("contacts-groups", "Roundcube: groups, 4 letters", GROUPS, "(&(objectClass=groupOfNames)(cn=*{team:.4}*))", "cn",
            size_limit=15, table=CONTAINING, target=2),
     Search("gitea-groups", "Gitea: groups of a user, with all attributes", GROUPS, "(member={dn})", "", table=BULKY, target=5,
-           variants=(SMALL, LARGE, CHANGING)),
+           warm_up="(cn=department*)", variants=(SMALL, LARGE, CHANGING)),
     Search("sssd-staff", "SSSD: the group of all users, as `memberUid`", UNIX, f"(&(cn={{unix_staff}}){UNIX_GROUP})",
            f"{UNIX_GROUP_ATTRIBUTES} memberuid", table=BULKY, variants=(SMALL, LARGE, CHANGING)),
     Search("staff", "The group of all users, as `member`", GROUPS, "(cn=staff)", "member", table=BULKY, target=None),
