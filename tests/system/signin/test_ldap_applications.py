@@ -7,6 +7,7 @@ import base64
 import http.client
 import imaplib
 import os
+import re
 import shutil
 import smtplib
 import subprocess
@@ -17,14 +18,15 @@ from herald_harness import eventually, make_certificate, needs, reserve_port
 from herald_harness.browser import Driver
 from herald_harness.clock import patience
 from herald_harness.cluster import Cluster, ask, needs_etcd
-from herald_harness.command import herald_run
+from herald_harness.command import command_environment, herald, herald_run
 from herald_harness.daemons import Daemon, apache, code_block, haproxy, public_folder
 from herald_harness.directory import OPTIONS, Directory, group_dn, ldap_port
 from herald_harness.proxies import replaced
+from herald_harness.server import ROOT
 
 pytestmark = needs.mark(needs.root)
 
-PAGE = "admin/ldap.md"
+PAGE, MIGRATION = "admin/ldap.md", "admin/old-releases.md"
 DOVECOT = """base_dir = {folder}/run
 state_dir = {folder}/state
 log_path = /dev/stderr
@@ -54,21 +56,25 @@ service anvil {{
 }}
 """
 ROUNDCUBE = """
-$config['imap_host'] = '127.0.0.1:{imap}';
+$config['imap_host'] = ['127.0.0.1:{imap}'];
 $config['db_dsnw'] = 'sqlite:///{folder}/roundcube.db';
 $config['temp_dir'] = '{folder}';
 $config['log_driver'] = 'php';
 """
 
 
-def register(directory, name, port, recipe):
+def section(page, heading):
+    return re.search(rf"(?ms)^## {heading}\n(.*?)^## ", (ROOT / "docs" / page).read_text())[1]
+
+
+def register(directory, name, port, recipe, group="staff"):
     """Registers the application, and returns its recipe with the secret and the server's address."""
     return replaced(recipe, {"id.example.org:636": f"127.0.0.1:{port}",
-                             "CLIENT_SECRET": directory.add_app(name, groups=["staff"])[1]})
+                             "CLIENT_SECRET": directory.add_app(name, groups=[group])[1]})
 
 
-def ldap_recipe(directory, name, port, folder, language):
-    return replaced(register(directory, name, port, code_block(PAGE, language)),
+def ldap_recipe(directory, name, port, folder, language, group="staff"):
+    return replaced(register(directory, name, port, code_block(PAGE, language), group),
                     {"/etc/ssl/certs/ca-certificates.crt": str(folder / "server.crt")})
 
 
@@ -84,13 +90,25 @@ class Dovecot(Daemon):
             (folder / name).chmod(0o777)
         self.shell(replaced(code_block(PAGE, "sh", "sed"), {"/etc/dovecot": str(folder)}))
         (folder / "local.conf").touch(0o600)
+        name, group = re.search(r"herald app add (\w+) --directory --group (\w+)", section(PAGE, "Dovecot")).groups()
         (folder / "local.conf").write_text(replaced(
-            ldap_recipe(directory, "mail", port, folder, "dovecot"), {"/var/vmail": f"{folder}/mail", "= vmail": "= www-data"}))
+            ldap_recipe(directory, name, port, folder, "dovecot", group),
+            {"/var/vmail": f"{folder}/mail", "= vmail": "= www-data"}))
         config = (package / "dovecot.conf").read_text() + DOVECOT.format(folder=folder, port=imap)
         super().__init__(folder, config, imap, "dovecot", "-F", "-c")
 
     def shell(self, commands):
         return subprocess.check_output(["sh", "-ec", commands], text=True, timeout=patience())
+
+    def doveadm(self, words):
+        return self.shell(f"doveadm -c {self.config} {words}").split()
+
+    def refuses(self, address):
+        try:
+            self.deliver(address, "For nobody")
+        except smtplib.SMTPRecipientsRefused as error:
+            return error.recipients[address][0] == 550
+        return False
 
     def deliver(self, address, subject):
         with smtplib.LMTP(f"{self.folder}/run/lmtp", local_hostname="localhost", timeout=patience()) as client:
@@ -100,7 +118,7 @@ class Dovecot(Daemon):
         """Returns None if the login is refused."""
         with imaplib.IMAP4("127.0.0.1", self.port, patience()) as client:
             try:
-                client.login(login, password or self.password)
+                client.authenticate("PLAIN", lambda _: f"\0{login}\0{password or self.password}".encode())
             except imaplib.IMAP4.error as error:
                 assert "AUTHENTICATIONFAILED" in str(error)
                 return None
@@ -115,7 +133,7 @@ class Applications:
         directory.add_groups("staff", "editors", "mailboxes")
         directory.add_user("Ann", "staff", "editors", "mailboxes", email="ann@example.org", email_verified=True)
         directory.add_user("bob", "staff")
-        directory.add_user("outsider", "editors", "mailboxes")
+        directory.add_user("outsider", "editors")
         (folder / "wiki").write_text("the wiki")
         self.apache = start.keep(apache(folder, reserve_port(), ["authnz_ldap"],
                                         ldap_recipe(directory, "wiki", port, folder, "apache")))
@@ -190,9 +208,7 @@ def test_dovecot_delivers_to_the_owner_of_an_address(directory, dovecot):
     dovecot.deliver("m.jones@example.org", "For Jones")
     assert dovecot.subjects("m.jones@example.org") == ["For Jones"]
     directory.change_user("mary", disabled=True)
-    for address in "msmith@example.org", "m.jones@example.org":
-        with pytest.raises(smtplib.SMTPRecipientsRefused, match="550"):
-            dovecot.deliver(address, "For nobody")
+    assert dovecot.refuses("msmith@example.org") and dovecot.refuses("m.jones@example.org")
     directory.add_user("backup", "staff", "mailboxes", email="backup@example.org", email_verified=True)
     dovecot.deliver("backup@example.org", "Not for the system's account")
     assert dovecot.subjects("backup") == ["Not for the system's account"]
@@ -207,17 +223,153 @@ def test_an_inbox_stays_with_a_renamed_user(directory, dovecot, home):
     assert (dovecot.subjects("anne"), dovecot.subjects("ann")) == (["Private"], [])
 
 
-def test_the_documented_commands_check_an_address_and_import_old_mail(folder, directory, dovecot):
-    inbox, sent = folder / "spool/mary", folder / "mail" / directory.users["mary"] / "mail/Sent"
-    sent.parent.mkdir(parents=True)
-    for mbox in inbox, sent:
-        mbox.write_text("From sender@example.net Mon Jan  5 10:00:00 2026\nDelivered-To: m.jones@example.org\n"
-                        f"Subject: In {mbox.name}\n\nHello\n\n")
-    dovecot.shell(f"chown -R www-data: {inbox} {sent.parents[1]}")
-    commands = "".join(code_block("admin/old-releases.md", "sh", command) for command in ("doveadm user", "doveadm import"))
-    printed = dovecot.shell(replaced(commands, {"doveadm": f"doveadm -c {dovecot.config}", "/var/mail": f"{folder}/spool"}))
-    assert printed == "msmith\nDelivered-To: m.jones@example.org\n" and not inbox.exists()
-    assert (dovecot.subjects("mary"), dovecot.subjects("mary", mailbox="Sent")) == (["In mary"], ["In Sent"])
+def test_a_login_that_equals_another_users_address_gets_none_of_the_mail(directory, dovecot):
+    directory.change_user("msmith", email="smith@example.org")
+    directory.add_user("mary@example.org", "staff", "mailboxes", password="another password")
+    directory.change_user("msmith", email="mary@example.org", email_verified=True)
+    directory.change_user("msmith", disabled=True)
+    assert dovecot.refuses("mary@example.org")
+    directory.change_user("msmith", disabled=False)
+    dovecot.deliver("mary@example.org", "For Smith")
+    assert dovecot.subjects("msmith") == ["For Smith"]
+    for password in directory.password, "another password":
+        with imaplib.IMAP4("127.0.0.1", dovecot.port, patience()) as client, pytest.raises(imaplib.IMAP4.error):
+            client.login("mary@example.org", password)
+    directory.change_user("mary@example.org", email="third@example.org", email_verified=True)
+    assert dovecot.subjects("third@example.org", "another password") == []
+
+
+def test_an_address_with_a_plus_sign_reaches_its_owner(directory, dovecot):
+    directory.add_user("shop", "staff", "mailboxes", email="mary+shop@example.org", email_verified=True)
+    dovecot.deliver("mary+shop@example.org", "For the shop")
+    assert (dovecot.subjects("shop"), dovecot.subjects("msmith")) == (["For the shop"], [])
+    assert dovecot.refuses("mary+other@example.org")
+
+
+@pytest.mark.long
+def test_the_commands_of_the_setup_and_of_dovecot_run_on_a_new_server(start, home):
+    server = start(**OPTIONS)
+    commands = re.findall(r"(?m)(?:^|`)herald ((?:app|group) [^`\n]*)", section(PAGE, "Setup") + section(PAGE, "Dovecot"))
+    for command in *commands, "group list staff", "group list mailboxes":
+        done = herald_run(home, *command.split(), "--data", server.directory)
+        assert done.returncode == 0, (command, done.stderr)
+
+
+@pytest.mark.long
+def test_exactly_the_members_of_mailboxes_receive_mail_and_sign_in(directory, dovecot):
+    for group in "staff", "mailboxes":
+        directory.add_user(f"in-{group}", group, email=f"{group}@example.org", email_verified=True)
+    assert dovecot.refuses("staff@example.org") and dovecot.subjects("in-staff") is None
+    dovecot.deliver("mailboxes@example.org", "Welcome")
+    assert dovecot.subjects("in-mailboxes") == ["Welcome"]
+
+
+@pytest.mark.long
+def test_names_may_contain_any_character_but_are_not_patterns(directory, dovecot):
+    directory.add_user("jörg", "staff", "mailboxes", email="o'neil@example.org", email_verified=True)
+    dovecot.deliver("o'neil@example.org", "Welcome")
+    assert dovecot.subjects("jörg") == dovecot.subjects("o'neil@example.org") == ["Welcome"]
+    assert dovecot.refuses("m.j*@example.org")
+    assert [dovecot.subjects(name) for name in ("msm*", "m.j*@example.org", "x)(uid=mary", "m\\61ry")] == [None] * 4
+
+
+@pytest.mark.long
+def test_doveadm_lists_all_users(dovecot):
+    assert sorted(dovecot.doveadm("user '*'")) == sorted(dovecot.doveadm("mailbox list -A INBOX")[::2]) == ["mary", "msmith"]
+
+
+@pytest.mark.long
+def test_doveadm_kick_ends_the_session_of_a_disabled_user(directory, dovecot):
+    with imaplib.IMAP4("127.0.0.1", dovecot.port, patience()) as client:
+        client.login("m.jones@example.org", directory.password)
+        directory.change_user("mary", disabled=True)
+        assert client.select()[0] == "OK"
+        dovecot.doveadm(re.search("`doveadm (kick.*?)`", section(PAGE, "Dovecot"))[1].replace("LOGIN", "mary"))
+        assert client.readline().startswith(b"* BYE")
+        client.shutdown()
+        client.state = "LOGOUT"
+
+
+@pytest.mark.long
+def test_the_migration_lists_the_logins_that_got_mail_for_other_users(directory, home):
+    directory.add_user("Ann", email="ann@example.org")
+    directory.add_user("shop", email="ANN+shop@example.net")
+    directory.add_user("bob")
+    directory.change_user("msmith", disabled=True)
+    commands = replaced(code_block(MIGRATION, "sh", "herald user export"),
+                        {"herald user export": f"{herald()} user export --data {directory.server.directory}"})
+    printed = subprocess.check_output(["sh", "-ec", commands], env=command_environment(home), text=True, timeout=patience())
+    assert printed.splitlines() == ["mary got mail for mary@example.org", "ann got mail for ANN+shop@example.net"]
+
+
+class OldMail:
+    """The files of the earlier recipe for the user mary, and the manual's commands that import them."""
+
+    def __init__(self, folder, directory, dovecot):
+        self.folder, self.dovecot = folder, dovecot
+        self.home = folder / "mail" / directory.users["mary"]
+        (folder / "backups").mkdir()
+
+    def write(self, *paths, owner="www-data"):
+        for path in paths:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(f"From sender@example.net Mon Jan  5 10:00:00 2026\nSubject: In {path.name}\n\nHello\n\n")
+            self.dovecot.shell(f"chmod 600 {path}; chown {owner}: {path}; chown -R www-data: {self.folder}/mail")
+
+    def migrate(self, inbox="$user", between=""):
+        """Does not stop at an error, like an admin's shell."""
+        commands = replaced(code_block(MIGRATION, "sh", "user="), {"/var/mail/$user": f"{self.folder}/spool/{inbox}"})
+        commands += between + replaced(code_block(MIGRATION, "sh", "doveadm import"), {"/var/backups": f"{self.folder}/backups"})
+        subprocess.run(["sh", "-c", commands.replace("doveadm", f"doveadm -c {self.dovecot.config}")],
+                       timeout=patience(), check=False)
+
+    def imported(self):
+        return self.dovecot.subjects("mary"), self.dovecot.subjects("mary", mailbox="Archive")
+
+    def kept(self):
+        assert all((path.owner(), path.stat().st_mode & 0o777) == ("root", 0o700) for path in self.folder.glob("backups/*"))
+        return sorted(path.name for path in self.folder.glob("backups/**/*") if path.is_file() and b"Hello" in path.read_bytes())
+
+
+@pytest.fixture
+def old(folder, directory, dovecot):
+    return OldMail(folder, directory, dovecot)
+
+
+@pytest.mark.long
+def test_the_migration_imports_mail_once_and_keeps_the_old_files(folder, dovecot, old):
+    old.write(folder / "spool/mary", old.home / "mail/Archive")
+    for _ in range(2):
+        old.migrate()
+        assert (old.imported(), old.kept()) == ((["In mary"], ["In Archive"]), ["Archive", "mary"])
+    assert "Archive" in dovecot.doveadm("mailbox list -s -u mary")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("inboxes", [["mjones"], ["mary", "mjones"]])
+def test_the_migration_imports_the_inbox_of_an_earlier_login(folder, old, inboxes):
+    old.write(*(folder / "spool" / name for name in inboxes), old.home / "mail/Archive")
+    old.migrate()
+    old.migrate("mjones")
+    assert (old.imported(), old.kept()) == (([f"In {name}" for name in inboxes], ["In Archive"]), ["Archive", *inboxes])
+
+
+@pytest.mark.long
+def test_the_migration_leaves_the_files_that_it_cannot_import(folder, directory, old):
+    files = folder / "spool/mary", old.home / "mail/Archive"
+    old.write(*files)
+    directory.change_user("mary", disabled=True)
+    old.migrate()
+    assert all(path.exists() for path in files) and old.kept() == []
+
+
+@pytest.mark.long
+def test_the_migration_imports_the_folders_of_a_system_account(folder, old):
+    old.write(folder / "spool/mary", folder / "mary/mail/Archive", owner="nobody")
+    (folder / "mary").chmod(0o700)
+    old.migrate(between=replaced(code_block(MIGRATION, "sh", "folders="), {
+        "/var/vmail": f"{folder}/mail", "vmail:": "www-data:", "getent passwd": f"printf :::::{folder}/%s"}))
+    assert (old.imported(), old.kept()) == ((["In mary"], ["In Archive"]), ["Archive", "mary"])
 
 
 @pytest.mark.long
@@ -245,8 +397,13 @@ def test_roundcube_signs_in_through_dovecot_and_completes_recipients(folder, sta
         assert window.wait("document.querySelector('#rcmKSearchpane li')?.parentNode.textContent") == completion
         window.keys("Enter")
         window.wait("document.querySelector('#_to').value.includes('Mary Smith <mary@example.org>')")
-    assert "Successfully deleted" in subprocess.check_output(
-        ["/usr/share/roundcube/bin/deluser.sh", "--host=127.0.0.1", "mary"], env=os.environ | variables, text=True)
+    window = start.keep(Driver()).open(f"http://127.0.0.1:{port}/")
+    window.type("[name=_user]", "m.jones@example.org")
+    window.type("[name=_pass]", directory.password + "\n")
+    window.reads("For Jones")
+    command = re.search(r"`(\S*deluser.sh.*) NAME`", section("admin/common-applications.md", "Roundcube"))[1].split()
+    for name in "mary", "m.jones@example.org":
+        assert "Successfully deleted" in subprocess.check_output([*command, name], env=os.environ | variables, text=True)
 
 
 @needs_etcd
