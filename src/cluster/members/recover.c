@@ -185,7 +185,8 @@ static void find_elsewhere(struct member *member, char address[ROSTER_ADDRESS]) 
 }
 
 static void fail_recovery(struct member *member, bool retries, const struct err *err) {
-    log_error(L_MSG(retries ? "cluster recovery failed and will be retried" : "cluster recovery failed"),
+    log_error(L_MSG(retries ? "cannot bootstrap the next generation of the cluster yet"
+                            : "cluster recovery failed"),
               L_STR("why", err->text));
     pthread_mutex_lock(&member->mutex);
     (void)err_set(&member->view.recovery, retries ? ERR_BUSY : ERR_INVALID, "%s", err->text);
