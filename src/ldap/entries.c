@@ -297,6 +297,8 @@ static void emit_values(struct value_sink *sink, const struct entry *entry) {
         emit_of_user(sink, &entry->account);
     else if (entry->kind == DN_GROUP)
         emit_of_group(sink, entry);
+    else if (sink->attribute == ATTRIBUTE_unix_memberUid)
+        emit_lines(sink, entry->members);
     else if (entry->kind >= DN_UNIX_USER)
         emit_of_unix(sink, entry);
     else

@@ -15,8 +15,9 @@ struct member_reader {
 static void list_member(const struct member_reader *reader, struct str name) {
     struct buf *normal = &reader->view->normal, *names = &reader->list->names;
     buf_truncate(normal, 0);
-    int rc = string_normalize(name, 0, reader->is_unix ? names : normal) == NORMALIZED ? 0 : -1;
-    if (!reader->is_unix) rc |= dn_escape(buf_str(normal), names);
+    int rc = reader->is_unix ? buf_append_str(names, name) // A Unix name is lowercase ASCII.
+             : string_normalize(name, 0, normal) == NORMALIZED ? dn_escape(buf_str(normal), names)
+                                                               : -1;
     (void)view_allocated(reader->view, rc | buf_append(names, "\n", 1));
 }
 

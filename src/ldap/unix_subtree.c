@@ -65,7 +65,6 @@ void unix_write_values(struct view *view, const struct entry *entry, enum attrib
     case ATTRIBUTE_unix_homeDirectory: rc = buf_append_text(out, fields->home); break;
     case ATTRIBUTE_unix_loginShell: rc = buf_append_text(out, fields->shell); break;
     case ATTRIBUTE_unix_gecos: rc = write_gecos(entry->posix.full_name, out); break;
-    case ATTRIBUTE_unix_memberUid: rc = buf_append_str(out, entry->members); break;
     case ATTRIBUTE_unix_sshPublicKey:
         (void)view_found(view, store_credentials(view->store, &entry->posix.owner, write_key,
                                                  &(struct key_writer){view, out}, &view->err));

@@ -17,6 +17,6 @@ bool unix_entry_is_visible(struct view *view, const struct entry *entry);
 // Finds the user with this Unix name. Returns false unless the client may see the user.
 bool unix_find_user(struct view *view, struct str name, struct unix_entry *user);
 bool unix_has_member(struct view *view, const struct unix_entry *group, struct str name);
-// Appends the values of one of the attributes above, separated by newlines. memberUid needs entry->members.
+// Appends the values of one of the attributes above, except memberUid, separated by newlines.
 void unix_write_values(struct view *view, const struct entry *entry, enum attribute attribute,
                        struct buf *out);
