@@ -3968,7 +3968,7 @@ paths:
         - name: files
           in: query
           schema: {type: boolean, default: false}
-          description: "Return only messages that have a file. A node before version 0.7.0 refuses this parameter."
+          description: "Return only messages that have a file. A node that is too old responds with 400."
         - name: saved
           in: query
           schema: {type: boolean, default: false}

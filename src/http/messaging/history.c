@@ -186,7 +186,7 @@ static const struct openapi_parameter parameters[] = {
     {"mentions", "query", "{type: boolean, default: false}",
      "Return only mentions of the user in a text or a `tag`, and `@all`, but not those by blocked users."},
     {"files", "query", "{type: boolean, default: false}",
-     "Return only messages that have a file. A node before version 0.7.0 refuses this parameter."},
+     "Return only messages that have a file. A node that is too old responds with 400."},
     {"thread", "query", "{type: integer, format: int64, minimum: 1}",
      "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."},
     {"replies", "query", "{type: boolean, default: true}",
