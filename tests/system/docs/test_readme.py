@@ -57,8 +57,8 @@ FIGURES = {
         ("replicas.md", "Bytes written to disk per operation", "Create, 32 clients", 2),
     "CPU time for Nextcloud's LDAP search at a sign-in, among 20,000 users":
         ("ldap.md", "Searches with up to 50 results", "Nextcloud: sign-in", 4),
-    "CPU time for an LDAP search for text in the middle of a name":
-        ("ldap.md", "Scans and large results", "Roundcube: address book, 4 letters anywhere", 4),
+    "CPU time for an LDAP search for four letters anywhere in a name":
+        ("ldap.md", "Text anywhere in a name", "Roundcube: address book, 4 letters", 4),
     "CPU time per delivery to 1,000 WebSocket subscribers, in bursts": ("fanout.md", "WebSocket and SSE", "1,000, 256", 3),
     "CPU time per delivery with TLS, one message at a time": ("fanout.md", "WebSocket with TLS", "1,000, 1", 2),
 }
@@ -80,7 +80,8 @@ def test_its_figures_are_those_that_were_measured(row):
     table, own = figures(page), PERFORMANCE[row]
     assert number_in(own) == pytest.approx(number_in(table[heading, first][column]), rel=0.01)
     measured = re.findall(r"heraldd ([\d.]+)(?:-dev)? at \w{8}", (ROOT / "docs" / "benchmarks" / page).read_text())
-    assert set(measured) == {re.search(r"ran\son\srelease\s([\d.]+),", README)[1]}
+    releases = re.search(r"ran\son\srelease\s([\d.]+)\s\(LDAP:\s([\d.]+)\),", README)
+    assert set(measured) == {releases[2 if page == "ldap.md" else 1]}
 
 
 def test_its_failover_times_are_those_that_were_measured():
