@@ -209,13 +209,13 @@ static void on_freed(const struct outgoing_email *email) {
 
 static const struct email_tracker tracker = {is_outdated, on_freed};
 
-// Queues the held e-mails whose pause has ended, and frees those that are too old.
+// Queues the held e-mails whose pause has ended, and frees those from over a day ago, after which a newer e-mail can be due.
 static void release_held(struct missed *missed, struct store *store) {
     struct tracked_email *held, *next;
     int64_t now_ms = clock_wall_ms();
     pthread_mutex_lock(&missed->lock);
     LL_FOREACH_SAFE(missed->held, held, next) {
-        bool is_old = now_ms - held->composed_ms > MISSED_AGE_MAX_MS;
+        bool is_old = !missed_is_within_day(held->composed_ms, now_ms);
         if (!is_old && store_is_paused(store, &held->account, now_ms, NULL) != 0) continue;
         LL_DELETE(missed->held, held);
         held->email.tracker = &tracker;
@@ -343,9 +343,18 @@ static int work(struct missed *missed, struct store *store, unsigned *wait_ms, s
                                                       : propose_drops(missed, err);
 }
 
+static void free_held(struct missed *missed) {
+    struct tracked_email *held, *next;
+    pthread_mutex_lock(&missed->lock);
+    LL_FOREACH_SAFE(missed->held, held, next) outgoing_email_free(&held->email);
+    missed->held = NULL;
+    pthread_mutex_unlock(&missed->lock);
+}
+
 static void reset(void *context) {
     struct missed *missed = context;
     missed_selector_abandon(&missed->selector);
+    free_held(missed);
 }
 
 static int step(void *context, const struct sender_step *now, uint64_t *again_ms, struct err *err) {
@@ -358,7 +367,7 @@ static int step(void *context, const struct sender_step *now, uint64_t *again_ms
     release_held(missed, now->store);
     while (wait_ms == 0 && !missed->proposing && clock_monotonic_ms() < end_ms) {
         if (work(missed, now->store, &wait_ms, err) == 0) continue;
-        reset(missed);
+        missed_selector_abandon(&missed->selector);
         return -1;
     }
     if (!missed->proposing) *again_ms = now->now_ms + wait_ms;
@@ -399,8 +408,7 @@ void missed_stop(struct missed *missed) {
 
 void missed_close(struct missed *missed) {
     if (missed == NULL) return;
-    struct tracked_email *held, *next;
-    LL_FOREACH_SAFE(missed->held, held, next) outgoing_email_free(&held->email);
+    free_held(missed);
     outgoing_email_free(missed->email);
     pthread_mutex_destroy(&missed->lock);
     free(missed);

@@ -78,7 +78,8 @@ def test_the_email_about_a_missed_message_follows_after_the_pause(site):
     assert site.received(paused, marker) == [1, 1]
 
 
-def test_a_queued_email_waits_for_the_end_of_a_pause(site):
+def queue_and_pause(site):
+    """Returns a user who has paused notifications while an e-mail was queued."""
     users = other, paused = site.users(2)
     site.smtp.quota = 0
     site.post("to=@general")
@@ -92,9 +93,23 @@ def test_a_queued_email_waits_for_the_end_of_a_pause(site):
     site.smtp.wait(other.email)
     await_zero(site, "herald_mail_queued")
     assert site.received(*users) == [1, 0]
+    return paused
+
+
+def test_a_queued_email_waits_for_the_end_of_a_pause(site):
+    paused = queue_and_pause(site)
     set_status(site, paused, {})
     site.smtp.wait(paused.email)
     site.await_counts(sent=2, dropped=0)
+
+
+def test_a_pause_of_over_a_day_is_followed_by_one_email(site):
+    paused = queue_and_pause(site)
+    site.write_to(paused)
+    site.settle(NEXT_DAY)
+    set_status(site, paused, {})
+    site.settle(HOUR)
+    assert site.received(paused) == [1]
 
 
 def test_a_pause_withholds_the_reminder_to_sign_in(site, service):
