@@ -49,7 +49,11 @@ static uint64_t lag_of(const struct member *member, uint64_t applied, uint64_t n
 static void publish(struct member *member, const struct roster *roster, uint64_t now_ms) {
     pthread_mutex_lock(&member->mutex);
     if (roster) member->view.roster = *roster;
-    if (roster) member->asked.recovers = false; // It must not wait for the next loss of quorum.
+    if (roster && member->asked.recovers) { // The request must not wait for the next loss of quorum.
+        member->asked.recovers = false;
+        (void)err_set(&member->view.recovery, ERR_INVALID,
+                      "quorum has returned: there is nothing to recover");
+    }
     member->view.reached = roster != NULL;
     member->view.moves = member->moves;
     memcpy(member->view.self, member->state.id, sizeof member->view.self);
@@ -206,7 +210,7 @@ static void coordinate(struct member *member, struct proposer *proposer, uint64_
     if (!prepare_to_drop_vote(member, &decision, now_ms)) decision.change = MEMBERSHIP_NONE;
     if (change_membership(member->etcd, roster, &decision, member->state.id, member->leads.lease, &err) != 0)
         log_warn(L_MSG("a cluster membership change failed and will be retried"), L_STR("why", err.text));
-    if (decision.change == MEMBERSHIP_RETAIN)
+    else if (decision.change == MEMBERSHIP_RETAIN)
         member_cancel_removal(member, decision.member,
                               "no other node can take its vote: repair or add a node, and try again");
     member->hurries = decision.change != MEMBERSHIP_NONE;
