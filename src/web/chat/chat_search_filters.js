@@ -79,7 +79,7 @@ export function roomFilter(state, room) {
 const roomLabel = (room) =>
   room.isDirect
     ? t("With {name}", {
-        name: room.info?.with && room.info.with !== room.title ? `${room.title} (@${room.info.with})` : room.title,
+        name: room.peerLogin && room.peerLogin !== room.title ? `${room.title} (@${room.peerLogin})` : room.title,
       })
     : t("In {name}", { name: room.title });
 

@@ -64,7 +64,7 @@ export class SearchHints {
             ([filter, , feature]) => filter.startsWith(word.toLowerCase()) && (!feature || this.#state.features.has(feature)),
           ).map(([filter, description]) => choice(/[:@]$/.test(filter) ? filter : `${filter} `, filter, description))
         : roomsLike(this.#state, room).map((one) =>
-            choice(`${roomFilter(this.#state, one)} `, one.title, name(one.info?.with ? `@${one.info.with}` : "")),
+            choice(`${roomFilter(this.#state, one)} `, one.title, name(one.peerLogin && `@${one.peerLogin}`)),
           );
     this.#list.show(choices, false);
   }

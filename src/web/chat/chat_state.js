@@ -182,7 +182,7 @@ export class ChatState {
     return this.herald.persist(task, this.#closed.signal).catch(refused);
   }
 
-  // Persists with a request after the earlier ones have ended, so that a change and its reversal arrive in order.
+  // Sends a request, with retries, after the earlier ones have ended, so that a change and its reversal arrive in order.
   /** @param {string} method @param {string} path @param {unknown} body @param {(why: Refused) => void} refused */
   sendInOrder(method, path, body, refused) {
     this.#writes = this.#writes.then(() => this.persist(() => this.herald.attempt(method, path, body), refused));
