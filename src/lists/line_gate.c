@@ -123,7 +123,7 @@ static unsigned find_unmet(const struct line_plan *plan, const struct line_user 
     if (account == NULL) return unmet;
     bool has_names = options->name_checked || (user->name.len > 0 && account->name.len > 0);
     bool has_left = account->disabled || account->expired;
-    // A leaver's first address counts too, because its holder could reset the password. So does one that brings a history.
+    // A leaver's first address counts too, because its holder could reset the password. So does an address with a history.
     bool replaces_address =
         plan->changes_address && (account->email.len > 0 || has_left || user->has_history);
     return unmet | flag_if(has_left || plan->sets & CHANGE_SETS_DISABLED, ACTIVE) |
