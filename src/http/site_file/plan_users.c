@@ -136,8 +136,11 @@ static bool plan_only_disabling(struct site_entry *entry, struct user *user) {
     after.admin = before->admin && user->after.admin;
     if (!site_extends(before, &user->after)) after.expires_ms = user->after.expires_ms;
     user->after = after;
-    user->change =
-        (struct change){.kind = CHANGE_MODIFY, .uuid = after.uuid, .disabled = true, .is_admin = after.admin};
+    user->change = (struct change){.kind = CHANGE_MODIFY,
+                                   .uuid = after.uuid,
+                                   .login = user->change.login,
+                                   .disabled = true,
+                                   .is_admin = after.admin};
     user->change.sets = (before->disabled ? 0u : CHANGE_SETS_DISABLED) |
                         (after.admin != before->admin ? CHANGE_SETS_ADMIN : 0u);
     user->change.extension.sets_expiry = after.expires_ms != before->expires_ms;

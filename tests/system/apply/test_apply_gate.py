@@ -209,3 +209,12 @@ def test_the_warnings_about_an_application_describe_the_server_after_the_run(sit
     protected = {"forward": "https://files.example", "group": "team"}
     assert "one protects the same site" in check({"apps": {"one": protected, "two": protected}})
     assert "same site" not in check({"apps": {"one": {"absent": True}, "two": {"absent": True}, "three": protected}})
+
+
+def test_an_account_that_a_doubtful_entry_disables_is_not_said_to_sign_in(site):
+    assert site.server.registers("eve", PASSWORD)
+    site.by_hand("user", "modify", "eve", "--name", "Eve Lee")
+    site.apply({"groups": {"team": {"members": ["eve"]}}}, "--allow-self-registered")
+    leaver = {"name": "Jan Ott", "disabled": True}
+    printed = warnings(site, {"users": {"eve": leaver}, "apps": {"board": CLIENT | {"group": "team"}}})
+    assert "keeps its name and address" in printed and "can sign in" not in printed
