@@ -198,7 +198,7 @@ def test_a_school_moves_house(start, home, tmp_path):
         return herald_run(home, *words, **{"HERALD_SERVERS": url(server), "HERALD_TOKEN": tokens[server], **more})
 
     refused = herald(old, "export", "--with-secrets", HERALD_TOKEN=None)
-    assert refused.returncode == REFUSED and "only admins may use this parameter" in refused.stderr and not refused.stdout
+    assert refused.returncode == REFUSED and "or an admin token" in refused.stderr and not refused.stdout
     assert "password_hash" not in herald(old, "export").stdout + herald(old, "export", "--format", "csv").stdout
     everything = herald(old, "export", "--with-secrets").stdout
     assert [PASSWORD in everything, everything.count("$herald$"), everything.count("{SSHA}")] == [False, 1, 1]
