@@ -110,7 +110,7 @@ def pytest_runtest_teardown(item):
 
 
 # With these arguments of Server, it matters that the server creates its own database.
-FIRST_START_OPTIONS = {"plain", "under", "env", "cluster", "join", "join_file"}
+FIRST_START_OPTIONS = {"plain", "under", "env", "cluster", "join", "join_file", "program"}
 
 
 class Fleet:
@@ -130,7 +130,7 @@ class Fleet:
             if "secret" not in options and not isinstance(parents[0], (str, Parent)):
                 options["secret"] = parents[0].secret
         directory = data or self.tmp_path / f"data{len(self.servers) + 1}"
-        if not (data or MEMBER or directory.exists() or options.keys() & {*FIRST_START_OPTIONS, "program"}) and IS_TEST_BUILD:
+        if not (data or MEMBER or directory.exists() or options.keys() & FIRST_START_OPTIONS) and IS_TEST_BUILD:
             empty_database.prepare(directory)
         return self.add(Server(directory, *words, **options))
 
