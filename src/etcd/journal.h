@@ -47,7 +47,7 @@ struct journal_event {
     char member[JOURNAL_MEMBER_SIZE]; // JOURNAL_BATCH: ID of the node that wrote the batch
     unsigned slot;
     uint64_t version;  // version that the batch has in its etcd key (slot)
-    uint64_t revision; // JOURNAL_BATCH: position in the log; increases with each batch
+    uint64_t revision; // JOURNAL_BATCH, JOURNAL_WRITTEN: position in the log; increases with each batch
     struct str bytes;  // JOURNAL_BATCH, JOURNAL_PASSED: valid until the next call of `next`
     char text[160];    // human-readable reason
 };

@@ -63,7 +63,12 @@ static void read_answer(struct etcd_journal *journal, struct journal_slot *slot)
     if (rpc_next(&slot->rpc, &message) != 1 || txn_read(message, &txn, look, &found) != 0) {
         answer(journal, slot, JOURNAL_UNSURE, "malformed response from etcd");
     } else if (txn.done) {
-        answer(journal, slot, JOURNAL_WRITTEN, "");
+        const struct journal_event written = {.kind = JOURNAL_WRITTEN,
+                                              .slot = slot->number,
+                                              .version = slot->version,
+                                              .revision = txn.revision};
+        slot->asks = false;
+        journal_tell(journal, &written, 0);
     } else if (!str_equal_text(found.identity, journal->identity)) {
         const char *why = "this etcd holds the replicated log of another cluster";
         slot->asks = false;

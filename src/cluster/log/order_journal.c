@@ -188,8 +188,10 @@ static void answered(struct journaled *to, const struct journal_event *event) {
         slot->batch = NULL;
         return;
     }
-    if (event->kind == JOURNAL_PASSED && event->version > 0 &&
-        event->version < version_of(to, event->slot)) { // rule 6: etcd has lost batches
+    // The first write can overtake the check of etcd's revision, and raise that revision enough to pass it.
+    bool is_too_early = event->kind == JOURNAL_WRITTEN && event->revision <= to->revision;
+    if (is_too_early || (event->kind == JOURNAL_PASSED && event->version > 0 &&
+                         event->version < version_of(to, event->slot))) { // rule 6: etcd has lost batches
         to->ended = true;
         (void)snprintf(to->order.why, sizeof to->order.why,
                        "the replicated log has lost changes of this server");

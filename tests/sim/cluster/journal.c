@@ -150,6 +150,7 @@ static void arrive(struct sim_log *log, struct letter *letter) {
     assert(entry->bytes);
     memcpy(entry->bytes, letter->bytes, letter->len);
     memcpy(entry->member, letter->member, sizeof entry->member);
+    letter->answer.revision = entry->revision;
     log->written += letter->len;
 }
 
