@@ -18,7 +18,11 @@ def addresses(cluster, server=None):
 def remove(cluster, name):
     server = cluster.living()[0]
     token = {"Authorization": "Bearer " + admin(server)}
-    assert ask(server, "DELETE", f"/v1/cluster/members/{name}", headers=token)[0] == 202
+
+    def status():
+        code = ask(server, "DELETE", f"/v1/cluster/members/{name}", headers=token)[0]
+        return code != 503 and code     # A node refuses for a moment while etcd elects a leader.
+    assert eventually(status, server.log_text) == 202
     eventually(lambda: name not in addresses(cluster, server), f"{name} is no member any more")
 
 

@@ -396,10 +396,10 @@ def test_the_cluster_commands_need_no_credentials(shell, start, tmp_path):
         shell(line)
     assert cluster.members[2].wait_exit() == 0
     cluster.members[2] = None
-    cluster.await_voters(1)
-    standby, = (cluster.members[number] for number in range(2) if cluster.role(number) == "standby")
-    assert shell(f"cluster leave --data {standby.directory}", HERALD_DATA="/mnt").stderr == ""
-    assert standby.wait_exit() == 0
+    cluster.await_voters(2)
+    leaver = cluster.members[1]
+    assert shell(f"cluster leave --data {leaver.directory}", HERALD_DATA="/mnt").stderr == ""
+    assert leaver.wait_exit() == 0
     assert shell.unused("cluster") == {"events", "recover", "reset"}
 
 
