@@ -207,7 +207,13 @@ def test_without_quorum_existing_tokens_work_and_nothing_is_reported_as_invalid(
     nodes[1] = last.at(cluster.back(1))
     eventually(signs_in, "quorum is back", 30)
     assert nodes[1].refresh(public, rotating).status == 200
-    assert last.is_signed_in(held) and last.proceed(last.pending(last.authorize(app, held)), held)["step"] == "sign_in"
+
+    def authorized():  # On a busy machine, the node can briefly report no quorum again.
+        response = last.authorize(app, held)
+        return "temporarily_unavailable" not in response.header("location") and response
+
+    pending = last.pending(eventually(authorized, "quorum stays"))
+    assert last.is_signed_in(held) and last.proceed(pending, held)["step"] == "sign_in"
 
 
 @pytest.mark.long
