@@ -201,7 +201,7 @@ static int write_command(struct buf *line, const struct action *action, const st
 // `done` is printed to standard error after a success, unless it is NULL.
 static enum exits send_action(const struct args *args, const char *argument, const char *done) {
     const struct action *action = args->subcommand->request;
-    struct control_response response = {0};
+    struct control_response response = {.is_read = argument == NULL};
     struct buf line = {0};
     unsigned scopes = 0;
     int64_t expires_ms;
@@ -210,7 +210,7 @@ static enum exits send_action(const struct args *args, const char *argument, con
     if (!status && argument)
         status = buf_printf(&line, ",\"%s\":", action->member) || value_write_text(&line, str_of(argument));
     enum exits outcome = status ? output_out_of_memory() : control_request(args, &line, &response);
-    if (outcome == EXIT_UNKNOWN && action->member != NULL) // The other subcommands only read.
+    if (outcome == EXIT_UNKNOWN)
         control_hint(args, "to check the result",
                      action->show == show_privacy               ? "admin private"
                      : subcommand_length(args->subcommand) == 1 ? "admin list"
@@ -250,14 +250,14 @@ static const struct link_effect {
 // Finds out what the link will do to the account, and whether that needs a confirmation.
 static enum exits find_effect(const struct args *args, const char *login, const struct link_effect **effect,
                               bool *asks) {
-    struct control_response response = {0};
+    struct control_response response = {.is_read = true};
     struct buf line = {0};
     struct err err;
     int status = buf_append_text(&line, "{\"command\":\"admin_link_effect\",\"login\":") ||
                  value_write_text(&line, str_of(login));
     response.parser = parser_open(CONTROL_LINE_MOST, 16);
     enum exits outcome =
-        status || !response.parser ? output_out_of_memory() : control_ask(args, &line, &response.text);
+        status || !response.parser ? output_out_of_memory() : control_ask(args, &line, &response);
     if (outcome == EXIT_DONE) response.value = value_read(response.parser, buf_str(&response.text), &err);
     struct str name = value_member_text(response.value, "effect"),
                why = value_member_text(response.value, "error");

@@ -401,7 +401,7 @@ static void say_if_server_is_older(struct str refusal) {
 }
 
 static enum exits run_here(const struct args *args, const struct action *action, struct str body) {
-    struct control_response response = {0};
+    struct control_response response = {.is_read = strcmp(action->method, "GET") == 0};
     struct buf line = {0};
     bool removes_hosts;
     enum exits outcome = app_hosts_check_removal(args, NULL, &removes_hosts);

@@ -7,7 +7,7 @@
 #include "wire/host_commands.h"
 
 enum exits app_hosts_check_removal(const struct args *args, struct api *api, bool *removes) {
-    struct control_response response = {0};
+    struct control_response response = {.is_read = true};
     struct buf line = {0};
     const struct value *app = NULL;
     enum exits outcome;

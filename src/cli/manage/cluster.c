@@ -333,7 +333,7 @@ static enum exits await_generation(const struct args *args) {
 }
 
 static enum exits recover_run(struct args *args) {
-    struct control_response losses = {0}, begun = {0};
+    struct control_response losses = {.is_read = true}, begun = {0};
     enum exits outcome = control_command(args, "cluster_losses", &losses);
     if (outcome == EXIT_DONE) tell_losses(losses.value);
     control_response_fini(&losses);
@@ -393,7 +393,7 @@ static enum exits recover_conflicts(struct args *args) {
                                                   {"ON THIS NODE", NULL, add_own_version},
                                                   {"IN THE CLUSTER", NULL, add_cluster_version},
                                                   {0}};
-    struct control_response response = {0};
+    struct control_response response = {.is_read = true};
     enum exits outcome = control_command(args, "cluster_conflicts", &response);
     if (outcome == EXIT_DONE)
         outcome =

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -71,7 +72,10 @@ enum exits control_say_unreachable(const struct args *args, int number) {
     const char *directory = args->source == SOURCE_DATA_VARIABLE ? getenv("HERALD_DATA") : args->data;
     (void)socket_path(args, path, NULL);
     say("cannot connect to %s: %s", path,
-        control_is_stopped(number) ? "the server is not running" : strerror(number));
+        control_is_stopped(number) ? "the server is not running"
+        : number == EAGAIN         ? "the server does not respond; check its log"
+                                   : strerror(number));
+    if (number == EAGAIN) return EXIT_UNREACHABLE;
     if (number == EACCES)
         say_sudo(args, "only the server's user and root have access");
     else if (!args->data && !place_data_is_named() && control_needs_sudo())
@@ -88,13 +92,22 @@ enum exits control_say_unreachable(const struct args *args, int number) {
     return number == EACCES ? EXIT_REFUSED : EXIT_UNREACHABLE;
 }
 
-// Returns the connected socket, or -1 and sets errno.
-static int connect_to(const char *path) {
+static uint64_t deadline(const struct args *args) {
+    return clock_monotonic_ms() + (args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
+}
+
+// Returns the connected socket, or -1 and sets errno. EAGAIN means that the server's backlog was full until `until`.
+static int connect_to(const char *path, uint64_t until) {
+    uint64_t now = clock_monotonic_ms(), left_ms = until > now ? until - now : 1;
+    struct timeval limit = {(time_t)(left_ms / 1000), (suseconds_t)(left_ms % 1000 * 1000)};
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     errno = ENAMETOOLONG;
     if (!str_copy(str_of(path), address.sun_path, sizeof address.sun_path)) return -1;
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof address) == 0) return fd;
+    if (fd < 0) return -1;
+    if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
+        connect(fd, (const struct sockaddr *)&address, sizeof address) == 0)
+        return fd;
     int number = errno;
     close(fd);
     errno = number;
@@ -103,7 +116,7 @@ static int connect_to(const char *path) {
 
 int control_connect(const struct args *args) {
     char path[PLACE_MAX];
-    if (socket_path(args, path, NULL) == 0) return connect_to(path);
+    if (socket_path(args, path, NULL) == 0) return connect_to(path, deadline(args));
     errno = EINVAL;
     return -1;
 }
@@ -111,7 +124,7 @@ int control_connect(const struct args *args) {
 bool control_is_reachable(const struct args *args) {
     int fd = control_connect(args);
     if (fd >= 0) close(fd);
-    return fd >= 0;
+    return fd >= 0 || errno == EAGAIN;
 }
 
 // With --timeout, this function waits for a stopped server.
@@ -123,13 +136,10 @@ static enum exits dial(const struct args *args, int *fd) {
         return EXIT_USAGE;
     }
     uint64_t until = clock_monotonic_ms() + args->timeout_ms;
-    while ((*fd = connect_to(path)) < 0 && control_is_stopped(errno) && clock_monotonic_ms() < until)
+    while ((*fd = connect_to(path, deadline(args))) < 0 && control_is_stopped(errno) &&
+           clock_monotonic_ms() < until)
         (void)poll(NULL, 0, RETRY_MS);
     return *fd >= 0 ? EXIT_DONE : control_say_unreachable(args, errno);
-}
-
-static uint64_t deadline(const struct args *args) {
-    return clock_monotonic_ms() + (args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
 }
 
 static bool await(int fd, uint64_t until, struct buf *answer) {
@@ -163,7 +173,8 @@ int control_try(const struct args *args, const char *line, struct control_respon
     *unreachable = 0;
     if (socket_path(args, path, err) != 0) return -1;
     for (uint64_t until = deadline(args); clock_monotonic_ms() < until; (void)poll(NULL, 0, RETRY_MS)) {
-        int fd = connect_to(path);
+        int fd = connect_to(path, until);
+        if (fd < 0 && errno == EAGAIN) break;
         if (fd < 0) {
             *unreachable = errno;
             return err_system(err, errno, "cannot open %s", path);
@@ -199,7 +210,7 @@ static void warn_of_unused_options(const struct args *args) {
     warned = true;
 }
 
-enum exits control_ask(const struct args *args, struct buf *line, struct buf *answer) {
+enum exits control_ask(const struct args *args, struct buf *line, struct control_response *response) {
     int fd = -1;
     if (line->len + 2 > CONTROL_LINE_MOST) {
         say("the command exceeds the control socket's limit of %u bytes; shorten it, or use --user",
@@ -210,10 +221,11 @@ enum exits control_ask(const struct args *args, struct buf *line, struct buf *an
     enum exits outcome = dial(args, &fd);
     if (outcome != EXIT_DONE) return outcome;
     if (buf_append_text(line, "}\n") == 0) (void)send(fd, line->data, line->len, MSG_NOSIGNAL);
-    bool answered = await(fd, deadline(args), answer);
+    bool answered = await(fd, deadline(args), &response->text);
     close(fd);
-    if (!answered) say("outcome unknown: the server did not respond");
-    return answered ? EXIT_DONE : EXIT_UNKNOWN;
+    if (answered) return EXIT_DONE;
+    say("%sthe server did not respond", response->is_read ? "" : "outcome unknown: ");
+    return response->is_read ? EXIT_UNREACHABLE : EXIT_UNKNOWN;
 }
 
 bool control_is_chosen(const struct args *args) {
@@ -230,7 +242,7 @@ void control_say_refusal(struct str why) {
 
 enum exits control_request(const struct args *args, struct buf *line, struct control_response *response) {
     struct err err = {0};
-    enum exits outcome = control_ask(args, line, &response->text);
+    enum exits outcome = control_ask(args, line, response);
     if (outcome != EXIT_DONE) return outcome;
     response->parser = parser_open(CONTROL_ANSWER_MOST + 65536, 16);
     response->value = response->parser ? value_read(response->parser, buf_str(&response->text), &err) : NULL;

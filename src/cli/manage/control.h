@@ -34,9 +34,6 @@ bool control_is_chosen(const struct args *args);
 // "WHY: herald WORDS", for the same server as this command's, and for root if that is who typed this one.
 void control_hint(const struct args *args, const char *why, const char *words);
 
-// `line`: an object but for its end. What is wrong with asking is said, and what the answer says is the caller's.
-enum exits control_ask(const struct args *args, struct buf *line, struct buf *answer);
-
 // Prints the error with which the server refused a command.
 void control_say_refusal(struct str why);
 
@@ -45,7 +42,10 @@ struct control_response {
     struct parser *parser;
     struct buf text;
     const struct value *value;
+    bool is_read; // The caller sets this if the request has no effect, so that its outcome is never unknown.
 };
+// Sends `line`, a JSON object without its closing brace, and fills response->text. Prints the cause if no response arrives.
+enum exits control_ask(const struct args *args, struct buf *line, struct control_response *response);
 // Like control_ask, but also parses the response. Prints the cause if the server refuses the command.
 enum exits control_request(const struct args *args, struct buf *line, struct control_response *response);
 // Like control_request, for a command without parameters.

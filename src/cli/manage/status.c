@@ -118,7 +118,7 @@ static enum exits print_status(const struct args *args, struct parser *parser, c
 }
 
 static enum exits ask_socket(const struct args *args) {
-    struct control_response response = {0};
+    struct control_response response = {.is_read = true};
     struct buf line = {0};
     // Only the text has the figures of the files, because the released JSON gains no field.
     enum exits outcome =

@@ -48,6 +48,7 @@ static enum exits send_locally(struct connection *connection, const struct reque
     if (request->after != NULL) json_put_text(&json, "after", request->after);
     if (request->body.len > 0) json_put_raw(&json, "body", request->body);
     control_response_fini(response);
+    response->is_read = strcmp(request->method, "GET") == 0;
     enum exits outcome =
         json.failed ? output_out_of_memory() : control_request(connection->args, &line, response);
     buf_free(&line);
