@@ -104,6 +104,14 @@ bool place_data_is_named(void) {
     return given != NULL && stat(given, &found) == 0 && S_ISDIR(found.st_mode) && access(given, X_OK) == 0;
 }
 
+void place_warn_of_missing_data(void) {
+    static bool warned;
+    const char *given = getenv("HERALD_DATA");
+    if (warned || str_of(given).len == 0 || access(given, F_OK) == 0 || errno != ENOENT) return;
+    say("warning: HERALD_DATA names %s, which does not exist; using the default address", given);
+    warned = true;
+}
+
 bool place_has_service(void) {
     return access("/usr/lib/systemd/system/herald.service", F_OK) == 0 || access(LOCAL_UNIT, F_OK) == 0 ||
            access("/etc/systemd/system/herald.service", F_OK) == 0;

@@ -2,6 +2,7 @@
 #include "cli/manage/local_admin.h"
 
 #include "base/clock.h"
+#include "cli/local/place.h"
 #include "cli/manage/control.h"
 #include "net/sock.h"
 
@@ -129,6 +130,7 @@ enum exits local_admin_open(struct local_admin *local, struct args *args) {
     *local = (struct local_admin){0};
     if (args->source == SOURCE_OPTION || args->source == SOURCE_VARIABLE) return EXIT_DONE;
     unsigned need = local_need(args);
+    if (args->source == SOURCE_DEFAULT) place_warn_of_missing_data();
     if (args->source == SOURCE_DEFAULT && need == 0) return EXIT_DONE;
     if (await_offer(local, args) != 0)
         return may_use_default(local, args) ? EXIT_DONE : report_failure(local, args);

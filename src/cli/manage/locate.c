@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/secret.h"
 #include "cli/local/known.h"
+#include "cli/local/place.h"
 #include "cli/local/saved.h"
 #include "cli/manage/api.h"
 #include "cli/output.h"
@@ -254,6 +255,7 @@ static enum exits locate_in_directory(struct args *args) {
 enum exits locate_streams(struct args *args) {
     if (!cli_in_stream(args->command) || args_uses_http(args)) return EXIT_DONE;
     if (args_names_directory(args)) return locate_in_directory(args);
+    if (args->source == SOURCE_DEFAULT) place_warn_of_missing_data();
     if (!keep_urls(args)) return output_out_of_memory();
     if (args->api_urls.len == 0) return EXIT_DONE;
     struct lookup *lookup = calloc(1, sizeof *lookup);

@@ -1,7 +1,9 @@
 """How `herald` finds the server of a data directory, and the password of --user. test_command_table.py covers each command."""
 
+import contextlib
 import http.server
 import json
+import signal
 import socket
 import subprocess
 import threading
@@ -9,7 +11,7 @@ import threading
 import pytest
 from herald_harness import eventually, needs
 from herald_harness.apart import apart
-from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, herald_run, url
+from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Command, herald_run, url
 from herald_harness.earlier import LEVEL_28, earlier
 from herald_harness.factors import Site
 from herald_harness.http import admin, control
@@ -67,6 +69,8 @@ def test_a_directory_that_gives_no_address_leads_to_the_default_address(start, h
                      named | {"under": ("setpriv", "--bounding-set=-dac_override")}):
             assert succeeds(home, "login", *ANN, **more).stdout == "logged in as ann at 127.0.0.1:3780\n"
             succeeds(home, "rooms", *ANN, **more)
+        for words in ("login", *ANN), ("rooms", *ANN), ("user", "list"):
+            assert succeeds(home, *words, HERALD_DATA="/mnt/absent").stderr.count("/mnt/absent, which does not exist") == 1
         assert "in its container" in herald_run(home, "login", *ANN, "--data", container.directory).stderr
     container = start()
     apart(home, check)
@@ -99,6 +103,22 @@ def test_a_command_with_a_time_limit_and_a_resumed_mirror_wait_for_a_stopped_ser
             admins.expect_exit(DONE)
             eventually(lambda: "bob" in (home / "mirror/accounts.csv").read_text(), "the mirror has the new user")
     apart(home, check)
+
+
+def test_a_command_keeps_its_time_limit_while_the_server_hangs(start, home):
+    def status_of(line):
+        return herald_run(home, *line.split(), "--timeout", "200ms", "--data", server.directory).returncode
+    server, reads = start(), ["status", "admin list", "admin private", "app list", "unix list", "cluster conflicts", "user list"]
+    with contextlib.ExitStack() as stack:
+        server.process.send_signal(signal.SIGSTOP)
+        stack.callback(server.process.send_signal, signal.SIGCONT)
+        assert [status_of(line) for line in reads] == [UNREACHABLE] * len(reads)
+        assert [status_of(line) for line in ("admin add ann", "app secret wiki --yes")] == [UNKNOWN] * 2
+        with pytest.raises(BlockingIOError):  # These connections fill the backlog of the control socket.
+            while True:
+                waiting = stack.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK))
+                waiting.connect(str(server.directory / "control.sock"))
+        assert [status_of(line) for line in ("status", "user list", "admin add ann")] == [UNREACHABLE] * 3
 
 
 def test_the_saved_password_of_a_stopped_server_does_not_go_to_the_default_port(start, home):
