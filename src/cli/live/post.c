@@ -268,7 +268,9 @@ static enum exits post_run(struct args *args) {
         return EXIT_USAGE;
     }
     if ((args->word_count > 0) == (args->file != NULL)) {
-        say("nothing to post: give a text, - to read standard input, or --file FILE; see herald post --help");
+        say("%s; see herald post --help",
+            args->file != NULL ? "--file replaces the text; to post a file with a text, use --attach FILE"
+                               : "nothing to post: give a text, - to read standard input, or --file FILE");
         return EXIT_USAGE;
     }
     if (args->raw && !from_input) {
