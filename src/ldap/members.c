@@ -47,7 +47,7 @@ static void read_more(struct view *view, const struct entry *group, struct membe
     struct member_reader reader = {view, list, group->kind == DN_UNIX_GROUP, MEMBERS_PER_STEP};
     if (view->user != NULL) { // A user sees no other members, so they are not read.
         if (!reader.is_unix && entry_is_visible(view, group)) list_member(&reader, str_of(view->user->login));
-    } else {
+    } else if (view->app != NULL) {
         // The private group of a Unix user has no members, because no group has the key of an account.
         struct member_query query = {
             .group = list->key.group, .after = list->after, .unix_names = reader.is_unix};
