@@ -49,6 +49,11 @@ def test_every_other_stage_gets_its_packages(shell):
     assert provided(shell, "--all") == {"packages", "packages-checkers", "packages-long", "packages-arm"}
 
 
+def test_the_help_of_the_benchmarks_lists_every_mode():
+    text = subprocess.check_output([ROOT / "scripts/bench", "--help"], text=True)
+    assert all(f"\n  {mode} " in text for mode in ("fanout", "ldap", "cluster", "load"))
+
+
 def test_help_and_a_mistyped_option_download_nothing(shell):
     shell("rm scripts/env")
     assert "\n  --sanitize " in shell("scripts/test --help")
