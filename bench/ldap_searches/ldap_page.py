@@ -25,7 +25,8 @@ Herald keeps member lists in memory. It sends Gitea twice OpenLDAP's bytes, beca
 `uniqueMember`. It has no index for timestamps, and reads the users one by one."""
 ABOUT_CHANGING = """\
 A change of an account drops the member lists, so the next search reads them again. These figures are the worst case of
-one search for each change, among {users:,} users. They leave out the CPU time of the change, and OpenLDAP's accounts stay the same."""
+one search for each change, among {users:,} users. They leave out the CPU time of the change, and OpenLDAP's
+accounts stay the same."""
 METHOD = """\
 - Every user is in the group that the application admits, in one of ten departments, and in a team of 25. The names are
   random syllables, and a tenth have an umlaut.
@@ -36,7 +37,8 @@ METHOD = """\
 - All users are in Herald's index of names, which is filled every 512 changes of the database. Until then, a search for a
   name also reads the newer users, so it costs more just after an import.
 - Each worker fills its index for `*text*` during its first such searches, which then cost a little more than a scan. Each round
-  begins with one search that is not measured. Gitea's rounds have only a few searches, so they also request the departments first.
+  begins with one search that is not measured. Gitea's rounds have only a few searches, so they also request the
+  departments first.
 - OpenLDAP uses LMDB, with an index for every searched attribute and sorted member lists. The client binds as its root DN,
   which bypasses access control. Herald checks the application's access to each entry."""
 

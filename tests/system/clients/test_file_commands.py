@@ -209,7 +209,8 @@ def test_ctrl_c_cancels_a_download_that_is_still_looking_for_other_nodes(site):
 def test_a_transfer_ends_when_the_server_stays_down(site):
     file = site.files().upload(DATA)
     site.proxy.rule = lambda request: "502" if request.startswith((PUT, "DELETE")) else "pass"
-    lines = site.run("ann", "post", "--to", "7b", "--attach", site.plan, "--timeout", "3s", status=UNREACHABLE).stderr.splitlines()
+    done = site.run("ann", "post", "--to", "7b", "--attach", site.plan, "--timeout", "3s", status=UNREACHABLE)
+    lines = done.stderr.splitlines()
     assert "trying again" in lines[0] and "use your quota for a day" in lines[-1]
     site.kill()
     site.run("ann", "file", "get", file, site.folder / "copy", status=UNREACHABLE, HERALD_SERVERS=site.direct)

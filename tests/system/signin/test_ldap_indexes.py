@@ -121,7 +121,8 @@ def test_random_filters_return_the_entries_of_a_scan_in_its_order(directory, bas
 
 
 def change_something(made, dice, number):
-    login, group = dice.choice([login for login in sorted(made.users) if not login.endswith("x")]), dice.choice(["staff", "stars", "Ärzte"])
+    login = dice.choice([login for login in sorted(made.users) if not login.endswith("x")])
+    group = dice.choice(["staff", "stars", "Ärzte"])
     text = f"{dice.choice(['neu', 'Öl'])}{number}x"
     match number % 12:
         case 0: made.change_user(login, **random_names(dice) | {"last_name": text})
@@ -171,7 +172,8 @@ def test_text_anywhere_and_member_lists_agree_with_a_scan_after_every_change_and
     made.server = start(data=tmp_path / "restored", **OPTIONS)
     with connect(made, made.app) as app, connect(made, made.hosts) as host:
         assert_memory_agrees_with_a_scan(app, host, texts)
-        assert [len(app.search(f"(cn=*{text}*)", "1.1", base=f"ou=groups,{BASE}").entries) for text in (texts[7], texts[19])] == [1, 0]
+        found = [app.search(f"(cn=*{text}*)", "1.1", base=f"ou=groups,{BASE}") for text in (texts[7], texts[19])]
+        assert [len(result.entries) for result in found] == [1, 0]
 
 
 def test_a_search_continues_beyond_the_users_that_the_index_has_reached(start):

@@ -25,7 +25,8 @@ def results(case, costs):
     ("share-2", {}, 0), ("share-2", {(SLAPD, SMALL): 99}, 1), ("share-2", {(SLAPD, LARGE): 199}, 1),
     ("share-2", {(HERALD, SMALL): 99}, 1), ("share-2", {(EARLIER, LARGE): 1}, 0), ("changed", {(SLAPD, LARGE): 1}, 0),
     ("contacts-part", {(SLAPD, LARGE): 100, (SLAPD, SMALL): 1}, 0), ("contacts-part", {(SLAPD, LARGE): 99}, 1),
-    ("gitea-groups", {(SLAPD, LARGE): 40}, 0), ("gitea-groups", {(SLAPD, LARGE): 39}, 1), ("sssd-staff", {(SLAPD, LARGE): 199}, 1),
+    ("gitea-groups", {(SLAPD, LARGE): 40}, 0), ("gitea-groups", {(SLAPD, LARGE): 39}, 1),
+    ("sssd-staff", {(SLAPD, LARGE): 199}, 1),
     ("sssd-staff", {(HERALD, CHANGING): 9, (EARLIER, CHANGING): 9}, 0),
     ("sssd-staff", {(HERALD, CHANGING): 9, (EARLIER, CHANGING): 8}, 1)])
 def test_each_target_is_missed_just_beyond_its_bound(case, costs, missed):

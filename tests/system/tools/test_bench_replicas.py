@@ -136,7 +136,8 @@ def test_a_target_is_missed_only_if_every_round_misses_it():
     assert "Create, 1 client: CPU" in row and "0.70 (0.60 to 0.80)" in row
 
 
-@pytest.mark.parametrize("case, figure", [("modify-1", "server_cpu_us"), ("delete-32", "server_cpu_us"), ("create-1", "node_rss")])
+@pytest.mark.parametrize("case, figure", [
+    ("modify-1", "server_cpu_us"), ("delete-32", "server_cpu_us"), ("create-1", "node_rss")])
 def test_renames_deletions_and_memory_have_a_figure_but_no_target(case, figure):
     targets = replicas_page.targets(results({(case, figure): (0.6, 0.8)}))
     assert "0.70 (0.60 to 0.80)" in targets and "not m" not in targets
