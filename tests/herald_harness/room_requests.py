@@ -3,10 +3,12 @@
 The tests of failures and upgrades use these functions. A message is identified by its text."""
 
 import base64
+import itertools
+import threading
 from typing import Any
 
 from .clock import eventually
-from .cluster import ask
+from .cluster import Cluster, ask
 from .rooms import Person
 from .server import Server
 
@@ -65,3 +67,30 @@ def await_texts(server: Server, person: Person, expected: list[str], room: str =
     eventually(lambda: texts(server, person, room) == expected,
                lambda: f"{person.login} reads {expected[:20]}, not {texts(server, person, room)[:20]}\n"
                        f"{server.log_text()[-3000:]}", 60)
+
+
+class Publisher(threading.Thread):
+    """Publishes at the nodes in turn, without keys as an old client does, and records what was acknowledged."""
+
+    def __init__(self, cluster: Cluster, person: Person) -> None:
+        super().__init__(daemon=True)
+        self.cluster, self.person = cluster, person
+        self.acknowledged: list[str] = []
+        self.stopping = threading.Event()
+        self.start()
+
+    def run(self) -> None:
+        for number in itertools.count():
+            if self.stopping.wait(0.02):
+                return
+            living, text = self.cluster.living(), f"{self.person.login} {number}"
+            if request(living[number % len(living)], self.person, "POST", "/v1/activities?to=team", {"text": text})[0] == 202:
+                self.acknowledged.append(text)
+
+    def await_more(self) -> None:
+        wanted = len(self.acknowledged) + 10
+        eventually(lambda: len(self.acknowledged) >= wanted, "more messages are acknowledged", 60)
+
+    def close(self) -> None:
+        self.stopping.set()
+        self.join()

@@ -9,9 +9,11 @@ from herald_harness.accounts import cookie_of, is_dead, make, make_link, own, pa
 from herald_harness.clock import Metronome
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.cluster_admin import await_equal_sessions, upgrade
-from herald_harness.earlier import LEVEL_4, earlier
+from herald_harness.earlier import LEVEL_4, LEVEL_28, earlier
 from herald_harness.foreign_hashes import let_in, move
 from herald_harness.later import VERSION, later
+from herald_harness.room_requests import Publisher, await_texts, publish, texts
+from herald_harness.rooms import School
 
 pytestmark = needs_etcd
 
@@ -128,3 +130,38 @@ def test_a_rolling_upgrade_from_level_4_keeps_the_nodes_equal_and_starts_the_new
     cluster.stop()
     rolls = cluster.rolls()
     assert rolls[0] == rolls[1] == rolls[2]
+
+
+@pytest.mark.long
+def test_a_rolling_upgrade_from_the_last_release_keeps_every_acknowledged_account_and_message(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_28)))
+    cluster = Cluster.of_three(start, tmp_path)
+    school = School(cluster.members[0], {"team": ["ann", "bob"]})
+    cluster.await_same()
+    publisher, writer = start.keep(Publisher(cluster, school["ann"])), Writer(cluster, "writer-")
+    writer.start()
+
+    def await_more_writes():
+        wanted = len(writer.made) + 10
+        eventually(lambda: len(writer.made) >= wanted, lambda: f"more accounts are created: {writer.wrong}", 60)
+        publisher.await_more()
+
+    monkeypatch.setenv("HERALDD", str(current))
+    for number in range(3):
+        await_more_writes()
+        upgrade(cluster, number)
+    await_more_writes()
+    publisher.close()
+    accounts = writer.stop()
+    publish(cluster.members[0], school["bob"], "the end")
+    stored = texts(cluster.members[0], school["bob"])
+    assert [text for text in stored if text in publisher.acknowledged] == publisher.acknowledged
+    for server in cluster.members:
+        await_texts(server, school["bob"], stored)
+    cluster.await_same()
+    cluster.stop()
+    rolls = cluster.rolls()
+    assert rolls[0] == rolls[1] == rolls[2]
+    assert {row[3] for row in rolls[0]["accounts"]} >= set(accounts)
+    assert not any(node.count_log("diverged") for node in start.servers)

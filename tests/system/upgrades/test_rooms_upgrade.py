@@ -2,12 +2,10 @@
 
 The quick tests use the data that this release left in tests/released. The long ones build and run it."""
 
-import itertools
 import lzma
 import shutil
 import sqlite3
 import struct
-import threading
 
 import pytest
 from herald_harness import binary, eventually
@@ -16,7 +14,7 @@ from herald_harness.cluster_admin import upgrade
 from herald_harness.earlier import LEVEL_4, earlier
 from herald_harness.places import Volume
 from herald_harness.released import RELEASED
-from herald_harness.room_requests import await_texts, history, path_of, publish, request, settled, texts
+from herald_harness.room_requests import Publisher, await_texts, history, path_of, publish, request, settled, texts
 from herald_harness.rooms import ANONYMOUS, Person, Pupil, School
 
 BOB, CAROL = Person("bob", "bob-password", ""), Person("carol", "carol-password", "")
@@ -162,32 +160,6 @@ def test_a_ring_buffer_that_has_wrapped_is_imported_with_its_deletions_and_permi
     assert texts(new, school["newcomer"]) == ["of a deleted account", "last"]
     flood = texts(new, school["bob"])[:-2]
     assert len(flood) > 150 and flood == [f"flood {number}" for number in range(400 - len(flood), 400)]
-
-
-class Publisher(threading.Thread):
-    """Publishes at the nodes in turn, without keys as an old client does, and records what was acknowledged."""
-
-    def __init__(self, cluster, person):
-        super().__init__(daemon=True)
-        self.cluster, self.person = cluster, person
-        self.acknowledged, self.stopping = [], threading.Event()
-        self.start()
-
-    def run(self):
-        for number in itertools.count():
-            if self.stopping.wait(0.02):
-                return
-            living, text = self.cluster.living(), f"{self.person.login} {number}"
-            if request(living[number % len(living)], self.person, "POST", "/v1/activities?to=team", {"text": text})[0] == 202:
-                self.acknowledged.append(text)
-
-    def await_more(self):
-        wanted = len(self.acknowledged) + 10
-        eventually(lambda: len(self.acknowledged) >= wanted, "more messages are acknowledged", 60)
-
-    def close(self):
-        self.stopping.set()
-        self.join()
 
 
 @needs_etcd
