@@ -46,7 +46,7 @@ static void put_sentences(struct buf *out, const char *text) {
             start = before;
         }
         text += word.len + strspn(text + word.len, " ");
-        bool ends = *text == '\0' || *text == '\n' || word.ptr[word.len - 1] == '.';
+        bool ends = *text == '\0' || *text == '\n' || (word.len > 0 && word.ptr[word.len - 1] == '.');
         buf_append_text(out, ends ? "\n" : " ");
         if (ends) start = out->len;
     }
