@@ -132,7 +132,9 @@ def bundled(tmp_path):
     """A command that runs a program with copies of its libraries, on a machine without Debian's converters."""
     converters, lib = needs.file("/usr/lib/*/gconv", "libc6"), tmp_path / "any folder"
     subprocess.run([ROOT / "packaging/copy-libraries", lib, binary(), herald()], check=True)
-    return [*with_mounts('mount -t tmpfs tmpfs "$1"', converters), str(lib / "ld.so"), "--library-path", str(lib)]
+    # LeakSanitizer does not recognize a loader that is run as a program, and would report the loader's own memory.
+    return [*with_mounts('mount -t tmpfs tmpfs "$1"', converters), "env", "LSAN_OPTIONS=detect_leaks=0",
+            str(lib / "ld.so"), "--library-path", str(lib)]
 
 
 def test_copied_libraries_read_other_encodings_in_the_command_and_the_confined_server(start, bundled, home, tmp_path):
