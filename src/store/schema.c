@@ -393,6 +393,8 @@ static const struct {
     {32, INDEX_LISTS_MIGRATION, search_fill},
     // The state behind batch level 29.
     {33, HABITS_MIGRATION},
+    // The index that finds a user's marked threads among all followed threads.
+    {34, "CREATE INDEX follows_marked ON follows (account, last) WHERE marked NOTNULL;"},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -146,8 +146,9 @@ int store_followed_threads(struct store *store, const struct uuid *account, enum
     struct thread_list list = {.scope = scope, .each = each, .context = context};
     int more = room_user_find(store, account, 0, &list.user, err), wanted = 1;
     if (more < 0) return -1;
-    struct row row = ROW_BEGIN(store, STATEMENT_FOLLOWS_OF_ACCOUNT, AS_NATURAL(list.user.created),
-                               AS_ID(account), AS_NATURAL(*position), AS_NATURAL(only_marked));
+    enum statement which = only_marked ? STATEMENT_MARKED_FOLLOWS_OF_ACCOUNT : STATEMENT_FOLLOWS_OF_ACCOUNT;
+    struct row row =
+        ROW_BEGIN(store, which, AS_NATURAL(list.user.created), AS_ID(account), AS_NATURAL(*position));
     for (unsigned i = 0; wanted >= 0 && (more = row_next(&row, err)) == 1 && wanted == 1 && i < FOLLOWS_SCAN;
          i++) {
         *position = row_natural(&row, COLUMN_LAST);

@@ -46,17 +46,20 @@
     "(SELECT 1 FROM usage u CROSS JOIN blocks b ON b.account = ?6 AND b.blocked = u.uuid "                   \
     "WHERE u.author = m.author)), 1, 0) " ROOM_REPLIES "AND thread = ?4 " VIEW_ALLOWS
 
+// Selects the threads of the account with the number ?1 and the UUID ?2 whose position is below ?3.
+#define FOLLOWED_THREADS(index, condition)                                                                   \
+    "SELECT room, thread, read, last, coalesce(r.group_uuid, iif(a = ?2, b, a)), marked "                    \
+    "FROM follows INDEXED BY " index " CROSS JOIN rooms r ON r.id = room "                                   \
+    "WHERE account = ?1 AND following = 1 AND last < ?3 " condition "ORDER BY last DESC"
+
 // FOLLOWS_NOTE_REPLY skips former members, whose lists would otherwise fill up with rows that they cannot read.
 #define FOLLOW_STATEMENTS(X)                                                                                 \
     X(FOLLOW, true, "SELECT following, read, marked FROM follows " OF_THREAD "AND account = ?3")             \
     X(FOLLOWERS, true,                                                                                       \
       "SELECT uuid FROM follows CROSS JOIN accounts ON created = account " OF_THREAD "AND following")        \
     X(FOLLOWER_COUNT, false, "SELECT count(*) FROM follows " OF_THREAD "AND following")                      \
-    X(FOLLOWS_OF_ACCOUNT, true,                                                                              \
-      "SELECT room, thread, read, last, coalesce(r.group_uuid, iif(a = ?2, b, a)), marked "                  \
-      "FROM follows INDEXED BY follows_account CROSS JOIN rooms r ON r.id = room "                           \
-      "WHERE account = ?1 AND following = 1 AND last < ?3 AND (NOT ?4 OR marked NOTNULL) "                   \
-      "ORDER BY last DESC")                                                                                  \
+    X(FOLLOWS_OF_ACCOUNT, true, FOLLOWED_THREADS("follows_account", ""))                                     \
+    X(MARKED_FOLLOWS_OF_ACCOUNT, true, FOLLOWED_THREADS("follows_marked", "AND marked NOTNULL "))            \
     X(FOLLOWS_AFTER, true,                                                                                   \
       "SELECT uuid, coalesce(r.group_uuid, iif(a = uuid, b, a)), r.id < 0, thread, serial FROM follows "     \
       "CROSS JOIN accounts ON created = account CROSS JOIN rooms r ON r.id = room "                          \

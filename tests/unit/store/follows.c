@@ -112,6 +112,33 @@ static void the_lists_examine_a_bounded_number_of_rows(void **state) {
     assert_true(list_first(store, &position, &first) == 0 && position == 0 && first.thread == 0);
 }
 
+static int count_step(void *steps) {
+    ++*(unsigned *)steps;
+    return 0;
+}
+
+static void an_old_marked_thread_is_found_without_a_scan_also_after_the_migration(void **state) {
+    struct place *place = *state;
+    const struct uuid ann = uuid_of(ANN);
+    uint64_t root = add_threads(place->store, 1, true);
+    struct change marking = choosing(CHANGE_MARK, ANN, root);
+    marking.extension.thread = root;
+    done(place->store, marking);
+    add_threads(place->store, 500, true);
+    undo_migrations_after_33(place->store);
+    assert_int_equal(store_exec(place->store, "PRAGMA user_version = 33", NULL), 0);
+    place_reopen(place);
+
+    struct thread_state first = {0};
+    uint64_t position = MESSAGE_ID_MAX;
+    unsigned steps = 0;
+    sqlite3_progress_handler(place->store->db, 1, count_step, &steps);
+    int rc = store_followed_threads(place->store, &ann, ROOMS_ALL, true, &position, keep_first, &first, NULL);
+    sqlite3_progress_handler(place->store->db, 0, NULL, NULL);
+    assert_true(rc == 0 && first.thread == root && first.mark.id == root);
+    assert_in_range(steps, 1, 1000);
+}
+
 static void rows_are_removed_with_the_last_message_of_their_thread(void **state) {
     struct store *store = store_of(state);
     for (unsigned order = 0; order < 2; order++) {
@@ -191,6 +218,7 @@ int main(void) {
         CHAT_TEST(a_full_thread_takes_replies_but_no_followers),
         CHAT_TEST(the_first_unread_reply_is_found_beyond_the_highest_count),
         CHAT_TEST(the_lists_examine_a_bounded_number_of_rows),
+        CHAT_TEST(an_old_marked_thread_is_found_without_a_scan_also_after_the_migration),
         CHAT_TEST(rows_are_removed_with_the_last_message_of_their_thread),
         CHAT_TEST(the_migration_fills_nothing_and_the_backfill_resumes),
         CHAT_TEST(a_database_failure_is_reported),
