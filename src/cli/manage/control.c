@@ -98,16 +98,18 @@ static uint64_t deadline(const struct args *args) {
 
 // Returns the connected socket, or -1 and sets errno. EAGAIN means that the server's backlog was full until `until`.
 static int connect_to(const char *path, uint64_t until) {
-    uint64_t now = clock_monotonic_ms(), left_ms = until > now ? until - now : 1;
-    struct timeval limit = {(time_t)(left_ms / 1000), (suseconds_t)(left_ms % 1000 * 1000)};
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     errno = ENAMETOOLONG;
     if (!str_copy(str_of(path), address.sun_path, sizeof address.sun_path)) return -1;
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) return -1;
-    if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
-        connect(fd, (const struct sockaddr *)&address, sizeof address) == 0)
-        return fd;
+    do { // Linux does not restart a connect with a time limit after Ctrl-Z.
+        uint64_t now = clock_monotonic_ms(), left_ms = until > now ? until - now : 1;
+        struct timeval limit = {(time_t)(left_ms / 1000), (suseconds_t)(left_ms % 1000 * 1000)};
+        if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
+            connect(fd, (const struct sockaddr *)&address, sizeof address) == 0)
+            return fd;
+    } while (errno == EINTR);
     int number = errno;
     close(fd);
     errno = number;
@@ -122,7 +124,9 @@ int control_connect(const struct args *args) {
 }
 
 bool control_is_reachable(const struct args *args) {
-    int fd = control_connect(args);
+    char path[PLACE_MAX];
+    if (socket_path(args, path, NULL) != 0) return false;
+    int fd = connect_to(path, 0);
     if (fd >= 0) close(fd);
     return fd >= 0 || errno == EAGAIN;
 }

@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import threading
+from pathlib import Path
 
 import pytest
 from herald_harness import eventually, needs
@@ -14,6 +15,7 @@ from herald_harness.apart import apart
 from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Command, herald_run, url
 from herald_harness.earlier import LEVEL_28, earlier
 from herald_harness.factors import Site
+from herald_harness.freezer import halt
 from herald_harness.http import admin, control
 from herald_harness.prompts import at_a_terminal
 
@@ -105,6 +107,14 @@ def test_a_command_with_a_time_limit_and_a_resumed_mirror_wait_for_a_stopped_ser
     apart(home, check)
 
 
+def fill_backlog(server, stack):
+    """Connects to the control socket of a hung server until its backlog is full. `stack` closes the connections."""
+    with pytest.raises(BlockingIOError):
+        while True:
+            waiting = stack.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK))
+            waiting.connect(str(server.directory / "control.sock"))
+
+
 def test_a_command_keeps_its_time_limit_while_the_server_hangs(start, home):
     def status_of(line):
         return herald_run(home, *line.split(), "--timeout", "200ms", "--data", server.directory).returncode
@@ -114,11 +124,26 @@ def test_a_command_keeps_its_time_limit_while_the_server_hangs(start, home):
         stack.callback(server.process.send_signal, signal.SIGCONT)
         assert [status_of(line) for line in reads] == [UNREACHABLE] * len(reads)
         assert [status_of(line) for line in ("admin add ann", "app secret wiki --yes")] == [UNKNOWN] * 2
-        with pytest.raises(BlockingIOError):  # These connections fill the backlog of the control socket.
-            while True:
-                waiting = stack.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK))
-                waiting.connect(str(server.directory / "control.sock"))
+        fill_backlog(server, stack)
         assert [status_of(line) for line in ("status", "user list", "admin add ann")] == [UNREACHABLE] * 3
+
+
+def test_a_suspended_command_goes_on_waiting_for_a_hung_server(start, home):
+    def waits_on_a_socket():
+        is_asleep = ") S " in (process / "stat").read_text()
+        with contextlib.suppress(FileNotFoundError):  # The command closes files while it starts.
+            return is_asleep and any(str(fd.readlink()).startswith("socket:") for fd in (process / "fd").iterdir())
+    server = start()
+    with contextlib.ExitStack() as stack:
+        halt(server.process.pid)
+        stack.callback(server.process.send_signal, signal.SIGCONT)
+        fill_backlog(server, stack)
+        command = start.keep(Command(home, "user", "list", "--timeout", "1m", "--data", server.directory))
+        process = Path(f"/proc/{command.process.pid}")
+        eventually(waits_on_a_socket, "the command connects")
+        halt(command.process.pid)
+        command.signal(signal.SIGCONT)
+    command.expect_exit(DONE)
 
 
 def test_the_saved_password_of_a_stopped_server_does_not_go_to_the_default_port(start, home):
