@@ -306,17 +306,18 @@ static enum exits await_generation(const struct args *args) {
     uint64_t end_ms = clock_monotonic_ms() + (args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
     struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
     for (;;) {
-        struct control_response response = {0};
+        struct control_response response = {.is_read = true};
         enum exits outcome = control_command(args, "cluster_standing", &response);
         bool there = outcome == EXIT_DONE && value_is_true(value_member(response.value, "majority"));
         uint64_t generation = number_of(response.value, "generation");
         struct str why = value_member_text(response.value, "why");
-        bool is_late = outcome == EXIT_DONE && !there && clock_monotonic_ms() > end_ms;
-        if (is_late && why.len > 0)
+        bool is_unknown =
+            outcome == EXIT_UNREACHABLE || (outcome == EXIT_DONE && !there && clock_monotonic_ms() > end_ms);
+        if (is_unknown && why.len > 0)
             say("outcome unknown: recovery has failed so far, and the server keeps trying: %.*s",
                 (int)why.len, why.ptr);
-        else if (is_late)
-            say("outcome unknown: recovery has not finished; check the server's log");
+        else if (is_unknown)
+            say("outcome unknown: recovery has begun, and may still finish; check the server's log");
         control_response_fini(&response);
         if (there) {
             outcome = output_change(
@@ -326,8 +327,8 @@ static enum exits await_generation(const struct args *args) {
                 "rejoin automatically");
             return outcome;
         }
+        if (is_unknown) return EXIT_UNKNOWN;
         if (outcome != EXIT_DONE) return outcome;
-        if (is_late) return EXIT_UNKNOWN;
         (void)nanosleep(&pause, NULL);
     }
 }

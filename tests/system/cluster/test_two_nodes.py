@@ -4,7 +4,7 @@ import pytest
 from herald_harness import admin, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.cluster_admin import at_home, await_status, goes_on, recover, status_of
-from herald_harness.command import DONE, REFUSED, UNKNOWN, herald_run, url
+from herald_harness.command import DONE, REFUSED, UNKNOWN, Command, herald_run, url
 
 pytestmark = needs_etcd
 
@@ -115,8 +115,7 @@ def test_a_failed_recovery_reports_its_cause_and_can_be_repeated(start, tmp_path
     recover(cluster, 0)
 
 
-@pytest.mark.long
-def test_a_recovery_that_waits_for_the_etcd_program_says_so(start, tmp_path):
+def survivor_without_etcd(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     cluster.found()
     cluster.options.append(cluster._options() | {"data": tmp_path / "second", "etcd": tmp_path / "absent"})
@@ -125,5 +124,20 @@ def test_a_recovery_that_waits_for_the_etcd_program_says_so(start, tmp_path):
     cluster.await_ready()
     cluster.kill(0)
     eventually(lambda: "nothing was changed" in at_home(cluster, 1, "recover").stderr, "a recovery is allowed", 30)
-    done = at_home(cluster, 1, "recover", "--yes", "--timeout", "5s")
+    return cluster
+
+
+@pytest.mark.long
+def test_a_recovery_that_waits_for_the_etcd_program_says_so(start, tmp_path):
+    done = at_home(survivor_without_etcd(start, tmp_path), 1, "recover", "--yes", "--timeout", "5s")
     assert done.returncode == UNKNOWN and "keeps trying: etcd is not installed" in done.stderr, done
+
+
+@pytest.mark.long
+def test_the_outcome_is_unknown_if_the_server_dies_during_a_recovery(start, tmp_path, home):
+    cluster = survivor_without_etcd(start, tmp_path)
+    command = start.keep(Command(home, "cluster", "recover", "--yes", "--data", cluster.options[1]["data"]))
+    cluster.members[1].wait_log(msg="cannot bootstrap the next generation of the cluster yet")
+    cluster.kill(1)
+    command.expect_exit(UNKNOWN)
+    command.wait_err("outcome unknown")
