@@ -125,7 +125,9 @@ static void batches_come_in_the_order_they_were_written(void **state) {
     ask(world, 3, "three");
     struct journal_event first = next(world);
     assert_true(first.kind == JOURNAL_WRITTEN || first.kind == JOURNAL_BATCH);
-    expect(world, first.kind == JOURNAL_WRITTEN ? JOURNAL_BATCH : JOURNAL_WRITTEN);
+    struct journal_event second =
+        expect(world, first.kind == JOURNAL_WRITTEN ? JOURNAL_BATCH : JOURNAL_WRITTEN);
+    assert_int_equal(first.revision, second.revision);
     world->journal->ops->follow(world->journal, two);
     revision = two;
     expect_batch(world, 3, "three", &revision);
