@@ -80,8 +80,8 @@ def test_its_figures_are_those_that_were_measured(row):
     table, own = figures(page), PERFORMANCE[row]
     assert number_in(own) == pytest.approx(number_in(table[heading, first][column]), rel=0.01)
     measured = re.findall(r"heraldd ([\d.]+)(?:-dev)? at \w{8}", (ROOT / "docs" / "benchmarks" / page).read_text())
-    releases = re.search(r"ran\son\srelease\s([\d.]+)\s\(LDAP:\s([\d.]+)\),", README)
-    assert set(measured) == {releases[2 if page == "ldap.md" else 1]}
+    releases = re.search(r"ran\son\srelease\s([\d.]+)\s\(delivery:\s([\d.]+)\),", README)
+    assert set(measured) == {releases[2 if page == "fanout.md" else 1]}
 
 
 def test_its_failover_times_are_those_that_were_measured():

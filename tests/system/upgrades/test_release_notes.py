@@ -75,5 +75,5 @@ def test_pages_name_old_releases_and_only_the_upgrade_pages_describe_them():
         prose = " ".join(re.sub(r"(?ms)^```.*?^```$", "", page.read_text()).split())
         assert not re.findall(r"(?i)\b(?:earlier|older|previous) (?:Herald )?(?:release|version)", prose), page.name
         # The README dates its benchmarks.
-        named = re.findall(r"(?<![\d.])(?<!ran on release )(?<!\(LDAP: )0\.\d\.0(?!\.\d)", prose)
+        named = re.findall(r"(?<![\d.])(?<!ran on release )(?<!\(delivery: )0\.\d\.0(?!\.\d)", prose)
         assert page.name in PAGES_ABOUT_OLD_RELEASES or not named, page.name
