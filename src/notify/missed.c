@@ -328,11 +328,14 @@ static unsigned queue_wait_ms(struct missed *missed) {
 }
 
 // Does one piece of work. Sets *wait_ms if the next piece must wait.
-static int work(struct missed *missed, struct store *store, unsigned *wait_ms, struct err *err) {
+static int work(struct missed *missed, const struct sender_step *now, unsigned *wait_ms, struct err *err) {
+    struct store *store = now->store;
     const struct missed_candidate *first = missed_selector_first(&missed->selector);
     struct missed_site site;
     if (first == NULL) {
-        int rc = missed_select(&missed->selector, store, clock_wall_ms(), err);
+        // A round that is dated later than its snapshot could overlook a due message until the next round.
+        int64_t now_ms = missed->selector.phase == MISSED_RESTING ? now->wall_ms : clock_wall_ms();
+        int rc = missed_select(&missed->selector, store, now_ms, err);
         if (missed->selector.phase == MISSED_RESTING) *wait_ms = REST_MS;
         return rc;
     }
@@ -366,7 +369,7 @@ static int step(void *context, const struct sender_step *now, uint64_t *again_ms
     missed->selector.reader.following = sender_has_following(missed->sender);
     release_held(missed, now->store);
     while (wait_ms == 0 && !missed->proposing && clock_monotonic_ms() < end_ms) {
-        if (work(missed, now->store, &wait_ms, err) == 0) continue;
+        if (work(missed, now, &wait_ms, err) == 0) continue;
         missed_selector_abandon(&missed->selector);
         return -1;
     }

@@ -240,11 +240,13 @@ static void step_transports(struct sender *sender, uint64_t now_ms) {
     if (committed) sender->committed = false;
     sender->woken = sender->reconfigured = false;
     sender->again_ms = SENDER_NEVER;
+    int64_t wall_ms = clock_wall_ms();
     bool held = store_hold(sender->store, 0, &err) == 0, failed = !held;
     for (size_t i = 0; held && i < sender->transport_count; i++) {
         struct added_transport *transport = &sender->transports[i];
         struct sender_step step = {.store = sender->store,
                                    .now_ms = now_ms,
+                                   .wall_ms = wall_ms,
                                    .committed = committed || !transport->stepped,
                                    .reconfigured = reconfigured || !transport->stepped};
         uint64_t again_ms = SENDER_NEVER;

@@ -30,6 +30,7 @@ struct sender;
 struct sender_step {
     struct store *store; // It holds one snapshot during the call.
     uint64_t now_ms;     // monotonic
+    int64_t wall_ms;     // The snapshot has every change that was committed before this Unix time.
     // There may be new messages or account changes since the last step. During a flood, this is true at most 50
     // times a second.
     bool committed;
