@@ -101,7 +101,8 @@ def test_a_user_sets_up_each_kind_of_credential_and_signs_in_with_it(site, windo
     window.dialog_focuses("Cancel")
     window.press("Remove")
     eventually(lambda: site.basic(user, password).status == 401, "the app password is revoked")
-    window.wait("!document.querySelector('dialog')")
+    window.wait("!document.querySelector(a[0])", "dialog, [aria-label='Remove: Phone']")  # The redraw moves the buttons.
+    window.run("document.getElementById('toasts').replaceChildren()")  # The passkey's toast can cover the next one.
     window.press("Create app password")
     window.type("dialog [name=label]", "TV")
     window.click("dialog [name=short]")
