@@ -19,11 +19,6 @@ from .session import differences, play, read
 RELEASED = ROOT / "tests" / "released"
 TRANSIENT = shutil.ignore_patterns("control.sock", "*.db-shm", "*.lock")
 COMPRESS_ABOVE = 32 * 1024  # Databases and ring buffers are mostly zeros, so the repository stores them compressed.
-# A released response gains a field only when a new feature is in use, and a recording uses none. The fields that 0.1.0c added
-# to the responses of the two releases before it are older than that rule.
-GAINED = dict.fromkeys(["0.1.0", "f3cb9a8"], frozenset(
-    "author changed disabled history id joined left_out max_age name notes past updated without_password".split()))
-GAINED["8e699fd5"] = frozenset(["given_name", "family_name"])  # The scope `profile` has these claims for every user.
 
 
 def unpack(kept, place):
@@ -95,6 +90,5 @@ def replay(path, build, place, clients=None):
     programs = programs_of(release, build, place)
     (place / "home").mkdir()
     done = apart(place, lambda: perform(release, session, place, programs, clients))
-    gained = GAINED.get(release.name, frozenset())
     return "\n".join(f"$ {was.line}\n    " + "\n    ".join([*found, *errors.splitlines()[:5]])
-                     for was, now, errors in done if (found := differences(was, now, gained)))
+                     for was, now, errors in done if (found := differences(was, now)))

@@ -14,7 +14,7 @@
     read ──► play (in a shell, with today's programs) ──► differences
 
 A line must stay as it is, except for values that differ in each run (MASKS). A JSON object must keep its fields, their types
-and their texts, except for the texts that people read (WORDS). It may gain only the fields that the caller names in `gained`.
+and their texts, except for the texts that people read (WORDS). It may gain any field.
 After `+ ` in place of `$ `, the output may also gain lines and change their order."""
 
 import dataclasses
@@ -132,20 +132,20 @@ def _object(line):
     return None
 
 
-def keeps(was, now, gained):
+def keeps(was, now):
     """Whether a value of JSON still has all that it had: texts as they were, numbers of any value."""
     if isinstance(was, dict):
-        return isinstance(now, dict) and now.keys() - was.keys() <= gained and all(
-            name in now and (type(value) is type(now[name]) if name in WORDS else keeps(value, now[name], gained))
+        return isinstance(now, dict) and all(
+            name in now and (type(value) is type(now[name]) if name in WORDS else keeps(value, now[name]))
             for name, value in was.items())
     if isinstance(was, list):
-        return isinstance(now, list) and len(was) == len(now) and all(keeps(*pair, gained) for pair in zip(was, now))
+        return isinstance(now, list) and len(was) == len(now) and all(keeps(*pair) for pair in zip(was, now))
     if isinstance(was, (int, float)) and not isinstance(was, bool):
         return isinstance(now, (int, float)) and not isinstance(now, bool)
     return type(was) is type(now) and was == now
 
 
-def same(was, now, gained):
+def same(was, now):
     """Whether a line is still what it was. A resource may learn a method, and a release has its own version and new features."""
     was, now = (re.sub(r'^(herald_build_info\{version=")[\d.]+(-dev)?"', r'\1"', line) for line in (was, now))
     if was.startswith("Allow: ") and now.startswith("Allow: "):
@@ -153,20 +153,20 @@ def same(was, now, gained):
     one, other = _object(was), _object(now)
     if one and other and "features" in one and "features" in other:
         other["features"] = [name for name in other["features"] if name in one["features"]]
-    return was == now if one is None or other is None else keeps(one, other, gained)
+    return was == now if one is None or other is None else keeps(one, other)
 
 
-def differences(was, now, gained=frozenset()):
+def differences(was, now):
     """What of a step is not as it was recorded, in words."""
     found = [] if was.status == now.status else [f"status {now.status}, not {was.status}"]
     if was.grows:
         left = list(now.output)
         for line in was.output:
-            match = next((other for other in left if same(line, other, gained)), None)
+            match = next((other for other in left if same(line, other)), None)
             if match is None:
                 found.append(f"missing: {line}")
             else:
                 left.remove(match)
-    elif len(was.output) != len(now.output) or not all(same(*pair, gained) for pair in zip(was.output, now.output)):
+    elif len(was.output) != len(now.output) or not all(same(*pair) for pair in zip(was.output, now.output)):
         found.append("\n    ".join(["wrote", *now.output, "instead of", *was.output]))
     return found

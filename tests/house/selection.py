@@ -56,7 +56,8 @@ def long_folders() -> list[Path]:
 def releases_named(path: Path) -> list[str]:
     """Returns the constants of herald_harness/earlier.py that a file or folder of tests uses."""
     files = [path] if path.is_file() else path.rglob("*.py")
-    return sorted({name for file in files for name in re.findall(r"\bLEVEL_\d+\b", file.read_text(encoding="utf-8"))})
+    return sorted({name for file in files
+                   for name in re.findall(r"\b(?:LEVEL_\d+|PREVIOUS)\b", file.read_text(encoding="utf-8"))})
 
 
 def system_files() -> tuple[list[Path], list[Path]]:

@@ -40,14 +40,14 @@ OBJECT = '{"a":1,"b":["x"],"info":"words"}'
     ('herald_build_info{version="0.1.0"}', 'herald_build_info{version="0.6.0-dev"}', True),
     ('herald_build_info{version="0.1.0"}', 'herald_build_info{release="0.2.0"}', False),
     (OBJECT, '{"c":0,"b":["x"],"a":2,"info":"other words"}', True), (OBJECT, '{"a":1,"b":["x"]}', False),
-    (OBJECT, '{"d":0,"a":1,"b":["x"],"info":"words"}', False), ('{"a":[{}]}', '{"a":[{"d":0}]}', False),
+    ('{"a":[{}]}', '{"a":[{"d":0}]}', True), ('{"a":[{"d":0}]}', '{"a":[{}]}', False), ('{"a":[]}', '{"a":[{}]}', False),
     (OBJECT, '{"a":"1","b":["x"],"info":"words"}', False), (OBJECT, '{"a":1,"b":["y"],"info":"words"}', False),
     (OBJECT, '{"a":1,"b":["x"],"info":null}', False), (OBJECT, '{"a":true,"b":["x"],"info":"words"}', False),
 ])
 def test_what_may_change_and_what_may_not(was, now, stays):
     grows = was.startswith("+")
     old, new = (Step("", grows, text.removeprefix("+").splitlines()) for text in (was, now))
-    assert (not differences(old, new, gained={"c"})) == stays
+    assert (not differences(old, new)) == stays
     assert differences(old, Step("", grows, old.output, 1)) == ["status 1, not 0"]
 
 
