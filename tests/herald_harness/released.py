@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import time
 
+from . import needs
 from .apart import apart
 from .library import compiled
 from .places import WallClock
@@ -19,6 +20,19 @@ from .session import differences, play, read
 RELEASED = ROOT / "tests" / "released"
 TRANSIENT = shutil.ignore_patterns("control.sock", "*.db-shm", "*.lock")
 COMPRESS_ABOVE = 32 * 1024  # Databases and ring buffers are mostly zeros, so the repository stores them compressed.
+
+
+def releases():
+    """Returns the folder of every recorded release."""
+    found = sorted(folder for folder in RELEASED.iterdir() if folder.is_dir() and folder.name != "__pycache__")
+    assert found, f"{RELEASED} has no recordings"
+    return found
+
+
+def previous_release():
+    """Returns the folder of the only release whose recording includes the interface for programs."""
+    [folder] = (path.parent for path in RELEASED.glob("*/openapi.yaml"))
+    return folder
 
 
 def unpack(kept, place):
@@ -47,10 +61,10 @@ def keep(place, names, kept):
         large.unlink()
 
 
-def programs_of(release, build, folder):
-    """Returns the programs that sessions run, by name. A release that added nothing to libherald has no program.c."""
+def programs_of(release, session, build, folder):
+    """Returns the programs that a session runs, by name."""
     programs = {"heraldd": build / "heraldd", "herald": build / "herald"}
-    if (release / "program.c").exists():
+    if any(step.line.startswith("program ") for step in session.steps):
         programs["program"] = compiled(release / "program.c", release / "include", build, folder)
     return programs
 
@@ -58,11 +72,13 @@ def programs_of(release, build, folder):
 def perform(release, session, place, programs, clients=None):
     """Returns the results of play(), and checks that the server ends well. Call it inside apart(place, ...).
 
-    `clients` is the folder of the example clients. The default is the release's own copy."""
+    `clients` is the folder of the client libraries. The default is the release's own copy."""
     words, data, backup = (session.says(name) for name in ("heraldd", "data", "restores"))
     env, ahead, server = {}, 0, None
     variables = {"RELEASE": str(release), "CLIENTS": str(clients or release / "examples")}
-    shutil.copy(release / "herald.conf", place)
+    if "--cluster" in (words or []):
+        variables["ETCD"] = needs.etcd()
+        words += ["--etcd", variables["ETCD"]]
     if data:  # All programs run one minute after the recording, so its sessions, tokens and certificates never expire.
         clock, ahead = WallClock(place), int(unpack(release / data[0], place) + 60 - time.time())
         clock.jump(ahead)
@@ -87,7 +103,7 @@ def replay(path, build, place, clients=None):
     """Plays a recorded session with the programs of a build. Returns the differences as text, or an empty string."""
     release, session = path.parent, read(path)
     assert session.steps, f"{path} has no commands"
-    programs = programs_of(release, build, place)
+    programs = programs_of(release, session, build, place)
     (place / "home").mkdir()
     done = apart(place, lambda: perform(release, session, place, programs, clients))
     return "\n".join(f"$ {was.line}\n    " + "\n    ".join([*found, *errors.splitlines()[:5]])

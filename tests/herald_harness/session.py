@@ -6,7 +6,8 @@
     # restores FILE                  the server starts from this backup file of that data
     # leaves NAME FILES              what is kept of it with the release, under this name
     # killed                         the server is, at the end
-    functions for the shell          $RELEASE is the recording's folder, and $CLIENTS has the example clients
+    functions for the shell          $RELEASE is the recording's folder, $CLIENTS has the client libraries, and a
+                                     session whose server has --cluster gets $ETCD
     $ a command
     what it wrote to standard output
     [1]                              its exit status, unless 0
@@ -124,7 +125,7 @@ def _shell(line, folder, env):
 
 
 def _object(line):
-    if line.startswith("{"):
+    if line.startswith(("{", "[{")):
         try:
             return json.loads(line)
         except ValueError:
@@ -150,6 +151,8 @@ def same(was, now):
     was, now = (re.sub(r'^(herald_build_info\{version=")[\d.]+(-dev)?"', r'\1"', line) for line in (was, now))
     if was.startswith("Allow: ") and now.startswith("Allow: "):
         return set(was[7:].split(", ")) <= set(now[7:].split(", "))
+    if was.startswith("data: ") and now.startswith("data: "):  # These lines of Server-Sent Events hold JSON.
+        was, now = was[6:], now[6:]
     one, other = _object(was), _object(now)
     if one and other and "features" in one and "features" in other:
         other["features"] = [name for name in other["features"] if name in one["features"]]

@@ -1,0 +1,23 @@
+# Shell functions for the sessions of this recording, in addition to those of the releases before it.
+. "$RELEASE/../cfcc8117/functions.sh"
+
+# Hides the values that differ in every run, and the texts for people, whose wording may change.
+masked() {
+    sed -E 's/"(access_token|refresh_token|id_token|client_secret|secret|password|challenge|receipt|n|uri|user_handle)":"[^"]*"/"\1":"<varies>"/g
+        s/"(cursor|clock|roll|next|free_name|last_active|not_active_since|version)":"[^"]*"/"\1":"<varies>"/g
+        s/"key":"[A-Za-z0-9_-]{80,}"/"key":"<varies>"/; s/,"command":"[^"]*"/,"command":"<text>"/g
+        s/"(advice|error_description|refused)":"[^"]*"/"\1":"<text>"/g; s/"(warnings|qr_code)":\[[^]]*\]/"\1":[]/g
+        s/herald_(at|app)_[A-Za-z0-9_-]+/<token>/; s,/hooks/[A-Za-z0-9_-]+,/hooks/<secret>,
+        s/(^|")[a-z0-9]{4,5}(-[a-z0-9]{4,5}){1,3}("|$)/\1<code>\3/g
+        s/(^| )[0-9]{16}\b/\1<id>/g; s/([0-9]{4}-[0-9]{2}-[0-9]{2} )?[0-9]{2}:[0-9]{2}(:[0-9]{2})?( |$)/<time>\3/g'
+}
+receive() { python3 "$RELEASE/../567429ba/receiver.py" "$@" | masked; }
+receive_logout() { python3 "$RELEASE/../bbf802a2/logout_receiver.py" "$@"; }
+# Subscribes until a line matches PATTERN, and prints the events: events PATTERN CURL_ARGUMENT...
+events() {
+    pattern=$1; shift; : >events
+    curl -sN "$@" >>events & await grep "$pattern" events; kill $!
+    grep -E '^(event|data)' events | sed -E 's/"name":\["[^".]*"/"name":["<id>"/'; rm events
+}
+# Prints the ID of the message that bob finds with a word.
+id_of() { as bob history --search $1 | cut -d' ' -f1; }
