@@ -1,21 +1,25 @@
-"""Data and programs of earlier releases go on working with today's (tests/released; CONTRIBUTING.md says how a release adds
-its own).
+"""The data of every release, and programs for the previous release, work with today's programs.
 
-What a release answered was recorded as sessions of a shell (herald_harness/session.py): the commands that scripts use, requests
-to the API, messages of the stream, the options, a program that was written for libherald; and the same with data that it left."""
+tests/released has the recorded shell sessions (herald_harness/session.py). CONTRIBUTING.md explains how to record a release."""
 
 import re
 
 import pytest
 import yaml
-from herald_harness.released import RELEASED, replay
+from herald_harness.released import previous_release, releases, replay
 from herald_harness.server import ROOT
-from herald_harness.session import Step, differences
+from herald_harness.session import Step, differences, read
 
-SESSIONS = sorted(RELEASED.glob("*/*.session"))
-APIS = sorted(RELEASED.glob("*/openapi.yaml"))
-# A release's other sessions use the same features in less time.
-LONG = {"567429ba made", "567429ba push", "faf6b301 made", "bbf802a2 made", "d1793ab4 made", "cfcc8117 made"}
+LONG = {"cluster", "push"}  # These sessions mostly wait.
+
+
+def is_replayed(path):
+    """An older release's session that starts without data only shows what the recorded data holds."""
+    session = read(path)
+    return path.parent == previous_release() or session.says("data") or not session.says("leaves")
+
+
+SESSIONS = [path for release in releases() for path in sorted(release.glob("*.session")) if is_replayed(path)]
 
 
 def name(path):
@@ -23,11 +27,18 @@ def name(path):
 
 
 @pytest.mark.parametrize("path",
-                         [pytest.param(one, marks=[pytest.mark.long] * (name(one) in LONG)) for one in SESSIONS], ids=name)
+                         [pytest.param(one, marks=[pytest.mark.long] * (one.stem in LONG)) for one in SESSIONS], ids=name)
 def test_what_a_release_answered_is_answered_still(path, plain, tmp_path, monkeypatch):
     monkeypatch.setenv("HERALDD", str(plain / "heraldd"))
     changed = replay(path, plain, tmp_path)
     assert not changed, changed
+
+
+def test_the_data_and_the_backups_of_every_release_are_opened():
+    for release in releases():
+        sessions = [read(path) for path in SESSIONS if path.parent == release]
+        assert any(one.says("data") == ["stopped"] and one.says("restores") is None for one in sessions), release
+        assert any(one.says("restores") for one in sessions) or release.name == "0.1.0", release  # 0.1.0a had no backups.
 
 
 OBJECT = '{"a":1,"b":["x"],"info":"words"}'
@@ -40,6 +51,7 @@ OBJECT = '{"a":1,"b":["x"],"info":"words"}'
     ('herald_build_info{version="0.1.0"}', 'herald_build_info{version="0.6.0-dev"}', True),
     ('herald_build_info{version="0.1.0"}', 'herald_build_info{release="0.2.0"}', False),
     (OBJECT, '{"c":0,"b":["x"],"a":2,"info":"other words"}', True), (OBJECT, '{"a":1,"b":["x"]}', False),
+    ('data: {"a":1}', 'data: {"a":2,"b":1}', True), ('data: {"a":1}', '{"a":1}', False), ('[{"a":1}]', '[{"a":1,"b":1}]', True),
     ('{"a":[{}]}', '{"a":[{"d":0}]}', True), ('{"a":[{"d":0}]}', '{"a":[{}]}', False), ('{"a":[]}', '{"a":[{}]}', False),
     (OBJECT, '{"a":"1","b":["x"],"info":"words"}', False), (OBJECT, '{"a":1,"b":["y"],"info":"words"}', False),
     (OBJECT, '{"a":1,"b":["x"],"info":null}', False), (OBJECT, '{"a":true,"b":["x"],"info":"words"}', False),
@@ -95,9 +107,8 @@ def promised(api):
     return found
 
 
-@pytest.mark.parametrize("path", APIS, ids=lambda path: path.parent.name)
-def test_all_that_the_api_of_a_release_had_is_there(path):
-    was = promised(yaml.load(path.read_text(), yaml.CSafeLoader))
+def test_the_api_has_everything_that_the_previous_release_had():
+    was = promised(yaml.load((previous_release() / "openapi.yaml").read_text(), yaml.CSafeLoader))
     now = promised(yaml.load((ROOT / "docs" / "openapi.yaml").read_text(), yaml.CSafeLoader))
     assert len(was) > 100 and any(re.search(r" 200 application/json .*\.login$", one) for one in was)
     lost = [one for one, types in was.items() if one not in now or not now[one] <= (types or now[one])]

@@ -4,9 +4,7 @@ import contextlib
 import sqlite3
 
 import pytest
-from herald_harness.released import RELEASED, unpack
-
-RELEASES = sorted(folder for folder in RELEASED.iterdir() if (folder / "include").is_dir())
+from herald_harness.released import releases, unpack
 
 
 def schema_after_start(start, data):
@@ -16,7 +14,7 @@ def schema_after_start(start, data):
 
 
 @pytest.mark.quick
-@pytest.mark.parametrize("release", RELEASES, ids=lambda folder: folder.name)
+@pytest.mark.parametrize("release", releases(), ids=lambda folder: folder.name)
 def test_the_database_of_a_release_gets_the_schema_of_a_new_one(release, start, tmp_path):
     unpack(release / "stopped", tmp_path / "recorded")
     (tmp_path / "upgraded").mkdir(mode=0o700)

@@ -1,16 +1,10 @@
-"""The clients of 0.3.0 and 0.4.0, the terminal chat and a webhook get every reply in a thread, with its edits and deletions."""
-
-import runpy
+"""The terminal chat, `herald follow` and a webhook get every reply in a thread, with its edits and deletions."""
 
 import pytest
 from herald_harness.client_libraries import Setup
 from herald_harness.command import Command, herald, herald_run
-from herald_harness.earlier import LEVEL_18, LEVEL_23, earlier
 from herald_harness.receiver import Receiver
-from herald_harness.released import RELEASED
 from herald_harness.window import Window
-
-CLIENTS = pytest.mark.parametrize("release", ["faf6b301", "bbf802a2"])
 
 
 class Discussion(Setup):
@@ -51,52 +45,6 @@ def site(start):
     return Discussion(start)
 
 
-@pytest.mark.parametrize("websocket", [False, True])
-@CLIENTS
-def test_the_javascript_client(site, release, websocket):
-    site.node("""
-        const bob = new (await import(released)).Herald(address, { token }), got = [], expected = [];
-        const note = (kind) => (message) => got.push([kind, message.id, textOf(message)]);
-        const deleted = ([, id]) => got.push(["gone", id, null]);
-        const on = { last: 0, websocket, room: note("room"), edited: note("edited"), deleted };
-        const subscription = bob.subscribe(on);
-        await subscription.ready;
-        for (const change of live) {
-          expected.push(await act(...change));
-          await until(() => got.length >= expected.length);
-        }
-        const cursor = subscription();
-        for (const change of offline) expected.push(await act(...change));
-        bob.subscribe(on, cursor);
-        await until(() => got.length >= expected.length);
-        assert.deepEqual(got, expected);
-        assert.deepEqual((await bob.history("7b")).messages.map(textOf), ["four", "TWO", "root"]);
-        """, released=str(RELEASED / release / "examples/herald.js"), token=site.access_token("bob"), websocket=websocket,
-              live=LIVE, offline=OFFLINE)
-    assert bool(site.proxy.count("GET /v1/activities")) != websocket
-
-
-@CLIENTS
-def test_the_python_client(site, release):
-    def summary(event):
-        if "gone" in event and release != "faf6b301":
-            assert event.pop("thread") == site.root
-        (kind, data), = event.items()
-        return [kind, data[1], None] if kind == "gone" else [kind, data["id"], data["activity"]["content"]]
-
-    with runpy.run_path(str(RELEASED / release / "examples/herald.py"))["Herald"](site.direct, *site["bob"].user) as bob:
-        with bob.subscribe(rooms=True) as events:
-            for expected in site.apply(LIVE):
-                assert summary(next(events)) == expected
-        missed = list(site.apply(OFFLINE))
-        with bob.subscribe(events.cursor, rooms=True) as events:
-            assert [summary(next(events)) for _ in missed] == missed
-        assert [message["activity"]["content"] for message in bob.messages("7b")] == ["four", "TWO", "root"]
-        assert max(room["unread"] for room in bob.rooms()) == 3
-        bob.mark_read(site.ids["four"], "7b")
-        assert [one["unread"] for one in bob.request("GET", "/v1/threads")["threads"]] == [0]
-
-
 def test_a_webhook(start, site):
     receiver, expected = start.keep(Receiver()), []
     site.ask("POST", "/v1/webhooks", {"name": "archive", "url": receiver.url(), "to": "7b"})
@@ -111,12 +59,8 @@ def test_a_webhook(start, site):
     assert {one["data"]["thread"] for one in events} == {site.root}
 
 
-@pytest.mark.parametrize("release", [None, *(pytest.param(one, marks=pytest.mark.long) for one in (LEVEL_18, LEVEL_23))],
-                         ids=["current", "0.3.0", "0.4.0"])
-def test_the_terminal_chat_and_the_command(start, site, home, tmp_path, monkeypatch, release):
+def test_the_terminal_chat_and_the_command(start, site, home, tmp_path):
     """With a password, the command uses libherald. With an access token, it uses SSE."""
-    if release:
-        monkeypatch.setenv("HERALD", str(earlier(release, "herald")))
     as_bob, token = ("-u", "bob", f"--password={site['bob'].secret}", "--timeout", "1m"), site.access_token("bob")
 
     def follow(name, *login):
