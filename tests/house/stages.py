@@ -278,7 +278,7 @@ def asan_system():
 
 
 def build_releases(path, *options):
-    """Builds the earlier releases that the tests of a file or folder use. Returns an Outcome only if that failed."""
+    """Builds the previous release if the tests of a file or folder use it. Returns an Outcome only if that failed."""
     for name in selection.releases_named(path):
         status, output = run([sys.executable, "-B", "-m", "herald_harness.earlier", *options, name], f"release-{name}", PATIENCE,
                              PYTHONPATH="tests:bench", NINJA_STATUS="[%f/%t] ", **HUGE_PAGES)

@@ -1,4 +1,4 @@
-"""The stage `long` builds the earlier releases first, runs one folder at a time, and resumes after an interruption."""
+"""The stage `long` builds the previous release first, runs one folder at a time, and resumes after an interruption."""
 
 import subprocess
 
@@ -79,6 +79,6 @@ def test_both_programs_of_a_release_are_built_once_and_kept_in_the_cache(tmp_pat
     monkeypatch.setenv("HERALD_CACHE", str(tmp_path))
     monkeypatch.setattr(earlier, "_check_out", check_out)
     for name in "heraldd", "herald", "heraldd":
-        program = earlier.earlier(earlier.LEVEL_23, name)
+        program = earlier.earlier(earlier.PREVIOUS, name)
         assert program.is_relative_to(tmp_path) and subprocess.run([program], check=False).returncode == 7
-    assert checkouts == [earlier.LEVEL_23]
+    assert checkouts == [earlier.PREVIOUS]

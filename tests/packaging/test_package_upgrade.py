@@ -1,16 +1,17 @@
 """Installing and upgrading the Debian package asks nothing, and never changes an existing herald.conf."""
 
+import re
 import shutil
 import subprocess
 
 import pytest
 from herald_harness import eventually
-from herald_harness.earlier import LEVEL_18, LEVEL_23, LEVEL_27, LEVEL_28, earlier_package
+from herald_harness.earlier import PREVIOUS, earlier_package
 from herald_harness.machine import Machine
 from herald_harness.server import ROOT
 
 CONF, DEFAULTS = "/etc/herald/herald.conf", "/usr/share/herald/herald.conf"
-RELEASES = {"0.3.0": LEVEL_18, "0.4.0": LEVEL_23, "0.5.0": LEVEL_27, "0.6.0": LEVEL_28}
+RELEASES = ["0.4.0", "previous"]
 each_release = pytest.mark.parametrize("release", RELEASES)
 
 
@@ -25,16 +26,29 @@ def write_next_package(current, result, folder):
     subprocess.run(["dpkg-deb", "-Znone", "--build", folder, result], check=True)
 
 
+def write_conffile_package(previous, version, result, folder):
+    """Imitates the packaging of 0.4.0 and before, in which herald.conf was a conffile that changed with each release."""
+    subprocess.run(["dpkg-deb", "--raw-extract", previous, folder], check=True)
+    subprocess.run(["sed", "-i", f"s/^Version: .*/Version: {version}/", folder / "DEBIAN/control"], check=True)
+    (folder / "etc/herald").mkdir(parents=True, exist_ok=True)
+    (folder / CONF[1:]).write_text(f"# Herald {version}\n" + (folder / DEFAULTS[1:]).read_text())
+    (folder / "DEBIAN/conffiles").write_text(f"{CONF}\n")
+    subprocess.run(["dpkg-deb", "-Znone", "--build", folder, result], check=True)
+
+
 @pytest.fixture(scope="module")
 def shared_machine(packages, tmp_path_factory):
-    """Has the files /srv/NAME.deb for each release, and for the names `current` and `next`."""
+    """Has the files /srv/NAME.deb for the names `0.3.0`, `0.4.0`, `previous`, `current` and `next`."""
     [current] = packages.glob("herald_*.deb")
-    files = {"current": current} | {release: earlier_package(commit) for release, commit in RELEASES.items()}
+    files = {"current": current, "previous": earlier_package(PREVIOUS)}
     machine = Machine(tmp_path_factory.mktemp("upgrades"))
     try:
         for name, path in files.items():
             shutil.copy(path, machine.path(f"/srv/{name}.deb"))
         write_next_package(current, machine.path("/srv/next.deb"), tmp_path_factory.mktemp("next") / "files")
+        for version in "0.3.0", "0.4.0":
+            write_conffile_package(files["previous"], version, machine.path(f"/srv/{version}.deb"),
+                                   tmp_path_factory.mktemp("conffile") / "files")
         yield machine
     finally:
         machine.close()
@@ -131,14 +145,16 @@ def test_an_upgrade_completes_one_that_stopped_at_the_question_of_0_4_0(machine)
 
 
 def test_the_documented_rollback_keeps_the_file_and_restores_the_accounts(machine):
-    install(machine, "0.4.0")
+    install(machine, "previous")
     machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonder")
     machine.run("herald", "backup", "/srv/before-upgrade.backup")
     install(machine, "current")
     text = edit(machine)
-    install(machine, "0.4.0", "--allow-downgrades", "-o", "Dpkg::Options::=--force-confold")
+    install(machine, "previous", "--allow-downgrades")
     assert machine.path(CONF).read_text() == text
-    eventually(lambda: "written by a newer Herald" in machine.run("journalctl", "-u", "herald").stdout, "the server refuses")
+    current, previous, *_ = re.findall(r"(?m)^\| \d+\.\d+\.\w+ \|.* (\d+) \|$", (ROOT / "docs/admin/upgrading.md").read_text())
+    if current != previous:  # These are the schemas in the table of releases.
+        eventually(lambda: "written by a newer Herald" in machine.run("journalctl", "-u", "herald").stdout, "the server refuses")
     section = (ROOT / "docs/admin/backup.md").read_text().split("### Restore in place")[1]
     recipe = section.split("```sh")[1].split("```")[0]
     machine.run("sh", "-ec", recipe.replace("/var/backups/herald/FILE", "/srv/before-upgrade.backup"))

@@ -15,9 +15,10 @@ from herald_harness.avatars import avatar_path, png
 from herald_harness.backups import backup_problem, restore, uploader
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, herald_run, url
-from herald_harness.earlier import LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, LEVEL_27, LEVEL_28, earlier
+from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.files import bytes_on_disk, contents, path_on_disk
 from herald_harness.places import Tmpfs, Volume
+from herald_harness.released import releases, unpack
 
 PICTURE = contents(200_000)
 MIB = 1 << 20
@@ -142,29 +143,29 @@ def test_a_backup_that_waits_for_the_disk_delays_no_other_request_and_can_be_aba
 def test_the_released_command_saves_a_backup_with_files(start, home, tmp_path):
     ann = uploader(start())
     picture = share(ann)
-    subprocess.run([earlier(LEVEL_6, "herald"), "backup", tmp_path / "all.backup", "--server", url(ann.server)],
+    subprocess.run([earlier(PREVIOUS, "herald"), "backup", tmp_path / "all.backup", "--server", url(ann.server)],
                    env={"HOME": str(home), "HERALD_TOKEN": admin(ann.server)}, check=True, timeout=60)
     restore(home, tmp_path / "all.backup", tmp_path / "restored")
     assert (tmp_path / "restored" / "files" / picture).read_bytes() == PICTURE
 
 
-def schema_of(data):
+def query(data, statement):
     with contextlib.closing(sqlite3.connect(f"file:{data}/state.db?mode=ro", uri=True)) as database:
-        return database.execute("PRAGMA user_version").fetchone()[0]
+        return database.execute(statement).fetchall()
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("release", [LEVEL_4, LEVEL_6, LEVEL_12, LEVEL_18, LEVEL_23, LEVEL_27, LEVEL_28],
-                         ids=["0.1.0b", "0.1.0c", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"])
-def test_the_backup_of_every_release_restores(start, home, tmp_path, monkeypatch, release):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(release)))
-        old = start(data=tmp_path / "old")
-    user = old.register()
-    back_up(home, old, tmp_path / "old.backup")
-    printed = restore(home, tmp_path / "old.backup", tmp_path / "restored")
-    assert ("migrated the restored database" in printed) == (schema_of(tmp_path / "old") < schema_of(start().directory))
-    assert start(data=tmp_path / "restored").lets_in(*user)
+@pytest.mark.parametrize("release", [one for one in releases() if one.name != "0.1.0"], ids=lambda folder: folder.name)
+def test_the_backup_of_every_release_restores(start, home, tmp_path, release):
+    """Release 0.1.0a had no backups. Each release's restored.session checks the other contents."""
+    old, restored = tmp_path / "old", tmp_path / "restored"
+    unpack(release / "stopped", old)
+    [backup] = [*old.glob("herald.backup"), *old.glob("backups/*.backup")]
+    printed = restore(home, backup, restored)
+    schema, accounts = "PRAGMA user_version", "SELECT uuid, login, secret_hash FROM accounts ORDER BY uuid"
+    assert ("migrated the restored database" in printed) == (query(old / "data", schema) < query(start().directory, schema))
+    start(data=restored).stop()
+    assert query(restored, accounts) == query(old / "data", accounts) != []
 
 
 @pytest.mark.long
