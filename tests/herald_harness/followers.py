@@ -4,13 +4,14 @@ from collections.abc import Sequence
 from typing import Any
 
 from .http import Answer, Http
-from .rooms import School
+from .rooms import Person, School
 from .server import Server
 
 
 class Forum(School):
-    def __init__(self, server: Server) -> None:
-        super().__init__(server, {"7b": ["ann", "bob", "cem", "dan"]})
+    def __init__(self, server: Server, existing: dict[str, Person] | None = None) -> None:
+        super().__init__(server, {} if existing else {"7b": ["ann", "bob", "cem", "dan"]})
+        self.people |= existing or {}
 
     def expect(self, status: int, login: str | None, method: str, path: str, body: Any = None, **more: Any) -> Answer:
         with Http(self.server, host=self.server.host) as http:

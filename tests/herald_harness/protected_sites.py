@@ -203,24 +203,25 @@ class ProtectedSites:
         self.examples_last = False  # puts the examples below MORE_PATHS, against the manual's advice
 
     def open(self, server: Any, herald_port: int = 0, nodes: Sequence[int] = (), backend_port: int = 0,
-             expected: Sequence[int] = (401,), examples: Sequence[str] = (EXCEPTION,), printer: Any = None) -> None:
+             expected: Sequence[int] = (401,), examples: Sequence[str] = (EXCEPTION,), printed: Path | None = None) -> None:
         """Registers both sites for a new group, and starts the proxies. The public URL leads to `herald_port`, by default the
         server's. With `nodes`, nginx and Caddy ask these ports directly. It waits until both sites refuse a request with a
-        status in `expected`. `examples` lists headings of the manual. `printer` is a server of an earlier release, whose
-        configurations are used without any addition."""
+        status in `expected`. `examples` lists headings of the manual. `printed` is a folder with the configurations that an
+        earlier release printed, for Herald at port 18443 and sites at port 19443. They are used without any addition."""
         self.provider = Provider(server, self.herald)
         self.group = self.provider.manage("POST", "/v1/groups", {"name": "family"})
         texts = []
         for app, origin in zip(HOSTS, self.origins):
             self.provider.control("app_add", body={"name": app, "forward": origin, "groups": ["family"]})
-            source = self.provider
-            if printer:
-                source = source.at(printer)
-                source.control("app_add", body={"name": app, "forward": origin, "everyone": True})
-            text = source.control("app_proxy", name=app, body={"proxy": self.proxy})["configuration"]
+            if printed:
+                ports = {"18443": self.front_port, "19443": self.port}
+                text = re.sub("|".join(ports), lambda port: str(ports[port[0]]),
+                              (printed / f"{HOSTS[app]}.{self.proxy}").read_text())
+            else:
+                text = self.provider.control("app_proxy", name=app, body={"proxy": self.proxy})["configuration"]
             texts.append(self._with_nodes(text, nodes) if nodes else text)
         backend = f"127.0.0.1:{backend_port or self.backend.server_port}"
-        texts = texts if printer else self._with_paths(texts, examples)
+        texts = texts if printed else self._with_paths(texts, examples)
         texts = [self._with_marked_values(text).replace("127.0.0.1:8080", backend) for text in texts]
         for name, port in {self.front: self.front_port, self.proxy: self.port}.items():
             folder = self.folder / name

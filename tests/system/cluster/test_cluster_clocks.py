@@ -3,14 +3,12 @@
 import time
 
 import pytest
-from herald_harness import binary, eventually
+from herald_harness import eventually
 from herald_harness.cluster import await_health, needs_etcd
-from herald_harness.cluster_admin import upgrade
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.factors import ADDRESS
 from herald_harness.faults import Clocked
 from herald_harness.lifetimes import DAY, HOUR, Sessions, seconds_of
-from herald_harness.replicas import await_equal_tables, reports, tables_of
+from herald_harness.replicas import await_equal_tables, reports
 from herald_harness.signups import Link, waiting
 
 pytestmark = needs_etcd
@@ -108,30 +106,3 @@ def test_two_nodes_only_report_their_clocks(start, tmp_path):
     cluster.clocks[1].jump(YEAR)
     await_health(right, 200, "the clock of s2 is more than 10 seconds ahead")
     await_health(wrong, 200)
-
-
-@pytest.mark.long
-def test_sign_up_requests_follow_the_wall_clock_until_the_last_node_of_0_3_0_is_upgraded(start, tmp_path, monkeypatch):
-    current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
-    cluster = Clocked.of_three(lambda **options: start(address=ADDRESS, **options), tmp_path)
-    monkeypatch.setenv("HERALDD", str(current))
-    perishables = Perishables(cluster)
-    old, link = perishables.site, perishables.link
-    upgrade(cluster, 0)
-    new = old.at(cluster.members[0])
-    assert link.use("olga", at=new).status == 202
-    cluster.clocks[1].jump(YEAR)
-    old.sign_in(perishables.user)  # 0.3.0 deletes both requests, so the new node must do the same.
-    cluster.clocks[1].jump(0)
-    assert link.use("paul").status == link.use("rita", at=new).status == 202
-    await_equal_tables(cluster)
-    upgrade(cluster, 1)
-    upgrade(cluster, 2)
-    eventually(lambda: new.add_group() and all(tables_of(new.server)["signup_requests"]["until_ms"]), "the requests age")
-    for clock in cluster.clocks:
-        clock.jump(YEAR)
-    cluster.await_time(YEAR)
-    new.sign_in(perishables.user)
-    assert waiting(new) == ["paul", "rita"]
-    await_equal_tables(cluster)

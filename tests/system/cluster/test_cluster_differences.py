@@ -4,7 +4,8 @@ import pytest
 from herald_harness import binary, eventually
 from herald_harness.cluster import Cluster, await_health, needs_etcd
 from herald_harness.cluster_admin import await_status, status_of, upgrade
-from herald_harness.earlier import LEVEL_18, LEVEL_23, earlier
+from herald_harness.earlier import PREVIOUS, earlier
+from herald_harness.server import version
 
 pytestmark = [needs_etcd, pytest.mark.long]
 
@@ -27,17 +28,16 @@ def test_only_a_node_without_smtp_is_reported_until_it_has_the_option(start, tmp
     eventually(lambda: "smtp is set" not in status_of(cluster, 0), "the other nodes drop the report")
 
 
-@pytest.mark.parametrize(("commit", "version"), [(LEVEL_18, "0.3.0"), (LEVEL_23, "0.4.0")])
-def test_a_node_that_was_not_upgraded_is_reported(start, tmp_path, monkeypatch, commit, version):
+def test_a_node_that_was_not_upgraded_is_reported(start, tmp_path, monkeypatch):
     current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(commit)))
-    cluster = Cluster(start, tmp_path)
+    monkeypatch.setenv("HERALDD", str(earlier(PREVIOUS)))
+    cluster, old = Cluster(start, tmp_path), version()
     cluster.found()
     cluster.join()
     cluster.await_ready()
     monkeypatch.setenv("HERALDD", str(current))
     upgraded = upgrade(cluster, 0)
-    await_status(cluster, 0, f"s2 runs Herald {version} and s1 runs ")
-    assert f"s2 runs Herald {version}" in cluster.told(0)["trouble"] and cluster.is_ready(upgraded)
+    await_status(cluster, 0, f"s2 runs Herald {old} and s1 runs ")
+    assert f"s2 runs Herald {old}" in cluster.told(0)["trouble"] and cluster.is_ready(upgraded)
     upgrade(cluster, 1)
     await_health(upgraded, 200)

@@ -2,10 +2,8 @@
 
 import pytest
 from herald_harness import control, eventually, new_name
-from herald_harness.cluster import Cluster, await_health, needs_etcd
-from herald_harness.cluster_admin import recover, upgrade
-from herald_harness.command import REFUSED, herald_run, url
-from herald_harness.earlier import LEVEL_18, earlier
+from herald_harness.cluster import await_health, needs_etcd
+from herald_harness.cluster_admin import recover
 from herald_harness.expiry import after, await_delay, await_disabled, delay_of, expire_another, is_disabled, path_of
 from herald_harness.factors import Site
 from herald_harness.faults import Clocked
@@ -190,30 +188,6 @@ def test_a_follower_a_year_ahead_has_no_effect_and_a_cluster_catches_up_after_a_
     pair.await_ready()
     await_disabled(site, user)
     await_equal_tables(pair)
-
-
-@pytest.mark.long
-def test_dates_are_refused_until_the_last_node_of_0_3_0_is_upgraded(start, home, tmp_path, monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_18)))
-        cluster = Cluster.of_three(start, tmp_path)
-    old = Site(cluster.members[1])
-    user, new = old.add_user(), old.at(upgrade(cluster, 0))
-    for site in old, new:
-        for words in (["user", "add", "ann", "--server", url(site.server)],
-                      ["user", "modify", user.login, "--server", url(site.server)],
-                      ["admin", "token", "add", "short", "--data", site.server.directory]):
-            done = herald_run(home, *words, "--expires", "12h", HERALD_TOKEN=site.admin)
-            assert done.returncode != 0 and "upgrad" in done.stderr and done.stdout == "", done
-        assert site.request("PATCH", path_of(user), {"expires_at": after(DAY)}, token=site.admin).status >= 400
-        assert site.request("POST", "/v1/identities", {"login": "ann", "expires_at": after(DAY)}, token=site.admin).status >= 400
-    assert "short" not in str(old.control("token_list"))
-    assert herald_run(home, "user", "show", "ann", "--server", url(old.server)).returncode == REFUSED
-    new.change_user(new.add_user(expires_at=None, disabled=True), disabled=False)
-    await_equal_tables(cluster)
-    upgrade(cluster, 1)
-    expire_another(site_at(upgrade(cluster, 2)))
-    await_equal_tables(cluster)
 
 
 @pytest.mark.long

@@ -4,12 +4,11 @@ import contextlib
 import itertools
 
 import pytest
-from herald_harness import Http, admin, binary, eventually
+from herald_harness import Http, admin, eventually
 from herald_harness.clock import Deadline
 from herald_harness.cluster import Cluster, ask, await_health, needs_etcd
-from herald_harness.cluster_admin import await_status, upgrade
+from herald_harness.cluster_admin import await_status
 from herald_harness.command import DONE, REFUSED, herald_run, url
-from herald_harness.earlier import LEVEL_23, earlier
 from herald_harness.factors import ADDRESS
 from herald_harness.failing_database import FailingNodes
 from herald_harness.lifetimes import DAY
@@ -146,31 +145,6 @@ def test_the_rule_alone_decides_if_no_node_is_fit(cluster):
         await_coordinator(cluster, "s3")
     cluster.await_ready()
     write(cluster.members[0])
-
-
-@pytest.mark.long
-def test_fitness_decides_no_election_until_the_last_node_of_0_4_0_is_upgraded(start, tmp_path, monkeypatch, home):
-    current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_23)))
-    cluster = FailingNodes.of_three(start, tmp_path)
-    monkeypatch.setenv("HERALDD", str(current))
-    old, new = cluster.number_of("s2"), cluster.number_of("s3")
-    upgrade(cluster, 0)
-    upgrade(cluster, new)
-    choose_rule(cluster, "rank")
-    assert "coordinator s1" in herald_run(home, "cluster", "status", HERALD_SERVERS=url(cluster.members[old])).stdout
-    before = count_elections(cluster)
-    with cluster.databases[0].read_only():
-        write(cluster.members[new])
-        await_health(cluster.members[0], 503, "writes are currently rejected")
-        await_status(cluster, new, "s2 runs Herald 0.4.0 and s3 runs")
-        await_status(cluster, 0, "problem writes")  # The fault has now lasted for ten seconds.
-        assert await_coordinator(cluster, "s1") and count_elections(cluster) == before
-        cluster.members[old].stop()
-        cluster.back(old)
-        await_coordinator(cluster, "s2", seconds=REPLACEMENT_S)
-    for node in cluster.members:
-        await_health(node, 200)
 
 
 @pytest.mark.long

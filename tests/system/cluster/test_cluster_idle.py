@@ -1,16 +1,13 @@
-"""Idle nodes stay online without writing to etcd, unless a node of an older release needs their reports."""
+"""Idle nodes stay online without writing to etcd."""
 
-import shutil
 import signal
 import time
 
 import pytest
-from herald_harness import binary, eventually
+from herald_harness import eventually
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.cluster_admin import upgrade
-from herald_harness.earlier import LEVEL_6, earlier
 from herald_harness.faults import OnDisks
-from herald_harness.replicas import call_etcd, read_reports, reports
+from herald_harness.replicas import call_etcd, read_reports
 
 pytestmark = needs_etcd
 
@@ -31,18 +28,6 @@ def await_silence(cluster):
         still_s = time.monotonic() - since.setdefault(response, time.monotonic())
         return b"applied" in response and still_s > OFFLINE_S and count_online(cluster) == len(cluster.living())
     eventually(is_silent, lambda: f"etcd's revision stands still, after {len(since)} changes", 60)
-
-
-def await_steady_reports(cluster):
-    """Waits for more reports from each running node than an idle node with a lease would write in that time."""
-    times = {}
-
-    def are_steady():
-        for report in reports(cluster.living()[0]):
-            times.setdefault(report["number"], set()).add(report["time"])
-        return sum(len(seen) > 12 for seen in times.values()) == len(cluster.living())
-    eventually(are_steady, lambda: f"each node keeps reporting: {times}", 60)
-    eventually(lambda: count_online(cluster) == len(cluster.living()), "the running nodes are online")
 
 
 def test_an_idle_node_keeps_a_lease_and_skips_a_report(start, tmp_path):
@@ -81,29 +66,3 @@ def test_an_idle_cluster_notices_the_slow_disk_of_its_leader(start, tmp_path):
     await_silence(cluster)
     cluster.disks[0].delay(0.15)
     server.wait_log(msg="writes are slow on this node, so etcd leadership moves to another node: check this disk", seconds=60)
-
-
-@pytest.mark.long
-def test_nodes_keep_reporting_while_an_old_node_is_online_offline_or_rolled_back(start, tmp_path, monkeypatch):
-    current, old = str(binary()), str(earlier(LEVEL_6))
-    monkeypatch.setenv("HERALDD", old)
-    cluster = Cluster.of_three(start, tmp_path)
-    monkeypatch.setenv("HERALDD", current)
-    upgrade(cluster, 0)
-    upgrade(cluster, 1)
-    await_steady_reports(cluster)
-    cluster.kill(2)
-    await_steady_reports(cluster)
-
-    data, copy = cluster.options[2]["data"], tmp_path / "copy"
-    shutil.copytree(data, copy, ignore=shutil.ignore_patterns("*.sock"))
-    cluster.back(2)
-    await_silence(cluster)
-
-    # The old release cannot open an upgraded database, so it can return only with a copy of its old data directory.
-    cluster.kill(2)
-    shutil.rmtree(data)
-    copy.rename(data)
-    monkeypatch.setenv("HERALDD", old)
-    cluster.back(2)  # It may never become ready, because the log can have batches of the new level by now.
-    await_steady_reports(cluster)

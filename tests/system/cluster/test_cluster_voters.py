@@ -11,7 +11,7 @@ from herald_harness import Http, admin, binary, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.cluster_admin import addresses, at_home, await_status, remove, status_of
 from herald_harness.command import DONE, REFUSED
-from herald_harness.earlier import LEVEL_27, LEVEL_28, earlier
+from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.faults import Spread
 from herald_harness.network import network
 from herald_harness.places import Volume
@@ -135,20 +135,6 @@ def test_a_removal_is_cancelled_if_the_only_standby_fails_before_its_promotion(s
         remove(cluster, name)
     assert cluster.members[3 - gone].wait_exit() == 0
     await_status(cluster, 0, "problems: none")
-
-
-@pytest.mark.long
-def test_the_warning_of_a_removal_promises_no_second_voter_while_a_node_of_0_6_0_coordinates(start, tmp_path):
-    cluster = Cluster(start, tmp_path)
-    cluster.found(program=earlier(LEVEL_28))
-    cluster.join()
-    cluster.join()
-    cluster.await_voters(3)
-    await_cluster_status(cluster, 1, ONE_MORE)
-    assert "at most two voters remain" in at_home(cluster, 1, "remove", "s3").stderr
-    assert cluster.members[2].wait_exit() == 0
-    cluster.members[2] = None
-    cluster.await_voters(1)
 
 
 @pytest.mark.long
@@ -341,13 +327,13 @@ def test_a_restored_machine_that_is_ahead_of_the_others_is_told_how_to_rejoin(st
 
 
 @pytest.mark.long
-def test_nodes_of_0_5_0_and_new_nodes_show_the_status_and_remove_each_other(start, tmp_path):
-    cluster, old = Cluster(start, tmp_path), earlier(LEVEL_27)
+def test_nodes_of_the_previous_release_and_new_nodes_show_the_status_and_remove_each_other(start, tmp_path):
+    cluster, old = Cluster(start, tmp_path), earlier(PREVIOUS)
     cluster.found(program=old)
     for program in binary(), old, binary(), binary():
         cluster.join(cluster.new_token(), program=program)
     cluster.await_voters(3)
-    assert "election: " in cluster_status(cluster, 0) and "redundancy" not in cluster_status(cluster, 0)
+    assert "election: " in cluster_status(cluster, 0)
     # The old coordinator removes a new voter and then itself. A new coordinator removes the last old voter.
     for number in 1, 0, 2:
         cluster.await_voters(3)

@@ -13,7 +13,6 @@ from herald_harness import control, eventually, needs
 from herald_harness.backups import restore
 from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.file_folder import await_missing, read_folder
 from herald_harness.file_volume import FileVolume
 from herald_harness.files import CHUNK, Files, available, contents, path_on_disk
@@ -117,18 +116,6 @@ def test_status_shows_the_volume_and_warns_before_it_is_full(volume, school, ann
         assert school.ask("GET", "/v1/status?files=true")["files"]["total"] == 1100 << 20
         school.ask("PUT", "/v1/settings/herald.files.size", b"0")
         await_no_problem(ann.server)
-
-
-@long
-def test_status_works_with_a_release_that_does_not_report_its_files(start, home, monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_12)))
-        server = start()
-    (home / "token").touch(0o600)
-    (home / "token").write_text(School(server, {}).token)
-    for way in ("--data", server.directory), ("--server", url(server), "--token-file", home / "token"):
-        said = herald_run(home, "status", *way)
-        assert said.returncode == 0 and "version 0.2.0" in said.stdout and "files:" not in said.stdout and not said.stderr, said
 
 
 @long

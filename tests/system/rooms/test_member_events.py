@@ -4,10 +4,8 @@ import socket
 import time
 
 import pytest
-from herald_harness import binary, control, eventually
-from herald_harness.cluster import Cluster, await_tree, needs_etcd
-from herald_harness.cluster_admin import upgrade
-from herald_harness.earlier import LEVEL_6, earlier
+from herald_harness import control, eventually
+from herald_harness.cluster import await_tree, needs_etcd
 from herald_harness.http import basic
 from herald_harness.room_delivery import posted, request
 from herald_harness.rooms import School
@@ -150,26 +148,6 @@ def test_an_sse_subscriber_that_vanishes_goes_offline(start):
         assert online(school, "x", school.groups["7b"]) == ["y"]
         peer.setsockopt(socket.IPPROTO_IP, IP_MINTTL, 255)  # The kernel silently drops packets with a lower TTL.
         eventually(lambda: online(school, "x", school.groups["7b"]) == [], "the server has closed the connection")
-
-
-@needs_etcd
-@pytest.mark.long
-def test_old_nodes_exchange_presence_but_hide_the_feature(start, tmp_path, monkeypatch):
-    current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_6)))
-    cluster = Cluster.of_three(start, tmp_path)
-    cluster.await_ready()
-    monkeypatch.setenv("HERALDD", str(current))
-    upgrade(cluster, 0)
-    await_tree(cluster)
-    new, old, _ = cluster.members
-    school = School(new, {"7b": ["x", "y"], "choir": ["x", "y"]})
-    cluster.await_all_on()
-    assert request(school, None, "GET", "/v1/features", server=new).json == {"features": []}
-    subscribe(start, school, "x", "?to=7b", new)
-    subscribe(start, school, "y", "?to=7b", old)
-    for node in new, old:
-        eventually(lambda node=node: online(school, "x", school.groups["choir"], node, "true") == ["x", "y"], "both are online")
 
 
 @needs_etcd

@@ -4,11 +4,9 @@ import time
 from urllib.parse import quote
 
 import pytest
-from herald_harness import binary, control, eventually
-from herald_harness.cluster import Cluster, await_tree, needs_etcd
-from herald_harness.cluster_admin import upgrade
+from herald_harness import control, eventually
+from herald_harness.cluster import await_tree, needs_etcd
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_6, earlier
 from herald_harness.http import Http, basic
 from herald_harness.network import network
 from herald_harness.room_delivery import Subscriber, posted, request
@@ -322,31 +320,6 @@ def test_updates_and_typing_cross_the_nodes_of_a_cluster(start, cluster):
     assert update[1]["reactions"] == [reaction(school, THUMB, "x")]
     assert subscribe(start, school, "y", server=first, place=place).event() == update
     school.ask("DELETE", f"/v1/identities/{school['x'].uuid}")
-    cluster.await_same()
-
-
-@needs_etcd
-@pytest.mark.long
-def test_an_older_node_pauses_reactions_pins_typing_and_preferences(start, tmp_path, monkeypatch):
-    current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_6)))
-    cluster = Cluster.of_three(start, tmp_path)
-    cluster.await_ready()
-    monkeypatch.setenv("HERALDD", str(current))
-    upgrade(cluster, 0)
-    school = School(cluster.members[0], {"7b": ["x", "y"]})
-    message = post(school, "x", "to=7b")
-
-    def write_all():
-        return (react(school, "x", message), pin(school, "x", message), typing(school, "x", "to=7b"),
-                *set_preferences(school, "x", "y"))
-    for answer in write_all():
-        assert answer.status == 503 and "upgrade" in answer.json["detail"], answer
-    assert "rooms" not in request(school, None, "GET", "/v1/features").json["features"]
-    for number in 1, 2:
-        upgrade(cluster, number)
-    eventually(lambda: "rooms" in request(school, None, "GET", "/v1/features").json["features"], "every node is upgraded")
-    done(*write_all())
     cluster.await_same()
 
 

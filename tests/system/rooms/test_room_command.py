@@ -5,7 +5,6 @@ import json
 import pytest
 from herald import Herald
 from herald_harness.command import DONE, REFUSED, USAGE, herald, herald_run, url
-from herald_harness.older_server import OlderServer
 from herald_harness.openid import Provider
 from herald_harness.room_commands import School, said
 from herald_harness.window import Window
@@ -201,11 +200,3 @@ def test_a_user_who_tries_to_manage_a_group_is_pointed_to_user_rooms(school):
     for words in (["add", "lunch"], ["remove", "8a", "otto"]):
         refusal = run(school, "otto", "group", *words, status=REFUSED)
         assert "user rooms" in refusal and "herald room --help" in refusal and "token" not in refusal
-
-
-@pytest.mark.parametrize("features", [None, ["presence"]])
-def test_a_server_without_user_rooms_is_named_as_the_cause(start, home, features):
-    older = start.keep(OlderServer(features))
-    done = herald_run(home, "room", "list", "-u", "ann", "--password", "any", "--server", older.address)
-    assert (done.returncode, done.stderr) == (
-        REFUSED, "herald: this server does not support user rooms; upgrade heraldd on every node\n")

@@ -4,10 +4,8 @@ import random
 from collections import defaultdict
 
 import pytest
-from herald_harness import binary, eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import upgrade
-from herald_harness.earlier import LEVEL_23, earlier
 from herald_harness.mail_server import MailServer
 from herald_harness.missed_mail import ADDRESS, NEXT_DAY, MissedSite
 from herald_harness.places import WallClock
@@ -236,8 +234,8 @@ def test_an_email_links_to_the_direct_messages_first_and_counts_no_reply_from_be
 
 @needs_etcd
 @pytest.mark.long
-def test_the_rules_of_0_4_0_apply_until_its_last_node_is_upgraded(start, smtp, service, tmp_path, monkeypatch):
-    clock, current = WallClock(tmp_path), binary()
+def test_a_cluster_notifies_followers_and_mails_again_after_a_visit(start, smtp, service, tmp_path):
+    clock = WallClock(tmp_path)
 
     class Notifying(Cluster):
         def _options(self):
@@ -262,23 +260,9 @@ def test_the_rules_of_0_4_0_apply_until_its_last_node_is_upgraded(start, smtp, s
         await_equal_tables(cluster)
         return [["thread" in push["tag"] for push in phone.pushes()] for phone in phones], site.received(visitor)
 
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_23)))
     cluster = Notifying.of_three(start, tmp_path)
     cluster.await_ready()
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(current))
-        for number in 0, 1:
-            upgrade(cluster, number)
-    # Only the coordinator notifies, so the old node restarts until a new node has that role.
-    while cluster.number_of(eventually(lambda: cluster.status()["coordinator"], "a coordinator is elected")) == 2:
-        upgrade(cluster, 2)
     site = ThreadSite(cluster.members[0], smtp, jump)
-    assert play() == ([[], [False]], [1])
-
-    monkeypatch.setenv("HERALDD", str(current))
-    upgrade(cluster, 2)
-    eventually(lambda: all("following" in site.at(node).manage("GET", "/v1/features")["features"] for node in cluster.members),
-               "the feature is listed")
     assert play() == ([[True], []], [2])
     written = max(report["applied"] for report in reports(site.server))
     upgrade(cluster, 2)

@@ -6,12 +6,10 @@ import time
 from urllib.parse import quote
 
 import pytest
-from herald_harness import binary, eventually
+from herald_harness import eventually
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.cluster_admin import upgrade
-from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.http import basic
-from herald_harness.replicas import await_equal_digests, await_equal_tables, reports
+from herald_harness.replicas import await_equal_tables
 from herald_harness.room_delivery import posted, request
 from herald_harness.rooms import School
 from herald_harness.sse import Reader
@@ -149,40 +147,16 @@ def test_every_cursor_of_a_slow_subscriber_leads_to_each_message_once_and_to_the
 
 @needs_etcd
 @pytest.mark.long
-def test_a_cluster_sends_fewer_updates_once_every_node_is_upgraded(start, tmp_path, monkeypatch):
-    current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+def test_a_cluster_postpones_updates_and_announces_few_for_a_deleted_user(start, tmp_path):
     cluster = Cluster.of_three(start, tmp_path)
-    cluster.await_ready()
-    monkeypatch.setenv("HERALDD", str(current))
-    upgrade(cluster, 0)
-    school = School(cluster.members[0], {"7b": ["x", "y", "early", "late"]})
+    school = School(cluster.members[0], {"7b": ["x", "y", "leaver"]})
     messages = [post(school) for _ in range(105)]
     for message in messages:
-        for login in "early", "late":
-            react(school, message, 0, login)
-
-    def announced_by_deleting(login):
-        reader = subscribe(start, school)
-        school.ask("DELETE", f"/v1/identities/{school[login].uuid}")
-        return [event[1] for event in events_until(reader, post(school))]
-
-    def restart_and_compare(number):
-        await_equal_tables(cluster)
-        written = max(report["applied"] for report in reports(cluster.members[number]))
-        upgrade(cluster, number)
-        await_equal_digests(cluster, written)
-    assert announced_by_deleting("early") == messages
-    reader = subscribe(start, school)
-    for number in 1, 2:
-        react(school, messages[0], number)
-        assert events_until(reader, post(school)) == [("updated", messages[0], number + 1)]
-    assert events_until(subscribe(start, school, reader.place, server=cluster.members[1]), post(school)) == []
-    for number in 1, 2:
-        restart_and_compare(number)
+        react(school, message, 0, "leaver")
     reader = subscribe(start, school)
     message, _ = postpone(school, reader)
     assert receive(subscribe(start, school, reader.place, server=cluster.members[1])) == ("updated", message, 2)
-    assert announced_by_deleting("late") == messages[5:]
-    restart_and_compare(2)
-    assert not any(node.count_log("diverged") for node in start.servers)
+    reader = subscribe(start, school)
+    school.ask("DELETE", f"/v1/identities/{school['leaver'].uuid}")
+    assert [event[1] for event in events_until(reader, post(school))] == messages[5:]
+    await_equal_tables(cluster)

@@ -6,12 +6,10 @@ import re
 import sqlite3
 
 import pytest
-from herald_harness import Http, admin, binary, control, eventually, new_name, new_secret
+from herald_harness import Http, admin, control, eventually, new_name, new_secret
 from herald_harness.accounts import browser, cookie_of, make, make_admin, patch, path, sign_in
 from herald_harness.cluster import Cluster, ask, needs_etcd
-from herald_harness.cluster_admin import await_equal_sessions, upgrade
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_4, earlier
 from herald_harness.places import WallClock
 from herald_harness.server import Server
 
@@ -396,24 +394,3 @@ def test_nodes_report_clocks_that_are_more_than_ten_seconds_apart(start, tmp_pat
         eventually(lambda: "more than 10 seconds ahead" in troubles(), "a node reports the difference")
         clock.jump(ahead // 10)
         eventually(lambda: "seconds ahead" not in troubles(), "the report ends")
-
-
-@needs_etcd
-@pytest.mark.long
-def test_applications_wait_for_the_last_old_node_while_sign_in_keeps_working(start, tmp_path, monkeypatch):
-    current, cluster = binary(), Cluster(start, tmp_path)
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_4)))
-    cluster.found()
-    cluster.join()
-    cluster.await_ready()
-    monkeypatch.setenv("HERALDD", str(current))
-    new = upgrade(cluster, 0)
-    old_name = cluster.told(1)["name"]
-    for command in ({"command": "app_add", "body": {"name": "wiki", "everyone": True}},
-                    {"command": "token_add", "label": "backend", "act_for_everyone": True}):
-        eventually(lambda command=command: old_name in control(new, **command)["error"], "the refusal names the old node")
-    with Http(new) as http:
-        assert sign_in(http, make(http)[1]).status == 201
-    await_equal_sessions(cluster)
-    upgrade(cluster, 1)
-    eventually(lambda: control(new, command="app_add", body={"name": "wiki", "everyone": True})["ok"], "all nodes are upgraded")

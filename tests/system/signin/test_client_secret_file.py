@@ -7,7 +7,6 @@ import pytest
 from herald_harness import Server, new_name
 from herald_harness.command import herald_run, url
 from herald_harness.directory import BASE, OPTIONS, Ldap
-from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.openid import FORM, App, Provider, encode
 
 SECRET = "Zq3vK8mW1xT5nB7cR2yH9dL4fG6sJ0pA"
@@ -131,14 +130,3 @@ def test_unused_credentials_get_a_warning(provider, home):
     done = herald_run(home, "app", "list", "--server", url(provider.server), "--token-file", "token",
                       "--user", provider.chief.login, "--password", provider.chief.password)
     assert done.returncode == 0 and "--token-file is ignored" in done.stderr
-
-
-@pytest.mark.long
-def test_a_server_of_0_2_0_does_not_generate_a_secret_instead(start, home, monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_12)))
-        old = Provider(start(**OPTIONS))
-    app = old.add_app(account=old.add_user().login, directory=True, stream=True)
-    assert "upgrade" in run_with_file(old, home, SECRET.encode(), "secret", app.name).stderr
-    assert run_with_file(old, home, SECRET.encode(), "add", "wiki", "--everyone").returncode == 1
-    assert works(old, app.name, app.secret)

@@ -3,20 +3,14 @@
 import pytest
 from herald_harness import eventually
 from herald_harness.admin_page import fits, look
-from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.firefox import Firefox
 from herald_harness.places import WallClock
 from herald_harness.protected_sites import ProtectedSites, every_proxy
 from herald_harness.proxies import SUB_PATH
+from herald_harness.released import RELEASED
 from herald_harness.site_browser import FILES, await_page, await_url, enter_password, install_worker, new_window
 
 pytestmark = pytest.mark.long
-
-
-def start_released(start, sites):
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_12)))
-        return start(**sites.server_options)
 
 
 class Visit:
@@ -27,7 +21,7 @@ class Visit:
         self.sites = sites = ProtectedSites(start, folder, proxy, prefix=prefix)
         sites.backend.files = FILES
         sites.open(start(**sites.server_options, env=self.clock.env), examples=(),
-                   printer=start_released(start, sites) if released else None)
+                   printed=RELEASED / "567429ba/proxies" if released else None)
         self.user, self.editor = sites.add_member("ann"), f"{sites.tv}/films/edit?film=1"
         window.go(self.editor)
         self.sign_in(self.editor)

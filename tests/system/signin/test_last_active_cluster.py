@@ -1,4 +1,4 @@
-"""The last activity on three nodes: the number of writes, shutdowns, an older node, and a merge."""
+"""The last activity on three nodes: the number of writes, shutdowns, and a merge."""
 
 from contextlib import closing
 from email.utils import parsedate_to_datetime
@@ -6,15 +6,12 @@ from email.utils import parsedate_to_datetime
 import pytest
 from herald_harness import Http, eventually
 from herald_harness.cluster import Cluster, await_health, needs_etcd
-from herald_harness.cluster_admin import upgrade
 from herald_harness.directory import OPTIONS, Ldap, user_dn
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.forward import Site
 from herald_harness.http import encode_request
 from herald_harness.last_active import Calendar, count_writes
 from herald_harness.lifetimes import Sessions
 from herald_harness.network import network
-from herald_harness.replicas import await_equal_tables
 from herald_harness.survival import Surviving
 
 ISSUER = "https://id.example.org"
@@ -93,26 +90,6 @@ def test_a_node_without_quorum_serves_users_and_stops(start, tmp_path):
     provider.server.signal(15)
     assert provider.server.wait_exit() == 0
     assert not Calendar(tmp_path).days(provider.server)
-
-
-@pytest.mark.long
-def test_uses_wait_in_memory_until_the_last_node_is_upgraded(start, tmp_path):
-    calendar = Calendar(tmp_path)
-    program = {"program": earlier(LEVEL_18)}
-    cluster = Cluster.of_three(lambda **options: start(env=calendar.env, **program, **options), tmp_path)
-    program.clear()
-    upgrade(cluster, 0)
-    provider = Sessions(cluster.members[0])
-    user = provider.add_user()
-    provider.sign_in(user)
-    cluster.await_time(calendar.go_to(1))
-    upgrade(cluster, 1)
-    await_equal_tables(cluster)
-    assert not calendar.days(provider.server)
-    upgrade(cluster, 2)
-    for node in cluster.members:
-        calendar.await_days(node, {user.login: 0})
-    await_equal_tables(cluster)
 
 
 @pytest.mark.long

@@ -10,9 +10,9 @@ from herald_harness import eventually, factors
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import herald_run
 from herald_harness.directory import Directory, ldap_port
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.forward import add_password
 from herald_harness.linux_host import NAME, NEW_SECRET, disconnect_command, documented, host_problem, linux_host
+from herald_harness.released import RELEASED
 
 pytestmark = pytest.mark.long
 SUDO = "sudo -kS id -un"
@@ -67,7 +67,7 @@ class Site(factors.Site):
         return done.returncode == 0
 
     def restart(self, start):
-        """Starts the current version, and copies its script to the host."""
+        """Restarts the server, and copies its current script to the host."""
         self.server.stop()
         self.server = start(data=self.server.directory, ldap="127.0.0.1:636", **self.host.server_options)
         self.host.path("/herald-login.sh").write_text(self.herald("app", "show", "servers", "--sssd"))
@@ -344,15 +344,13 @@ def check_password_expiry_during_an_outage(site, host):
 
 
 @pytest.fixture
-def released_site(start, tmp_path, home, monkeypatch):
-    """A server of 0.3.0, and a host that has its script."""
-    released = earlier(LEVEL_18)
+def released_site(start, tmp_path, home):
+    """The host has the script that 0.3.0 printed."""
     with linux_host(tmp_path, *SSSD_PACKAGES, "ldb-tools") as host:
         host.apt("install", "--no-install-recommends", "ldb-tools")
-        with monkeypatch.context() as patch:
-            patch.setenv("HERALDD", str(released))
-            server = start(ldap="127.0.0.1:636", **host.server_options)
-        yield Site(server, host, home)
+        site = Site(start(ldap="127.0.0.1:636", **host.server_options), host, home)
+        host.path("/herald-login.sh").write_text((RELEASED / "faf6b301/herald-login.sh.txt").read_text())
+        yield site
 
 
 def test_an_outage_restores_no_removed_access_on_a_host_that_was_first_set_up_by_0_3_0(released_site, start):

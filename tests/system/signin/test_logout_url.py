@@ -1,16 +1,10 @@
 """Tests an application's URL for back-channel logout, its announcement in discovery, and that a logout token is no credential."""
 
-import subprocess
-
 import pytest
-from herald_harness import binary, control, eventually, new_name
-from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.cluster_admin import upgrade
+from herald_harness import new_name
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.logouts import LogoutReceiver, token_of
 from herald_harness.openid import REDIRECT, Provider, error_of, sid_of
-from herald_harness.replicas import await_equal_tables
 from herald_harness.server import Server
 
 FIELD = "backchannel_logout_uri"
@@ -115,32 +109,3 @@ def test_a_logout_token_has_the_sid_of_every_id_token_but_cannot_replace_one(pro
     assert error_of(provider.refresh(app, {"refresh_token": token})) == error_of(provider.redeem(app, token)) == "invalid_grant"
     provider.visit("/oauth/logout", id_token_hint=tokens["id_token"])
     assert not provider.is_signed_in(cookie)
-
-
-@needs_etcd
-@pytest.mark.long
-def test_the_url_waits_until_no_node_runs_0_3_0_and_the_released_command_keeps_it(start, tmp_path, home, monkeypatch):
-    def set_url(node):
-        return control(node, command="app_modify", name=app.name, body={FIELD: LOGOUT})
-
-    current, released = binary(), earlier(LEVEL_18)
-    monkeypatch.setenv("HERALDD", str(released))
-    cluster = Cluster.of_three(lambda **options: start(address="https://id.example.org", **options), tmp_path)
-    cluster.await_ready()
-    monkeypatch.setenv("HERALDD", str(current))
-    old = Provider(cluster.members[2])
-    app, chief, new = old.add_app(), old.add_admin(), old.at(upgrade(cluster, 0))
-    for way in ["--data", old.server.directory], ["--server", url(old.server), "--user", chief.login, "--secret", chief.password]:
-        done = herald_run(home, "app", "modify", app.name, "--backchannel-logout", LOGOUT, *way)
-        assert done.returncode == 1 and "older than this command" in done.stderr, done
-    assert "newer Herald than 0.3.0" in set_url(new.server)["error"]
-    assert announced(new) == [None, None]
-    for number in 1, 2:
-        upgrade(cluster, number)
-    eventually(lambda: set_url(new.server)["ok"], "the node knows that all nodes are upgraded")
-    assert announced(new) == [True, True]
-    subprocess.run([earlier(LEVEL_18, "herald"), "app", "modify", app.name, "--stream", "--data", new.server.directory],
-                   check=True)
-    await_equal_tables(cluster)
-    saved = new.at(cluster.members[1]).control("app_show", name=app.name)
-    assert (saved["stream"], saved[FIELD]) == (True, LOGOUT)

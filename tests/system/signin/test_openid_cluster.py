@@ -5,14 +5,13 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
 import pytest
-from herald_harness import Http, binary, control, eventually, new_name
+from herald_harness import Http, control, eventually, new_name
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.cluster_admin import upgrade
-from herald_harness.earlier import LEVEL_4, LEVEL_18, earlier
+from herald_harness.later import later
 from herald_harness.freezer import frozen
 from herald_harness.http import encode_request
 from herald_harness.network import network
-from herald_harness.openid import SAME_ORIGIN, Provider, error_of, key_id, sid_of
+from herald_harness.openid import SAME_ORIGIN, Provider, error_of, key_id
 from herald_harness.places import WallClock
 from herald_harness.replicas import await_equal_tables
 from herald_harness.server import run
@@ -89,48 +88,6 @@ def test_any_node_repeats_a_lost_refresh_and_an_outage_does_not_end_the_grant(st
     latest, = eventually(lambda: (response := restarted.refresh(app, tokens)).status != 503 and [response], "quorum returns")
     assert restarted.accepts(latest.json)
     assert error_of(restarted.refresh(app, raced[0])) == "invalid_grant" and not restarted.accepts(latest.json)
-
-
-@pytest.mark.long
-def test_retries_a_lasting_sid_and_rules_for_groups_wait_for_the_last_node_of_0_3_0(start, tmp_path, monkeypatch):
-    clock, current = WallClock(tmp_path), binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
-    cluster = Cluster.of_three(lambda **options: start(address=ISSUER, env=clock.env, **options), tmp_path)
-    cluster.await_ready()
-    monkeypatch.setenv("HERALDD", str(current))
-    old = Provider(cluster.members[2], ISSUER)
-    app, user = old.add_app(public=True), old.add_user()
-    cookie, other_cookie = old.sign_in(user), old.sign_in(user)
-    kept, ended, moved = (old.tokens(app, one) for one in (cookie, cookie, other_cookie))
-    assert old.refresh(app, kept).status == old.refresh(app, ended).status == 200
-    new = old.at(upgrade(cluster, 0))
-    clock.jump(35)
-    rules = [{"name": "groups", "value": ["user"]}, {"name": "preferred_username", "from": "login"}]
-
-    def has_feature():
-        return "stable_signins" in new.request("GET", "/v1/features").json["features"]
-
-    assert not has_feature() and error_of(new.refresh(app, ended)) == "invalid_grant"
-    for body in {"claims": rules[:1]}, {"claims": rules[1:]}, {"groups_from_rules": True}:
-        assert "newer Herald than 0.3.0" in control(new.server, command="app_modify", name=app.name, body=body)["error"]
-    new.sign_in(user, other_cookie)
-    moved = new.refresh(app, moved).json
-    assert sid_of(moved) == sid_of(old.refresh(app, moved).json)
-    logout = new.pending(new.visit("/oauth/logout", cookie, client_id=app.name, post_logout_redirect_uri=app.redirect))
-    assert old.proceed(logout, cookie)["step"] == "sign_out"
-    await_equal_tables(cluster)
-
-    for number in 1, 2:
-        upgrade(cluster, number)
-    eventually(has_feature, "the node knows that all nodes are upgraded")
-    cookie = new.sign_in(user, cookie)
-    new.change_app(app, claims=rules)
-    assert sid_of(new.refresh(app, kept).json) == sid_of(new.tokens(app, cookie)) == sid_of(kept)
-    assert new.userinfo(kept).json["groups"] == ["user"]
-    await_equal_tables(cluster)
-    assert new.at(cluster.members[2]).visit("/oauth/logout", id_token_hint=kept["id_token"]).status == 200
-    await_equal_tables(cluster)
-    assert not new.is_signed_in(cookie) and not new.accepts(kept) and new.accepts(moved)
 
 
 def test_unknown_credentials_write_nothing_to_the_replicated_log(start, tmp_path):
@@ -260,14 +217,12 @@ def test_a_joining_node_with_the_same_address_causes_no_warning(start, tmp_path)
 
 
 @pytest.mark.long
-def test_an_older_node_cannot_join_once_an_application_exists(start, tmp_path, monkeypatch):
-    current, cluster = binary(), Cluster(start, tmp_path)
-    provider = Provider(cluster.found(address=ISSUER), ISSUER)
+def test_an_older_node_cannot_join_once_an_application_exists(start, tmp_path):
+    cluster = Cluster(start, tmp_path)
+    provider = Provider(cluster.found(address=ISSUER, program=later(tmp_path / "later")), ISSUER)
     cluster.await_ready()
     app, user = provider.add_app(), provider.add_user()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_4)))
     refused = run(**cluster._options(), data=tmp_path / "old", join_file=cluster.token, seconds=60)
-    monkeypatch.setenv("HERALDD", str(current))
     assert refused.returncode == 1 and "newer Herald" in refused.stderr, refused.stderr
     assert provider.accepts(provider.tokens(app, provider.sign_in(user)))
     provider.add_app()

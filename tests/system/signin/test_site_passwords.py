@@ -5,12 +5,11 @@ import subprocess
 from contextlib import closing
 
 import pytest
-from herald_harness import Http, Server, binary, control, eventually, factors, new_name
+from herald_harness import Http, Server, control, eventually, factors, new_name
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import upgrade
 from herald_harness.command import herald_run, url
 from herald_harness.directory import OPTIONS, Ldap, user_dn
-from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.factors import ADDRESS, credentials_of, refusal
 from herald_harness.forward import IDENTITY, NAVIGATION, Site, add_password, basic
 from herald_harness.freezer import frozen
@@ -242,31 +241,11 @@ def test_curl_answers_the_challenge_behind_a_real_proxy(proxy, local_port, start
 
 @needs_etcd
 @pytest.mark.long
-def test_the_feature_waits_for_the_last_node_of_0_2_0_and_then_works_at_every_node(start, tmp_path, monkeypatch):
-    def has_feature(node):
-        return "site_passwords" in first.at(node).request("GET", "/v1/features").json.get("features", [])
-
-    current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+def test_a_password_and_its_removal_apply_at_every_node(start, tmp_path):
     cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, shards=1, **options), tmp_path)
-    cluster.await_ready()
-    monkeypatch.setenv("HERALDD", str(current))
-    for number in 0, 1:
-        upgrade(cluster, number)
     first = factors.Site(cluster.members[0], ADDRESS)
     site, user = Site(first), first.add_user()
-    cookie = first.sign_in(user)
-    ordinary = first.add(user, cookie, "app_password", label="TV", short=True)["password"]
-    first.control("app_delete", name=Site(first).name)
-    assert not has_feature(first.server)
-    assert "every node" in control(first.server, command="app_modify", name=site.name, body={"app_passwords": True})["error"]
-    assert "--unix needs a newer" in control(first.server, command="app_modify", name=site.name, body={"unix": True})["error"]
-    for node in cluster.members:
-        body = {"kind": "app_password", "label": "Early", "app": site.name}
-        assert first.at(node).request("POST", credentials_of(user), body, user=(user.login, user.password)).status == 422
-
-    upgrade(cluster, 2)
-    eventually(lambda: all(map(has_feature, cluster.members)), "every node lists the feature")
+    ordinary = first.add(user, first.sign_in(user), "app_password", label="TV", short=True)["password"]
     first.change_app(site, app_passwords=True)
     nodes = [first.at(node) for node in cluster.members]
     eventually(lambda: all(site.at(node).check().header("www-authenticate") for node in nodes), "every node has the option")

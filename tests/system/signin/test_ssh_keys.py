@@ -4,11 +4,10 @@ import base64
 import subprocess
 
 import pytest
-from herald_harness import Server, binary, eventually, needs, new_name, new_secret
+from herald_harness import Server, needs, new_name, new_secret
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import upgrade
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.factors import ADDRESS, Site, credentials_of, refusal
 from herald_harness.replicas import await_equal_digests, reports
 from herald_harness.server import reserve_port
@@ -193,28 +192,13 @@ def test_an_admitted_user_creates_an_app_password_for_linux_hosts(site, user, ho
 
 @needs_etcd
 @pytest.mark.long
-def test_keys_wait_for_the_last_node_of_0_2_0(start, tmp_path, monkeypatch):
-    def set_password(**fields):
-        body = {"password": user.password} | fields
-        return site.request("PATCH", f"/v1/identities/{user.uuid}", body, user=user.basic)
-
-    current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+def test_keys_and_their_removal_reach_every_node(start, tmp_path):
     cluster = Cluster.of_three(lambda **options: start(address=ADDRESS, **options), tmp_path)
-    cluster.await_ready()
-    monkeypatch.setenv("HERALDD", str(current))
-    upgrade(cluster, 0)
     site = Site(cluster.members[0], ADDRESS)
     user, other = site.add_user(), site.add_user()
-    for response in add(site, user, KEY), set_password(remove_ssh_keys=True):
-        assert response.status == 503 and "runs Herald 0.2.0" in response.json["detail"]
-    assert set_password().status == 200
-
-    for number in 1, 2:
-        upgrade(cluster, number)
-    eventually(lambda: "unix" in site.request("GET", "/v1/features").json["features"], "the feature is listed")
     assert add(site, user, KEY).status == add(site, other, KEY).status == 201
-    assert set_password(remove_ssh_keys=True).status == 200
+    body = {"password": user.password, "remove_ssh_keys": True}
+    assert site.request("PATCH", f"/v1/identities/{user.uuid}", body, user=user.basic).status == 200
     written = max(report["applied"] for report in reports(site.server))
     upgrade(cluster, 1)  # A restart makes the nodes compare their digests.
     await_equal_digests(cluster, written)
