@@ -1,8 +1,9 @@
 """Builds the programs or the Debian package of a recorded release from the git history, for tests of upgrades.
 
-    python3 -m herald_harness.earlier [--package] LEVEL_N
+    python3 -m herald_harness.earlier [--package] PREVIOUS|COMMIT
 
-scripts/test runs this before the tests, whose deadlines a build would endanger. The results stay in HERALD_CACHE/releases."""
+scripts/test runs this before the tests, whose deadlines a build would endanger. The results stay in HERALD_CACHE/releases.
+Tests build only PREVIOUS. An older COMMIT is built only to record more of its data."""
 
 import fcntl
 import hashlib
@@ -82,6 +83,6 @@ def _check_out(commit: str, source: Path) -> None:
 
 if __name__ == "__main__":
     try:
-        print((earlier_package if "--package" in sys.argv else earlier)(globals()[sys.argv[-1]]))
+        print((earlier_package if "--package" in sys.argv else earlier)(globals().get(sys.argv[-1], sys.argv[-1])))
     except pytest.skip.Exception as reason:  # The tests that need this release will be skipped for the same reason.
         print(reason)
