@@ -14,7 +14,6 @@ from herald_harness import eventually
 from herald_harness.client_libraries import Blocking, Setup
 from herald_harness.command import herald_run
 from herald_harness.files import CHUNK, PUT_MAX, Files, bytes_on_disk, contents, path_on_disk
-from herald_harness.older_server import OlderServer
 from herald_harness.relay import Line
 
 pytestmark = pytest.mark.long
@@ -215,16 +214,13 @@ def test_an_upload_ends_when_its_file_is_deleted(setup, client):
         client.post()
 
 
-def test_the_error_names_the_limit_or_says_that_uploads_are_off(start, setup, client):
+def test_the_error_names_the_limit_or_says_that_uploads_are_off(setup, client):
     for setting in ("herald.files.user", "herald.files.max"):
         setup.set(setting, "100KiB")
         with pytest.raises(Failed, match=setting):
             client.post()
     setup.set("herald.files.size", "0")
     with pytest.raises(Failed, match="[Uu]ploads are off on this server.*herald.files.size"):
-        client.post()
-    client.address = start.keep(OlderServer(None)).address
-    with pytest.raises(Failed, match="upgrade .*every node.*herald.files.size"):
         client.post()
     assert setup.proxy.count(PUT) == 0
 

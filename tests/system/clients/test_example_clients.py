@@ -22,46 +22,40 @@ def school(start, site):
     return made
 
 
-@pytest.mark.parametrize("names", ["publish subscribe message deleted disconnected", "say hear heard gone cut"])
-def test_js_accepts_the_current_names_and_their_aliases(school, names):
-    publish, subscribe, message, deleted, disconnected = names.split()
-    assert run_node(school, f"""
+def test_js_calls_the_methods_of_a_listener(school):
+    assert run_node(school, """
         await herald.signIn("carol", password);
-        const listener = {{
+        const listener = {
             calls: [],
-            {message}({{ activity, name }}) {{ this.calls.push(activity.t); this.name = name; }},
-            {deleted}(name) {{ this.calls.push(String(name) === String(this.name) && "deleted"); }},
-            {disconnected}() {{ this.calls.push("disconnected"); }},
-        }};
-        const unsubscribe = herald.{subscribe}(listener);
-        await herald.{publish}({{ t: "one" }});
-        await herald.request("DELETE", `/v1/activities/${{listener.name.join("/")}}`);
+            message({ activity, name }) { this.calls.push(activity.t); this.name = name; },
+            deleted(name) { this.calls.push(String(name) === String(this.name) && "deleted"); },
+            disconnected() { this.calls.push("disconnected"); },
+        };
+        const unsubscribe = herald.subscribe(listener);
+        await herald.publish({ t: "one" });
+        await herald.request("DELETE", `/v1/activities/${listener.name.join("/")}`);
         await until(() => listener.calls.length === 2);
         const cursor = unsubscribe();
-        await herald.{publish}({{ t: "room" }}, "7b");
-        await herald.{publish}({{ t: "two" }});
-        const unsubscribeAgain = herald.{subscribe}(listener, cursor);
+        await herald.publish({ t: "room" }, "7b");
+        await herald.publish({ t: "two" });
+        const unsubscribeAgain = herald.subscribe(listener, cursor);
         await until(() => listener.calls.length === 3);
         unsubscribeAgain();
         globalThis.fetch = () => Promise.reject(new Error("offline"));
-        herald.{subscribe}(listener);
+        herald.subscribe(listener);
         await until(() => listener.calls.length === 4);
         return listener.calls;""") == ["one", "deleted", "two", "disconnected"]
 
 
-@pytest.mark.parametrize("names", ["publish subscribe cursor", "say hear place"])
-def test_py_accepts_the_current_names_and_their_aliases(school, names):
-    publish, subscribe, cursor = names.split()
+def test_py_resumes_from_the_client_s_cursor(school):
     script = f"""from herald import Herald
 herald = Herald("{school.address}", "carol", "{SECRET}")
-herald.{publish}({{"t": "one"}})
-print(next(herald.{subscribe}(last=1, rooms=True))["activity"]["t"])
-herald.{publish}({{"t": "two"}}, to="7b")
-print(next(herald.{subscribe}({cursor}=herald.{cursor}, rooms=True))["room"]["activity"]["t"])
-herald.{cursor} = "saved"
-print(herald.cursor, herald.place)"""
+herald.publish({{"t": "one"}})
+print(next(herald.subscribe(last=1, rooms=True))["activity"]["t"])
+herald.publish({{"t": "two"}}, to="7b")
+print(next(herald.subscribe(cursor=herald.cursor, rooms=True))["room"]["activity"]["t"])"""
     output = program(school, sys.executable, "-B", "-c", script, cwd=ROOT / "examples").stdout
-    assert output.read() == "one\ntwo\nsaved saved\n"
+    assert output.read() == "one\ntwo\n"
 
 
 def test_js_works_under_a_path_behind_a_proxy_that_sets_cookies(school, site):

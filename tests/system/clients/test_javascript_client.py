@@ -359,33 +359,11 @@ def test_subscriptions_are_independent_and_start_where_the_caller_says(setup, we
         assert.equal(all[0].seen.length, 3);""", websocket=websocket)
 
 
-def test_a_reconnect_requests_the_features_only_if_the_server_lacks_an_event(setup):
+def test_a_subscription_to_one_room_reports_the_wrong_callback(setup):
     setup.node("""
-        const ann = await signedIn("ann"), real = fetch, requested = [];
-        let isOlder = false, lists = 0;
-        globalThis.fetch = (url, options) => {
-          lists += url.includes("/v1/features");
-          return real(isOlder ? url.replace("/v1/features", "/v1/absent").replace("events=", "unknown=") : url, options);
-        };
-        const subscription = ann.subscribe({ to: "7b", room() {}, presence() {}, connected: () => requested.push(lists) });
-        await subscription.ready;
-        for (isOlder of [false, true, false, false]) {
-          const count = requested.length;
-          subscription.reconnect();
-          await until(() => requested.length > count);
-        }
-        assert.deepEqual(requested, [1, 1, 2, 3, 3]);
-        assert.deepEqual(errors.map(({ message }) => message.split(" ")[0]), ["Upgrade"]);""")
-
-
-def test_a_subscription_says_what_an_older_server_or_a_wrong_callback_would_hide(setup):
-    setup.node("""
-        const ann = await signedIn("ann"), real = fetch, { id } = await ann.publish("first", "7b");
-        globalThis.fetch = (url, options) => real(url.replace("/v1/features", "/v1/absent"), options);
-        for (const start of [[{ presence() {}, room() {} }], [{ room() {} }, id], [{ message() {} }]]) {
-          await ann.subscribe({ to: "7b", ...start[0] }, start[1]).ready;
-        }
-        assert.deepEqual(errors.map(({ message }) => message.split(" ")[0]), ["Upgrade", "Upgrade", "A"]);""")
+        await (await signedIn("ann")).subscribe({ to: "7b", message() {} }).ready;
+        assert.equal(errors.length, 1);
+        assert.match(errors[0].message, /messages go to the callback `room`/);""")
     assert not any("events=" in request for request, _ in setup.proxy.log)
 
 

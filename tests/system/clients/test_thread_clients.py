@@ -7,7 +7,6 @@ from herald import Herald, Refused
 from herald.aio import AsyncHerald
 from herald_harness.client_libraries import Blocking, Setup
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run
-from herald_harness.older_server import OlderServer
 
 PYTHON = pytest.mark.parametrize("connect", [Herald, lambda *words, **more: Blocking(AsyncHerald(*words, **more))],
                                  ids=["blocking", "asyncio"])
@@ -204,30 +203,14 @@ def test_the_command_shows_threads_and_explains_mistakes(site):
 def test_a_reply_outlasts_the_404_of_a_proxy_that_has_lost_the_server(site):
     with Herald(site.address, *site["ann"].user) as ann:
         ann.publish("connected", "7b")
-        site.proxy.fail_once("GET /v1/features", "404")
+        site.proxy.fail_once("GET /v1/messages", "404")
         ann.publish("Python", "7b", thread=site.root)
     site.node("""
         const ann = await signedIn("ann");
         await ann.publish("connected", "7b");
-        await act("fail_once", "GET /v1/features", "404");
+        await act("fail_once", "GET /v1/messages", "404");
         await ann.publish("JavaScript", "7b", { thread });""", thread=site.root)
     assert [one.get("thread") for one in site.messages()[-4:]] == [None, site.root] * 2
-
-
-@pytest.mark.parametrize("features", [None, ["rooms"]])
-def test_no_client_sends_a_reply_to_a_server_without_threads(start, site, features):
-    older, error = start.keep(OlderServer(features)).address, "does not support threads"
-    for client in Herald(older), Blocking(AsyncHerald(older)):
-        with client:
-            with pytest.raises(Refused, match=error):
-                client.publish({}, "7b", thread=1)
-            with pytest.raises(Refused, match=error):
-                client.history("7b", fold=0)
-    for command in ("post", "text"), ("history",):
-        assert error in site.run(*command, "--to", "7b", "--thread", 1, status=REFUSED, HERALD_SERVERS=older)
-    site.node("""
-        await assert.rejects(client({}, older).publish({}, "7b", { thread: 1 }), { code: "threads_unsupported" });
-        await assert.rejects(client({}, older).history({ to: "7b", fold: 0 }), { code: "threads_unsupported" });""", older=older)
 
 
 @PYTHON
@@ -313,24 +296,3 @@ def test_the_command_also_sends_a_reply_to_the_room(site):
     site.run(*post, "--thread", site.root, "--as", "dan", HERALD_TOKEN=site.backend)
     assert "add --thread ID" in site.run(*post, status=USAGE)
     assert [(one["thread"], one["in_room"]) for one in site.messages()[12:]] == [(site.root, True)] * 3
-
-
-def test_the_clients_explain_a_server_without_followed_threads(start, site):
-    older = start.keep(OlderServer(["presence", "rooms", "threads"]))
-    with Herald(older.address) as client:
-        for call in (client.threads, lambda: client.rooms(replies=False), lambda: client.history("7b", replies=False),
-                     lambda: client.publish({}, "7b", thread=1, in_room=True)):
-            with pytest.raises(Refused, match="does not support followed threads"):
-                call()
-        with client.subscribe(to="7b", events=["threads", "typing"]):
-            pass
-    assert "does not support --in-room" in site.run("post", "text", "--to", "7b", "--thread", 1, "--in-room", status=REFUSED,
-                                                    HERALD_SERVERS=older.address)
-    site.node("""
-        const herald = client({}, older), refusal = { code: "following_unsupported" };
-        await assert.rejects(herald.threads(), refusal);
-        await assert.rejects(herald.rooms({ replies: false }), refusal);
-        await assert.rejects(herald.publish({}, "7b", { thread: 1, inRoom: true }), refusal);
-        await herald.subscribe({ to: "7b", thread() {}, typing() {} }).ready;
-        assert.match(errors[0].message, /It sends no thread events/);""", older=older.address)
-    assert set(older.events) == {"typing"}

@@ -4,7 +4,6 @@ import pytest
 from herald import Herald, Refused
 from herald.aio import AsyncHerald
 from herald_harness.client_libraries import Blocking, Setup
-from herald_harness.older_server import OlderServer
 
 
 @pytest.fixture
@@ -207,23 +206,6 @@ def test_javascript_receives_reactions_pins_and_typing(setup, websocket):
     """, websocket=websocket)
 
 
-@pytest.mark.long
-def test_the_new_events_are_not_requested_from_a_server_without_user_rooms(start, setup, caplog):
-    older = start.keep(OlderServer(["presence"]))
-    with Herald(older.address).subscribe(rooms="all", events=["members", "typing"]):
-        assert "It sends no updated or typing events." in caplog.text
-    setup.node("""
-        await client({}, older).subscribe({ room() {}, members() {}, updated() {} }).ready;
-        await until(() => errors.length > 0);
-        assert.match(errors[0].message, /It sends no updated or typing events/);
-    """, older=older.address)
-    assert older.events[:2] == ["members", "members"]
-
-
-@pytest.mark.parametrize("features, requested",
-                         [(["presence", "rooms"], "members"), (["presence", "rooms", "details"], "details")])
-def test_the_python_client_falls_back_from_details_to_members(start, caplog, features, requested):
-    server = start.keep(OlderServer(features))
-    with Herald(server.address).subscribe(rooms="all", events=["details", "members"]):
-        assert server.events[0] == requested
-    assert ("It sends no details events." in caplog.text) == (requested == "members")
+def test_python_requests_details_instead_of_members(setup):
+    with Herald(setup.address, *setup["ann"].user).subscribe(rooms="all", events=["details", "members", "typing"]):
+        assert any("events=details%2Ctyping" in request for request, _ in setup.proxy.log)

@@ -57,10 +57,10 @@ def test_what_is_slow_to_arrive_is_not_said_again_by_who_is_connected_again(scho
             real(address, how); // and its answer overtakes what is heard
             return new Response("null", {{ status: 202 }});
         }};
-        const said = herald.say("once", "7b");
-        herald.hear({{ heard() {{}}, room() {{}}, connected: () => setTimeout(arrive, 1500) }});
+        const said = herald.publish("once", "7b");
+        herald.subscribe({{ message() {{}}, room() {{}}, connected: () => setTimeout(arrive, 1500) }});
         await said;
-        await herald.say("then", "7b");
+        await herald.publish("then", "7b");
         console.log("said");"""
     assert program(school, *RUN["javascript"], script).stdout.readline() == "said\n"
     assert school.of_carol() == [("7b", "once"), ("7b", "then")]
@@ -72,9 +72,9 @@ def test_who_has_not_asked_for_rooms_hears_none_and_may_speak_there(school):
     script = f"""import {{ Herald }} from "{ROOT / "examples" / "herald.js"}";
         const herald = new Herald("{school.address}");
         await herald.signIn("carol", "{SECRET}");
-        await new Promise((heard) => herald.hear({{ heard: ({{ activity }}) => heard(console.log(activity.object.content)) }}));
-        for (const to of ["7b", "Teachers", ""]) console.log(await herald.say("js", to).then(() => "said", () => "refused"));
-        await herald.say("last");"""
+        await new Promise((done) => herald.subscribe({{ message: (one) => done(console.log(one.activity.object.content)) }}));
+        for (const to of ["7b", "Teachers", ""]) console.log(await herald.publish("js", to).then(() => "said", () => "refused"));
+        await herald.publish("last");"""
     lines = program(school, *RUN["javascript"], script).stdout
     assert [lines.readline() for _ in range(5)] == ["first\n", "said\n", "refused\n", "refused\n", "last\n"]
     chat = [sys.executable, "-B", ROOT / "examples" / "herald.py", "carol", school.address]

@@ -249,14 +249,14 @@ import { Herald } from "HERALD_JS";
 const herald = new Herald("ADDRESS");
 await herald.request("POST", "/v1/identities", { login: "lamp", password: "a secret" }).catch(() => {});
 await herald.signIn("lamp", "a secret");
-herald.hear({
-  heard: ({ activity }) => console.log("heard", activity.object.content),
-  cut: () => console.log("cut"),
+herald.subscribe({
+  message: ({ activity }) => console.log("heard", activity.object.content),
+  disconnected: () => console.log("cut"),
 });
-await herald.say("on");
+await herald.publish("on");
 console.log("said on");
 process.stdin.once("data", async () => {
-  await herald.say("off");
+  await herald.publish("off");
   await herald.signOut();
   process.exit();
 });
