@@ -7,6 +7,5 @@ t("The server responded with status {status}.");
 t("The response is not JSON. Check the server's address, and any proxy in between.");
 t("The response is a web page. Check any proxy in between.");
 t("Uploads are off on this server. An admin can turn them on with herald.files.size.");
-t("This server does not accept files. An admin must upgrade every node and set herald.files.size.");
 t("The upload has expired or was deleted. Start again.");
 t("The downloaded data is damaged. Try again.");

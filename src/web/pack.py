@@ -5,7 +5,7 @@ Files are served from /web, whichever folder they are in, and also compressed wi
 - The pages load /web/NAME.VERSION.EXTENSION, which a browser may keep for ever. The version is a digest of the file and of all
   files that it refers to. A server with other content does not have the address, so a page never mixes two versions.
   The modules that a page needs at its start are joined into few files, which saves a round trip for each level of imports.
-- /web/NAME.EXTENSION has each file on its own, for other programs and for the tabs of releases without versioned addresses.
+- /web/NAME.EXTENSION has each file on its own, for other programs.
 
 esbuild minifies the scripts and styles, so no code may rely on the name of a function or class. Applications load
 /web/herald.js as a library, so it keeps its comments.
@@ -219,15 +219,6 @@ def versioned(files: Files) -> Files:
             for name, data in files.items()}
 
 
-def former_modules(client: bytes) -> Files:
-    """Returns the modules of releases 0.2 and 0.3 that have no source file of their name."""
-    return {"herald_lean.js": b'export * from "./herald.js";',
-            "herald_transfer.js": client + b"export const define = () => Transfer;",
-            "chat_attention.js": b'import * as shared from "./attention.js"; shared.watchAttention();'
-                                 b"export const { isAttended } = shared;"
-                                 b"export const watchAttention = (returned, signal) => shared.onReturn(returned, { signal });"}
-
-
 # --- the table ---
 
 
@@ -284,8 +275,8 @@ def main() -> None:
     loaded = versioned(loaded)
     stamp = digest(b"".join(loaded.values()))
     loaded[names[0]] = loaded[names[0]].replace(b'name="scripts" content=""', f'name="scripts" content="{stamp}"'.encode())
-    served = files | loaded | {"herald.js": sources["herald.js"]} | former_modules(sources["herald.js"])
-    for_login = {"herald.js", "herald_lean.js", "en.json", *reachable(files, LOGIN_PAGE), *reachable(loaded, LOGIN_PAGE)}
+    served = files | loaded | {"herald.js": sources["herald.js"]}
+    for_login = {"herald.js", "en.json", *reachable(files, LOGIN_PAGE), *reachable(loaded, LOGIN_PAGE)}
     pathlib.Path(out).write_text(table(served, loaded.keys() - UNVERSIONED, for_login), encoding="ascii")
     pathlib.Path(f"{out}.d").write_text(catalogs.dependency_rule(out), encoding="utf-8")
 

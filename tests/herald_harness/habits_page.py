@@ -94,11 +94,6 @@ class HabitsChat(RoomChat):
         self.run("dispatchEvent(new Event('online'))")
         self.wait("!document.body.innerText.includes('Reconnecting…')")
 
-    def hide_feature(self) -> None:
-        features = [one for one in self.team.ask("GET", "/v1/features")["features"] if one != "habits"]
-        self.tell("Page.addScriptToEvaluateOnNewDocument", source=f"""const real = fetch; window.fetch = async (url, how) =>
-            String(url).endsWith("/v1/features") ? Response.json({{ features: {features} }}) : real(url, how);""")
-
 
 @contextmanager
 def device(driver: Driver, team: RoomTeam) -> Iterator[HabitsChat]:

@@ -107,7 +107,7 @@ function row({ at, event, by, address, detail, count, first_at: firstAt }) {
   );
 }
 
-// Returns the history, newest first, which is empty until `load` is called. It needs the feature `account_history`.
+// Returns the history, newest first, which is empty until `load` is called.
 /** @param {Herald} herald @param {string} uuid */
 export function accountHistory(herald, uuid) {
   const rows = make("ol");

@@ -35,16 +35,6 @@ export async function usePasskey(herald) {
   };
 }
 
-// Some password managers lack the getters of a response. Only nodes of older releases need their results.
-/** @param {() => ArrayBuffer | null} get */
-function optional(get) {
-  try {
-    return encode(get());
-  } catch {
-    return "";
-  }
-}
-
 // Returns the `passkey` field for a new credential of the signed-in user.
 /** @param {Herald} herald @param {string} site */
 export async function createPasskey(herald, site) {
@@ -74,8 +64,6 @@ export async function createPasskey(herald, site) {
     response: {
       clientDataJSON: encode(response.clientDataJSON),
       attestationObject: encode(response.attestationObject),
-      authenticatorData: optional(() => response.getAuthenticatorData()),
-      publicKey: optional(() => response.getPublicKey()),
     },
   };
 }

@@ -1,7 +1,6 @@
 // The controls of the `herald.files.*` settings on the Settings admin page.
 import { section } from "../account/account_section.js";
 import { ageOf, AGES, dropDown } from "./room_options.js";
-import { perhaps } from "./server_status.js";
 import { readText } from "./settings.js";
 
 export const FILE_KEYS = {
@@ -24,11 +23,11 @@ const sizes = (values, fallback) =>
 /** @param {Herald} herald @returns {Promise<FileValues>} */
 export async function loadFileSettings(herald) {
   const [usage, filesSize, filesUser, filesMax, filesAge, filesRate] = await Promise.all([
-    perhaps(herald.request("GET", "/v1/file-usage?limit=1")),
+    herald.request("GET", "/v1/file-usage?limit=1"),
     ...Object.values(FILE_KEYS).map((key) => readText(herald, key)),
   ]);
   // The default of the total depends on the database's origin, so its control always names a size.
-  return { filesSize: filesSize || (usage?.limit ? "10GiB" : "0"), filesUser, filesMax, filesAge, filesRate };
+  return { filesSize: filesSize || (usage.limit ? "10GiB" : "0"), filesUser, filesMax, filesAge, filesRate };
 }
 
 /** @param {FileValues} saved */

@@ -16,8 +16,7 @@ const round = (value) => value.toLocaleString(undefined, { maximumSignificantDig
 /** @typedef {[string, string | ((step: Step) => string), (step: Step) => number]} What */
 /** @type {What[]} */
 const CHARTS = [
-  // A node of an earlier release does not report room messages.
-  ["Messages", "per minute", ({ activities, room_messages: inRooms = 0 }) => (activities + inRooms) * 6],
+  ["Messages", "per minute", ({ activities, room_messages: inRooms }) => (activities + inRooms) * 6],
   ["Subscribers", "connected", ({ listeners }) => listeners],
   ["Delivery latency", "ms (p99)", ({ sent_us }) => sent_us / 1000],
   ["Sign-ins", ({ wrong }) => `per minute, ${wrong * 6} failed`, ({ sign_ins }) => sign_ins * 6],

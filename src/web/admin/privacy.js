@@ -3,7 +3,6 @@ import { section } from "../account/account_section.js";
 import { button, inRow, make, name } from "../dom.js";
 import { address } from "../list.js";
 import { confirmAction } from "../panel.js";
-import { perhaps } from "./server_status.js";
 import { writeText } from "./settings.js";
 import { SEE_OPTIONS } from "./manual.js";
 
@@ -72,12 +71,11 @@ export function leftovers({ self_registered: registered, unknown_origin: unknown
 }
 
 /**
- * Returns the section of the Settings page, or null on a node of an earlier release.
+ * Returns the section of the Settings page.
  * @param {AppPage} page @param {() => Promise<void>} changed
  */
 export async function privacySection(page, changed, justChanged = false) {
-  const privacy = await perhaps(loadPrivacy(page.herald));
-  if (!privacy) return null;
+  const privacy = await loadPrivacy(page.herald);
   const wrong = make("p", { className: "wrong", role: "alert" });
   const toggle = async () => {
     wrong.textContent = "";

@@ -2,7 +2,7 @@
 // The banner also leads to waiting sign-up requests, an unfinished setup guide and the first invitation. herald.css shows only
 // the first entry that applies to the current page.
 import { byId, day, fill, hour, make, name } from "../dom.js";
-import { Herald, Refused } from "../herald.js";
+import { Herald } from "../herald.js";
 import { seeManual } from "./manual.js";
 
 // The words in this setting record the progress of the setup guide, so that every device offers an unfinished guide.
@@ -137,14 +137,11 @@ export class Banner {
   }
 
   async #loadProblems() {
-    /** @type {ServerStatus | null} A node of an earlier release has no list. */
-    const status = await this.#client.request("GET", "/v1/status").catch((why) => {
-      if (why instanceof Refused && why.status === 404) return null;
-      throw why;
-    });
-    this.#problems = status?.problems ?? [];
+    /** @type {ServerStatus} */
+    const status = await this.#client.request("GET", "/v1/status");
+    this.#problems = status.problems;
     // If the server becomes open again, that is news.
-    if (status?.private && this.#problems.every(({ severity }) => severity !== "notice"))
+    if (status.private && this.#problems.every(({ severity }) => severity !== "notice"))
       this.#dismissed = this.#dismissed.filter((id) => id === INVITATION.name);
   }
 

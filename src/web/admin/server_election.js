@@ -33,7 +33,7 @@ function preference(cluster, holder) {
   const score = (node) => {
     if (cluster.election === "stable") return BigInt(node.name === holder);
     if (cluster.election === "bully") return BigInt(node.rank);
-    if (cluster.election === "random") return BigInt(node.number ?? 0);
+    if (cluster.election === "random") return BigInt(node.number);
     return BigInt(-(positionOf(cluster, node) || Number.MAX_SAFE_INTEGER));
   };
   return [...cluster.members].sort((a, b) => Number(score(b) - score(a)) || a.rank - b.rank);
@@ -45,7 +45,7 @@ function preference(cluster, holder) {
  */
 export function reasonOf(cluster, holder) {
   const winner = preference(cluster, holder).find((node) => !obstacleOf(node));
-  if (winner?.name !== cluster.coordinator || !Number(winner.number)) return "";
+  if (winner?.name !== cluster.coordinator) return "";
   const { rank, number, clock } = winner,
     position = positionOf(cluster, winner);
   if (cluster.election === "bully") return `it has the highest rank (${rank}) among the available nodes`;

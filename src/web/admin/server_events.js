@@ -82,13 +82,12 @@ export class ClusterEvents {
   // While the role moves, there is briefly no coordinator, which is no event.
   /** @param {Cluster} cluster @returns {ServerEvent[]} */
   #compareCoordinator(cluster) {
-    const { coordinator, members } = cluster,
+    const { coordinator } = cluster,
       since = this.#unexplainedSince || performance.now();
     this.#unexplainedSince = 0;
     if (!coordinator || coordinator === this.#coordinator) return [];
-    const reason = reasonOf(cluster, this.#coordinator),
-      hasDetails = members.some(({ name, number }) => name === coordinator && Number(number));
-    if (!reason && hasDetails && performance.now() - since < REASON_WAIT_MS) {
+    const reason = reasonOf(cluster, this.#coordinator);
+    if (!reason && performance.now() - since < REASON_WAIT_MS) {
       this.#unexplainedSince = since;
       return [];
     }

@@ -8,7 +8,6 @@ import { FILE_KEYS, fileSettings, loadFileSettings } from "./file_settings.js";
 import { logoEditor } from "./logo_editor.js";
 import { privacySection } from "./privacy.js";
 import { ageOf, AGES, confirmDeletion, dropDown, NO_AGE } from "./room_options.js";
-import { perhaps } from "./server_status.js";
 import { loadSessionSettings, SESSION_KEYS, sessionSettings } from "./session_settings.js";
 import { readText, writeText } from "./settings.js";
 import { languageChoices } from "../language_menu.js";
@@ -155,7 +154,7 @@ const usage = ({ bytes, limit, expired }) =>
   );
 
 /**
- * @param {Values} saved @param {ServerStatus | null} status @param {HTMLElement} logo
+ * @param {Values} saved @param {ServerStatus} status @param {HTMLElement} logo
  * @param {(changes: Partial<Values>) => Promise<void>} save
  */
 function settingsForm(saved, status, logo, save) {
@@ -223,7 +222,7 @@ function settingsForm(saved, status, logo, save) {
       [
         section("Site", title.whole, language.whole, logo),
         section("Chat", general.whole, stream.whole, direct.whole, rooms.whole),
-        section("Message history", age.whole, size.whole, status && usage(status.history)),
+        section("Message history", age.whole, size.whole, usage(status.history)),
         files.whole,
         sessions.whole,
         section("Security", factor.whole),
@@ -278,12 +277,12 @@ export const open = (root, page) => {
     fill(options, serverOptions(page.about));
     const now = await privacySection(page, accessChanged, true);
     fill(access, now);
-    now?.focus();
+    now.focus();
   };
   const draw = async () => {
     const [[saved, unset], status, privacy] = await Promise.all([
       load(page),
-      perhaps(page.herald.request("GET", "/v1/status")),
+      page.herald.request("GET", "/v1/status"),
       privacySection(page, accessChanged),
     ]);
     fill(access, privacy);

@@ -272,12 +272,12 @@ export class Notifier {
 
   // The label says "on" only if this device can notify.
   #label() {
-    const { herald, features } = this.#state;
+    const { herald, features, hasLoadedFeatures } = this.#state;
     if (!isEnabled()) return t("Turn on notifications");
     if (this.#state.statuses.own.paused_until) return t("Notifications are paused");
     if (pushChoice(herald).get()) return pushWorks(herald) ? t("Notifications are on") : t("Push is not working");
     if (features.has("push")) return t("Push notifications are off");
-    if (features.size === 0) return t("Notifications");
+    if (!hasLoadedFeatures) return t("Notifications");
     return needsPush() ? t("Notifications are unavailable") : t("Notifications are on");
   }
 
@@ -310,7 +310,7 @@ export class NotificationOffer {
 
   // Whether the chat must not be drawn yet, because the offer depends on the server's features.
   get isWaiting() {
-    return !this.#isSettled && !this.#isOverdue && this.#state.features.size === 0 && this.#isDue(true) !== this.#isDue(false);
+    return !this.#isSettled && !this.#isOverdue && !this.#state.hasLoadedFeatures && this.#isDue(true) !== this.#isDue(false);
   }
 
   /** @param {boolean} serverPushes */

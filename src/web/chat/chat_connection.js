@@ -60,7 +60,7 @@ export class SharedConnection {
   constructor(herald, deliver) {
     this.#herald = herald;
     this.#deliver = deliver;
-    // The tabs of earlier releases need other events, so they have a channel and a leader of their own.
+    // Change the name when the tabs need other events, because a tab of the previous release may be the leader.
     this.#channel = new BroadcastChannel(`chat habits ${herald.address} ${herald.me?.uuid}`);
     this.#channel.onmessage = ({ data }) => this.#receive(data);
     const { signal } = this.#closed;

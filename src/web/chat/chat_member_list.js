@@ -88,10 +88,10 @@ export class MemberList {
     const status = members.problem || (members.text && !members.isBusy && !sections[0] ? t("No member has this name.") : "");
     if (this.#status.textContent !== status) this.#status.textContent = status;
     const parts = [
-      members.hasDetails && (isLarge || members.text) && this.#field,
+      (isLarge || members.text) && this.#field,
       this.#status,
       ...sections,
-      members.hasDetails && members.next && this.#more,
+      members.next && this.#more,
       herald.me?.admin && info && keep({ speakers: info.speakers }, () => this.#adminTools()),
     ];
     arrange(

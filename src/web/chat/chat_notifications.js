@@ -37,10 +37,10 @@ const keepAndPush = async (herald) => pushObstacle() || (herald.kept || (await o
 
 // Turns notifications on after the browser has asked for the permission.
 /** @param {ChatState} state */
-async function turnOn({ herald, features }) {
+async function turnOn({ herald, features, hasLoadedFeatures }) {
   localStorage.setItem("notifications", "on");
   if (!isEnabled()) return notificationObstacle() || t("The browser needs your permission. Try again, and choose Allow.");
-  return (features.size > 0 ? features.has("push") : await herald.supports("push")) ? keepAndPush(herald) : "";
+  return (hasLoadedFeatures ? features.has("push") : await herald.supports("push")) ? keepAndPush(herald) : "";
 }
 
 /** @param {boolean} pushes */

@@ -146,7 +146,7 @@ export class Rows {
         !sameSender(before, message) ||
         people.authorOf(before).uuid !== people.authorOf(message).uuid ||
         message.at - before.at > RUN_MS ||
-        quotedId(message, state) > 0;
+        quotedId(message) > 0;
       this.#putMessage(
         message,
         first,
@@ -197,9 +197,9 @@ export class Rows {
       { state, room, thread } = context,
       { people, marks } = state,
       { id, key } = message,
-      linksThreads = !thread && hasThreads(state, room);
+      linksThreads = !thread && hasThreads(room);
     const user = people.authorOf(message),
-      original = this.#original(quotedId(message, state)),
+      original = this.#original(quotedId(message)),
       root = linksThreads && message.thread ? this.#root(message.thread) : undefined,
       fileCount = marks.files(id).length,
       recount = () => state.persist(() => state.pages.recount(room, id)).then(this.#changed),
@@ -225,7 +225,7 @@ export class Rows {
         .join(),
       room.info?.can_post,
       room.info?.moderator,
-      mayReact(state, room, message),
+      mayReact(room, message),
       marks.isPinned(id),
       state.saved.has(id),
       fileCount,

@@ -29,7 +29,6 @@ const unknownFilter = (filter) =>
   filter.endsWith(":")
     ? t("“{filter}” was searched as text. For a filter, leave out the space after the colon.", { filter })
     : t("“{filter}” is not a filter, so it was searched as text.", { filter });
-const NO_FILE_FILTER = t("“has:file” works once every server of this site has been upgraded.");
 
 // Returns the folded words and quoted phrases of a query.
 /** @param {string} query */
@@ -333,10 +332,9 @@ export class Search {
       if (hadFocus) list.children[shown]?.querySelector("a")?.focus();
     } catch (why) {
       if (run !== this.#run) return;
-      const { code, field, message } = /** @type {Refused} */ (why);
+      const { code, message } = /** @type {Refused} */ (why);
       if (code === "identity_absent") this.#showFailure(NO_AUTHOR);
-      // A node of an earlier release refuses the parameter. The next request may reach another node.
-      else this.#showFailure(field === "files" ? NO_FILE_FILTER : message, () => this.#load(query, before));
+      else this.#showFailure(message, () => this.#load(query, before));
     }
   }
 

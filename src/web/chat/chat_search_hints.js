@@ -4,9 +4,9 @@ import { Suggestions } from "./chat_suggestions.js";
 import { isComposing, make, name } from "../dom.js";
 import { t } from "../language.js";
 
-// Each row has a filter, its description, and the feature that it needs.
+// Each row has a filter, its description, and the feature that must be turned on.
 const FILTERS = [
-  ["from:", t("By a user"), "mentions"],
+  ["from:", t("By a user"), ""],
   ["in:", t("In a room"), ""],
   ["in:@", t("In your direct messages with a user"), ""],
   ["has:file", t("With a file"), "files"],

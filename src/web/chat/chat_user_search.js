@@ -1,7 +1,7 @@
 // Searches the server for the users whom the user can write to or mention.
 import { everyoneWarning, meansEveryone } from "./chat_everyone.js";
 import { replaceFullNames } from "./chat_full_names.js";
-import { beginsQuery, byDisplayName, memberPage, selectMembers, usersQuery } from "./chat_people.js";
+import { beginsQuery, byDisplayName, selectMembers, usersQuery } from "./chat_people.js";
 
 const FOUND_MAX = 12;
 const SEARCHED_GROUPS_MAX = 10;
@@ -29,13 +29,8 @@ export async function searchUsers({ herald, rooms }, text, path = "/v1/identitie
 // Call this before changing a member's flags, because that request would also add a user who has been removed meanwhile.
 /** @param {Herald} herald @param {string} room @param {string} user */
 export async function isMember(herald, room, user) {
-  for (let after = ""; ;) {
-    /** @type {MemberPage} */
-    const { members, next } = await (after ? memberPage(herald, room, after) : selectMembers(herald, room, usersQuery([user])));
-    if (members.some(({ uuid }) => uuid === user)) return true;
-    if (!next) return false;
-    after = `&after=${encodeURIComponent(next)}`;
-  }
+  const { members } = await selectMembers(herald, room, usersQuery([user]));
+  return members.some(({ uuid }) => uuid === user);
 }
 
 export class Mentions {

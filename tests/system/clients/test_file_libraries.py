@@ -10,7 +10,6 @@ import pytest
 from herald import Closed, Herald, Refused
 from herald.aio import AsyncHerald
 from herald_harness import eventually
-from herald_harness.browser import Driver
 from herald_harness.client_libraries import Blocking, Setup
 from herald_harness.files import CHUNK, PUT_MAX, Files, contents
 
@@ -321,17 +320,3 @@ def test_javascript_sets_and_removes_an_avatar(setup):
         assert.deepEqual([...new Uint8Array(await (await ann.ask("GET", path)).arrayBuffer())], png);
         await ann.removeAvatar(uuids.ann);
         await assert.rejects(ann.ask("GET", path), { status: 404 });""", png=list(PNG))
-
-
-@pytest.mark.long
-def test_the_former_address_of_the_client_still_transfers_files(setup):
-    with Driver() as driver:
-        window = driver.open(f"{setup.address}/")
-        window.find("[name=login]")
-        text = window.wait("""(window.started ??= import("/web/herald_lean.js").then(async ({ Herald }) => {
-            const herald = new Herald();
-            await herald.signIn(a[0], a[1]);
-            const { id } = await herald.upload(new File(["contents"], "x"));
-            return (await herald.download(id)).text();
-        }).catch(String).then((result) => window.result = result)) && window.result""", *setup["ann"].user)
-    assert text == "contents"

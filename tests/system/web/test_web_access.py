@@ -5,14 +5,12 @@ from contextlib import closing
 from datetime import date
 
 import pytest
-from herald_harness import binary, eventually
+from herald_harness import eventually
 from herald_harness.admin_page import ADMIN, check_screen, load, sign_in, tick, unfold, with_admin
 from herald_harness.browser import Driver
-from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.cluster_admin import upgrade
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.factors import Site
 from herald_harness.places import WallClock
+from herald_harness.released import RELEASED, unpack
 from herald_harness.unreliable_proxy import UnreliableProxy
 
 PUPILS = [f"pupil{number:03}" for number in range(247)]
@@ -372,51 +370,19 @@ def test_20000_users_are_loaded_only_on_request_and_empty_pages_are_followed(win
 
 
 @pytest.mark.long
-def test_a_filter_warns_only_if_it_reaches_back_before_the_recording(window, start, tmp_path, monkeypatch):
-    clock, current = WallClock(tmp_path), binary()
+def test_a_filter_warns_only_if_it_reaches_back_before_the_recording(window, start, tmp_path):
+    clock = WallClock(tmp_path)
     clock.jump(-60 * 86400)
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
-    old = with_admin(start(data=tmp_path / "data", env=clock.env))
-    load(old, "login\nann\n")
-    old.stop()
-    monkeypatch.setenv("HERALDD", str(current))
-    site = Site(start(data=tmp_path / "data", env=clock.env))
-    site.sign_in(site.add_user("bob"))
+    unpack(RELEASED / "f3cb9a8" / "stopped", tmp_path / "old")  # Release 0.1.0b did not record activity.
+    site = Site(with_admin(start(data=tmp_path / "old/data", env=clock.env)))
+    unrecorded = sorted(user["login"] for user in site.manage("GET", "/v1/identities")["identities"] if user["login"] != ADMIN[0])
+    site.sign_in(site.add_user("zoe"))
     site.server.stop()
-    enter(window, Site(start(data=tmp_path / "data")).issuer, "people?inactive=30d")
-    lists(window, ["ann", "bob"], "2 users match")
+    enter(window, Site(start(data=tmp_path / "old/data")).issuer, "people?inactive=30d")
+    lists(window, [*unrecorded, "zoe"], f"{len(unrecorded) + 1} users match")
     says(window, ".user-list tbody tr", "Not since")
     assert "recorded only since" not in window.text()
     choose(window, "Not for 90 days")
-    lists(window, ["ann"], "1 user matches")
+    lists(window, unrecorded, f"{len(unrecorded)} users match")
     window.reads("recorded only since")
     check_screen(window, "access-warning")
-
-
-@needs_etcd
-@pytest.mark.long
-def test_a_mixed_cluster_has_the_list_and_refuses_the_new_filters(window, start, tmp_path, monkeypatch):
-    cluster, current = Cluster(start, tmp_path), binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
-    cluster.found()
-    cluster.grow(2)
-    monkeypatch.setenv("HERALDD", str(current))
-    site = add_school(upgrade(cluster, 0))
-    enter(window, site.issuer, "account")
-    window.reads("App passwords")
-    assert "Account history" not in window.text()
-    window.go(f"{site.issuer}/#people?inactive=never")
-    window.reads("once every node of the cluster is upgraded")
-    lists(window, [], "")
-    window.press("Clear filters")
-    says(window, ".user-filters", "250 users")
-    choose(window, "choir")
-    says(window, ".user-filters", "124 users match")
-    assert sorted(rows := export(window, tmp_path)) == CHOIR and "last_active" not in rows[CHOIR[0]]
-    window.click("tbody a")
-    says(window, ".user-facts", "No password Groups choir")
-    assert not any(text in window.text() for text in ("Last active", "Never", "History"))
-    upgrade(cluster, 1)
-    eventually(lambda: "account_history" in site.manage("GET", "/v1/features")["features"], "both nodes have the feature")
-    window.press("Users")
-    says(window, ".user-list", "Not since")

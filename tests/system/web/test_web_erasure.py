@@ -63,22 +63,6 @@ def test_the_delete_dialog_offers_an_erasure_with_its_extent_and_its_limits(star
 
 
 @pytest.mark.long
-def test_the_dialog_erases_without_the_option_if_an_older_node_responds(start, home, driver):
-    school = SchoolWithLeaver(with_admin(start()), home)
-    window = signed_in(driver, school.server)
-    show(window, f"people?open={school.uuid}")
-    window.click(".admin aside .alarm")
-    window.run("""const real = fetch;
-                  window.fetch = async (address, how) => address.includes("/v1/features")
-                      ? Response.json({ features: ["erasure"] }) : real(address.replace("erasure?", "erasure?unknown_"), how)""")
-    window.press("Erase…")
-    window.reads("Upgrade every node to use this option.")
-    assert window.run("return document.querySelector('[name=conversations]').disabled") and "Messages:" not in window.text()
-    window.keys(LEAVER, "Enter")
-    window.reads("sent to this user remain")
-
-
-@pytest.mark.long
 def test_an_open_page_drops_erased_conversations_and_their_unread_counts(start, driver):
     team = Team(start())
     team.post("ann", "bob", "never answered")

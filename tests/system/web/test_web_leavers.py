@@ -331,13 +331,12 @@ def test_deleting_a_linux_application_warns_about_app_passwords(site, window):
 
 
 @pytest.mark.long
-def test_the_erasure_does_not_mistake_an_outage_for_an_older_node(site, window):
+def test_an_outage_is_reported_instead_of_the_erasure_dialog(site, window):
     show(window, f"people?open={site.add_user('otto').uuid}")
     window.click("aside button.alarm")
-    intercept(window, "url.includes('/v1/features')", UNAVAILABLE)
+    intercept(window, "url.includes('/erasure')", UNAVAILABLE)
     window.press("Erase…")
-    window.wait("/cannot be reached|Upgrade every node/.test(document.body.innerText)")
-    assert "Upgrade every node" not in window.text()
+    window.reads("cannot be reached")
     window.wait("!document.querySelector('dialog')")
 
 

@@ -111,19 +111,14 @@ def test_a_new_group_notifies_of_all_messages_and_an_admin_changes_any_room(team
 
 
 @pytest.mark.long
-def test_without_the_feature_a_conversation_starts_with_a_mention_of_all(team, chat):
-    features = [one for one in team.ask("GET", "/v1/features")["features"] if one != "notifications"]
-    chat.tell("Page.addScriptToEvaluateOnNewDocument", source=f"""const real = fetch; window.fetch = async (url, how) =>
-        String(url).endsWith("/v1/features") ? Response.json({{ features: {features} }}) : real(url, how);""")
+def test_a_conversation_whose_default_was_not_saved_starts_with_a_mention_of_all(team, chat):
     chat.visit("ann", "7b").select_users("bob", "mara")
-    chat.reads("notifies its members only of mentions")
+    team.proxy.fail_once("PUT /v1/notify", "400")
     chat.confirm()
+    chat.reads("notifies its members only of mentions")
     chat.is_in(title_of("Bob Stone", "Mara Keller"))
     chat.send("Lunch?")
     chat.shows("@all Lunch?")
-    chat.offers({"Edit topic…"}, {"Default notifications…"})
-    chat.choose("Notification preferences")
-    chat.find("[value=mentions]:checked")
 
 
 @pytest.mark.long

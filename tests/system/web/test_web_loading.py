@@ -10,7 +10,7 @@ from herald_harness import eventually
 from herald_harness.browser import Driver
 from herald_harness.chat_page import Chat, Team
 from herald_harness.clock import patience
-from herald_harness.earlier import LEVEL_6, earlier
+from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.openid import Provider
 from herald_harness.unreliable_proxy import UnreliableProxy
 
@@ -214,7 +214,7 @@ def test_a_missing_module_for_a_verification_link_is_reported(team, chat):
 
 @pytest.mark.long
 def test_a_tab_does_not_take_a_module_from_a_node_of_another_version(start, team, chat, monkeypatch):
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_6)))
+    monkeypatch.setenv("HERALDD", str(earlier(PREVIOUS)))
     older = start()
     chat.visit("root")
     chat.press("Settings")
@@ -226,9 +226,6 @@ def test_a_tab_does_not_take_a_module_from_a_node_of_another_version(start, team
 
 
 @pytest.mark.long
-def test_former_modules_keep_their_addresses_and_the_emoji_keep_their_license(team, chat):
+def test_the_emoji_keep_their_license(team, chat):
     chat.visit("ann", "7b")
-    assert chat.run("""return Promise.all([import("/web/herald_transfer.js"), import("/web/chat_attention.js")])
-        .then(([{ define }, { isAttended, watchAttention }]) => (watchAttention(() => {}), [define().name, typeof isAttended()]))
-        """) == ["Transfer", "boolean"]
     assert "Unicode, Inc" in chat.run("return fetch('/web/chat_emoji_data.js').then((response) => response.text())")

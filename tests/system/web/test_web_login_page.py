@@ -74,21 +74,6 @@ def test_each_step_names_the_application_as_text_and_the_host_to_return_to(start
 
 
 @pytest.mark.long
-def test_the_page_works_with_a_node_that_does_not_know_the_destination(start):
-    provider = Provider(start())
-    app = provider.add_app()
-    request = provider.pending(provider.authorize(app))
-    with Driver() as driver:
-        window = driver.open("about:blank")
-        # An older node refuses this parameter as this node refuses any unknown parameter.
-        window.tell("Page.addScriptToEvaluateOnNewDocument", source="""{ const send = fetch;
-            window.fetch = (url, ...more) => send(`${url}`.replace('?destination=', '?unknown='), ...more); }""")
-        window.go(f"{provider.issuer}/signin#{request}")
-        window.reads(f"Sign in to continue to {app.name}.")
-        assert "You will return" not in window.text()
-
-
-@pytest.mark.long
 def test_every_last_page_offers_a_way_to_continue(start, site, tmp_path):
     clock = WallClock(tmp_path)
     provider = Provider(start(env=clock.env))

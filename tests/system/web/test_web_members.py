@@ -12,13 +12,6 @@ SECTIONS = """Object.fromEntries(Array.from(document.querySelectorAll('.member-l
 NO_POLLING = """
     const repeat = setInterval;
     window.setInterval = (action, ms) => repeat(ms === 30_000 ? () => {} : action, ms);"""
-# Makes the server look like an older node, which has no member events and refuses the parameter `status`.
-OLDER_NODE = """
-    const real = fetch;
-    const refuse = (status) => Response.json({ detail: "unknown" }, { status });
-    window.fetch = async (address, how) =>
-        `${address}`.endsWith("/v1/features") ? refuse(404)
-        : `${address}`.includes("status=") ? refuse(400) : real(address, how);"""
 
 
 @pytest.fixture(scope="module")
@@ -49,21 +42,6 @@ def lists(chat, section, name):
 
 
 @pytest.mark.long
-def test_an_unknown_author_refreshes_the_list_without_member_events(team, chat):
-    chat.tell("Page.addScriptToEvaluateOnNewDocument", source=OLDER_NODE)
-    chat.visit("ann", "10a")
-    lists(chat, "Offline", "Bob Stone")
-    chat.reads("3 members")
-    team.await_subscriptions(1)
-    team.ask("PUT", membership(team, "10a", "root"), {})
-    team.post("root", "10a", "Hello")
-    lists(chat, "Offline", "Rita Root")
-    chat.reads("4 members")
-    chat.write("@ri")
-    chat.wait("document.querySelector('[role=option]').innerText.includes('Rita Root')")
-
-
-@pytest.mark.long
 def test_the_list_follows_member_and_presence_events_without_polling(driver, team, chat):
     chat.tell("Page.addScriptToEvaluateOnNewDocument", source=NO_POLLING)
     chat.visit("ann", "10a")
@@ -86,13 +64,10 @@ def test_the_list_follows_member_and_presence_events_without_polling(driver, tea
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("older, section", [(False, "Offline"), (True, "Online")])
-def test_a_member_who_subscribes_to_another_room_is_offline_unless_the_node_is_older(start, team, chat, older, section):
-    if older:
-        chat.tell("Page.addScriptToEvaluateOnNewDocument", source=OLDER_NODE)
+def test_a_member_who_subscribes_to_another_room_is_offline(start, team, chat):
     start.keep(Reader(team.server, "?to=7b", Authorization=basic(team["bob"].user))).begun()
     chat.visit("ann", "10a")
-    lists(chat, section, "Bob Stone")
+    lists(chat, "Offline", "Bob Stone")
 
 
 @pytest.mark.long

@@ -328,9 +328,7 @@ def test_an_open_page_notices_a_lost_subscription_and_says_so_until_it_is_replac
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("fault", ["pass", "400"], ids=["current node", "older node"])
-def test_a_working_subscription_is_not_replaced(proxy, ann, fault):
-    proxy.rule = lambda request: fault if request.startswith("GET /v1/push?") else "pass"
+def test_a_working_subscription_is_not_replaced(proxy, ann):
     ann.visit("ann", "7b", keep=True).switch_on().reload()
     eventually(lambda: proxy.count("PUT /v1/push") == 2, "the page checks its subscription")
     assert ann.run("return calls") == [] and ann.is_subscribed()

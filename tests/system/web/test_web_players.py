@@ -6,9 +6,8 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from herald_harness import eventually
-from herald_harness.chat_files import CARDS, FileChat, FileTeam, chat, team, window
+from herald_harness.chat_files import CARDS, FileChat, chat, team, window
 from herald_harness.chat_page import HOLD_TIMERS
-from herald_harness.earlier import LEVEL_12, LEVEL_18, earlier
 from herald_harness.firefox import Firefox
 from herald_harness.server import ROOT
 
@@ -164,18 +163,12 @@ def test_a_player_explains_its_failures_and_works_by_keyboard(team, chat):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("release, name, data, media_type", [(LEVEL_12, "CLIP.MP4", SAMPLES["clip.mp4"], "video/mp4"),
-                                                             (LEVEL_18, "CLIP.MOV", MOV, "video/quicktime")], ids=["mp4", "mov"])
-def test_a_video_from_the_previous_release_plays(start, window, tmp_path, monkeypatch, release, name, data, media_type):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(release)))
-        team = FileTeam.restartable(start)
+@pytest.mark.parametrize("name, data, media_type", [("CLIP.MP4", SAMPLES["clip.mp4"], "video/mp4"),
+                                                    ("CLIP.MOV", MOV, "video/quicktime")], ids=["mp4", "mov"])
+def test_a_video_that_an_old_message_describes_as_a_document_plays(team, window, tmp_path, name, data, media_type):
     file = team.files("ann").upload(data, name)
     hint = {"type": "Document", "mediaType": "application/octet-stream", "url": f"/v1/files/{file}"}
     team.share("ann", "", file, hints=[hint])
-    assert team.files("bob").download(file).header("content-type") == "application/octet-stream"
-    team.server.stop()
-    team.restart()
     assert team.files("bob").download(file).header("content-type") == media_type
     chat = FileChat(window, team, tmp_path).visit("bob", "7b")
     play(chat, name)
@@ -220,23 +213,13 @@ def test_a_video_that_yields_no_frame_is_sent_without_a_preview(team, chat):
 
 
 @pytest.mark.long
-def test_the_page_of_the_previous_release_shows_a_video_s_preview_as_a_picture(team, chat, start, tmp_path, monkeypatch):
+def test_a_sent_video_shows_its_preview(chat):
     chat.visit("ann", "7b").run(HOLD_TIMERS % FRAME_WAIT_MS)
     chat.pick({"clip.mp4": SAMPLES["clip.mp4"]})
     chat.has_uploaded("clip.mp4")
     chat.send()
     chat.find("video[poster]")
     chat.check_screen("video-preview")
-    [message] = team.messages(1)
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
-    old = FileTeam(start())
-    video, preview = (old.files("ann").upload(data, name) for name, data in team.contents_of(message).items())
-    addresses = {"url": f"/v1/files/{video}", "preview": {"url": f"/v1/files/{preview}"}}
-    old.share("ann", "", video, preview, hints=[message["activity"]["object"]["attachment"][0] | addresses])
-    page = FileChat(chat.window, old, tmp_path).visit("bob", "7b")
-    page.shows_images(1)
-    play(page, "clip.mp4")
-    seek(page, 100)
 
 
 @pytest.mark.long

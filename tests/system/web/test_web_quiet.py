@@ -141,6 +141,7 @@ def test_an_idle_guest_does_not_poll(team, chat):
     chat.go(team.address)
     chat.press("Continue as guest")
     chat.receives("Hello")
+    assert not {"GET /threads", "GET /messages"} & set(sent(chat)), "Only a user has threads and saved messages."
     assert during(chat, 600) == {"GET /about": 6}
     chat.keys("Shift")
     assert sent(chat) == {"GET /about": 1}

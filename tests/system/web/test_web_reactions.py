@@ -411,32 +411,6 @@ def test_only_users_with_the_right_are_offered_reactions_and_pins(team, chat):
 
 
 @pytest.mark.long
-def test_nothing_is_offered_until_every_node_has_the_feature(team, chat):
-    message = team.post("bob", "7b", "Mixed versions")
-    chat.go(f"{team.address}#stream?{team.key('7b')}")
-    chat.find("[name=password]")
-    chat.run("""const real = (window.upgraded = fetch);
-        window.fetch = async (address, how) =>
-            address.endsWith("/v1/features") ? Response.json({ features: ["presence"] }) : real(address, how);""")
-    chat.sign_in("ann").find(".member")
-    team.await_subscriptions(1)
-    chat.type(FIELD, "typing")
-    chat.click("[title='Room menu']")
-    assert chat.actions("Mixed") == ["Quote", "Copy", "Copy link"] and team.proxy.count("POST /v1/typing") == 0
-    assert chat.run("return document.querySelector('.chat-title .menu').innerText") == "View members"
-    # A second tab finds the feature. The first tab has the subscription, which must now ask for the new events.
-    chat.run("window.fetch = upgraded")
-    first = chat.ask("GET", "/window")
-    chat.new_tab(f"{team.address}#stream?{team.key('7b')}")
-    eventually(lambda: any("updated" in request for request, _ in team.proxy.log), "a subscription with the new events")
-    chat.ask("DELETE", "/window")
-    chat.switch(first)
-    react(team, "bob", message, "👍")
-    chips(chat, "Mixed", "👍 1")
-    assert "Pin" in chat.actions("Mixed")
-
-
-@pytest.mark.long
 def test_the_server_accepts_the_emoji_of_the_picker(team, chat):
     message = team.post("bob", "7b", "All of them")
     offered = visit(chat).run("return import('/web/chat_emoji.js').then(({ ALL_EMOJI }) => ALL_EMOJI.map(({ text }) => text))")

@@ -94,17 +94,6 @@ def test_a_refusal_is_reported_and_undone(team, chat):
 
 
 @pytest.mark.long
-def test_nothing_offers_saving_without_the_feature(team, chat):
-    post_read(team, "7b", "one")
-    save(team, *post_read(team, "10a", "two"))
-    chat.hide_feature()
-    chat.visit("ann", "7b").act("one", "Pin")
-    chat.reads("Pinned")
-    assert "Save for later" not in chat.actions("one") and not team.proxy.count("GET /v1/messages?saved")
-    chat.offers_saved(False)
-
-
-@pytest.mark.long
 def test_the_list_works_by_keyboard_and_is_accessible(team, chat):
     for message in post_read(team, "7b", "one", "two"):
         save(team, message)

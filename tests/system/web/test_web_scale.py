@@ -9,7 +9,7 @@ from herald_harness import eventually
 from herald_harness.admin_page import look
 from herald_harness.browser import Driver
 from herald_harness.chat_page import FIELD, Chat, Team
-from herald_harness.earlier import LEVEL_12, earlier
+from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.http import basic
 from herald_harness.page_traffic import add_pupils, observed, routes, set_topic, traffic
 from herald_harness.rooms import Person, School
@@ -116,7 +116,7 @@ def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
     large = costs(team, chat, 1250, greeting)
     # The room list is read again once the subscription has started, because read markers and memberships are not replayed.
     allowed = {
-        "load": {"GET /about": 2, "GET /features": 3, "GET /sessions/self": 3, "GET /identities": 1, "GET /identities/apps": 1,
+        "load": {"GET /about": 2, "GET /features": 1, "GET /sessions/self": 3, "GET /identities": 1, "GET /identities/apps": 1,
                  "GET /read": 2, "GET /activities": 1, "GET /threads": 1, "GET /messages": 3, "GET /groups/members": 2,
                  "GET /identities/status": 1},
         "mention": {"GET /groups/members": 1},
@@ -313,14 +313,14 @@ def test_nothing_is_lost_between_the_history_and_the_subscription(team, chat):
 
 
 @pytest.mark.long
-def test_a_page_of_0_2_0_keeps_working_also_beside_a_new_tab(start, driver, team, monkeypatch):
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+def test_a_page_of_the_previous_release_keeps_working_also_beside_a_new_tab(start, driver, team, monkeypatch):
+    monkeypatch.setenv("HERALDD", str(earlier(PREVIOUS)))
     older = start()
     team.proxy.port_for = lambda request: (team.server if " /v1/" in request else older).http_port
     with closing(driver.open("about:blank")) as window:
         chat = Chat(window, team).visit("ann", "7b")
         chat.reads("Offline")
-        eventually(lambda: any("events=presence" in request for request, _ in team.proxy.log), "the old page has subscribed")
+        eventually(lambda: any("GET /v1/activities" in request for request, _ in team.proxy.log), "the old page has subscribed")
         team.proxy.port_for = lambda request: team.server.http_port
         # The old page must not learn of the new version, or it would reload.
         chat.run("const real = fetch; fetch = (address, how) => address === '/' ? new Promise(() => {}) : real(address, how)")

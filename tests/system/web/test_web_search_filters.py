@@ -125,7 +125,7 @@ def test_the_status_names_a_filter_that_is_not_understood(team, chat):
 
 
 @pytest.mark.long
-def test_an_older_node_that_refuses_the_filter_for_files_is_explained(team, chat):
+def test_a_refused_search_shows_the_reason_and_can_be_repeated(team, chat):
     team.share("bob", "offer", team.files("bob").upload(b"1"))
     chat.visit("ann", "7b").run("""const real = fetch;
         window.fetch = (address, how) => {
@@ -133,8 +133,8 @@ def test_an_older_node_that_refuses_the_filter_for_files_is_explained(team, chat
             window.fetch = real;
             const headers = { "Content-Type": "application/problem+json" };
             return Promise.resolve(new Response(JSON.stringify(arguments[0]), { status: 400, headers }));
-        };""", team.files("ann").request("GET", "/v1/read?files=true").json)
-    assert "“has:file” works once every server" in search(chat, "has:file")
+        };""", {"code": "invalid", "detail": "The search was refused."})
+    assert "The search was refused." in search(chat, "has:file")
     chat.press("Try again")
     lists(chat, "offer")
 

@@ -20,7 +20,7 @@ from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import upgrade
 from herald_harness.command import Command
 from herald_harness.demonstrations import STOP, Reader
-from herald_harness.earlier import LEVEL_23, earlier
+from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.failing_database import FailingDatabase, FailingNodes
 from herald_harness.pages import Shell
 
@@ -347,13 +347,13 @@ def test_an_unfit_coordinator_is_replaced_and_cannot_get_its_role_back_at_once(s
 
 @needs_etcd
 @pytest.mark.long
-def test_an_upgraded_node_shows_a_failover_between_older_nodes(start, tmp_path, open_page, monkeypatch):
+def test_an_upgraded_node_shows_a_failover_between_nodes_of_the_previous_release(start, tmp_path, open_page, monkeypatch):
     current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_23)))
+    monkeypatch.setenv("HERALDD", str(earlier(PREVIOUS)))
     cluster = Cluster.of_three(start, tmp_path)
     monkeypatch.setenv("HERALDD", str(current))
     window = open_page(upgrade(cluster, cluster.number_of("s3")))
-    await_card(window, "s2", "version 0.4.0")
+    await_card(window, "s2", "version 0.7.0")
     cluster.kill(0)
     await_event(window, "s2 is now the coordinator: it has the lowest rank (2) among the available nodes")
 

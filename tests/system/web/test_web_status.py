@@ -6,7 +6,6 @@ from datetime import UTC, datetime, timedelta, timezone
 import pytest
 from herald_harness import eventually
 from herald_harness.chat_page import RECORD_NOTIFICATIONS
-from herald_harness.habits_page import HabitsChat
 from herald_harness.http import Http
 from herald_harness.page_traffic import observed, set_topic, traffic
 from herald_harness.user_room_page import RoomChat, RoomTeam, chat, driver, team
@@ -298,19 +297,6 @@ def test_a_user_without_self_service_can_only_pause(start, chat):
     hides(chat, "[name=text]")
     chat.confirm()
     assert list(status_of(team, "ann")) == ["paused_until"]
-
-
-@pytest.mark.long
-def test_without_the_feature_the_controls_are_hidden(team, chat):
-    HabitsChat.hide_feature(chat)
-    prepare(chat, RECORD_NOTIFICATIONS)
-    chat.visit("ann", "7b").click(".member[data-control='user ann']")
-    chat.find(".profile")
-    team.await_subscriptions(1)
-    team.post("bob", "ann", "Hello")
-    chat.wait("notified.length === 1")
-    assert "Set status or pause" not in chat.text()
-    assert not [request for request, _ in team.proxy.log if "/status" in request]
 
 
 @pytest.mark.long

@@ -5,10 +5,7 @@ from itertools import dropwhile
 import pytest
 from herald_harness import eventually
 from herald_harness.chat_files import FileChat
-from herald_harness.chat_page import FIELD, HOLD_HISTORY, RECORD_NOTIFICATIONS, ROW, Chat, Team
-from herald_harness.cluster import Cluster
-from herald_harness.cluster_admin import upgrade
-from herald_harness.earlier import LEVEL_23, earlier
+from herald_harness.chat_page import FIELD, HOLD_HISTORY, RECORD_NOTIFICATIONS, ROW
 from herald_harness.http import Http
 from herald_harness.user_room_page import chat, driver, team
 
@@ -801,29 +798,6 @@ def test_a_reply_in_the_room_requests_its_distant_root_only_after_a_random_delay
     assert requests_until(chat, "replied") == 0
     chat.run("endDelays()")
     chat.reads("In thread: Tea?")
-
-
-@pytest.mark.long
-def test_replies_are_ordinary_messages_until_the_last_node_is_upgraded(start, tmp_path, monkeypatch, chat):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_23)))
-        cluster = Cluster.of_three(start, tmp_path)
-        cluster.await_ready()
-    upgrade(cluster, 0)
-    team = Team(cluster.members[0])
-    root = post(team, "ann", "Lunch?")
-    post(team, "bob", "Pizza", thread=root)
-    chat = visit_link(Chat(chat.window, team), f"thread={root}")
-    post(team, "bob", "Soup", thread=root)
-    chat.shows("Lunch?", "Pizza", "Soup")
-    has(chat, ".replies, .thread-panel, .sidebar-threads:not([hidden]), [title='Reply in thread']")
-    eventually(lambda: team.unread("ann")["7b"] == 0, "the replies are read")
-    for number in 1, 2:
-        upgrade(cluster, number)
-    eventually(lambda: "following" in team.request("ann", "GET", "/v1/features")["features"], "the feature")
-    chat.hide(False)
-    chat.shows("Lunch?")
-    has_replies(chat, 2)
 
 
 @pytest.mark.long

@@ -156,19 +156,12 @@ def test_a_group_of_2000_gets_its_accounts_after_one_sign_in_and_names_the_skipp
 @pytest.mark.long
 def test_the_sections_appear_only_where_linux_logins_are_in_use(server, driver):
     window = signed_in(driver, server)
-
-    def check_absent():
-        for open_panel, name in (open_user, "bob"), (open_group, "devs"):
-            open_panel(window, server, name)
-            assert "Unix" not in window.text()
-    check_absent()
+    for open_panel, name in (open_user, "bob"), (open_group, "devs"):
+        open_panel(window, server, name)
+        assert "Unix" not in window.text()
     admit(server, "Équipe")
     open_group(window, server, "devs")
     assert "without a Unix account" not in window.text()
     window.press("Add Unix group…")
     submit(window)
     window.reads("Members without a Unix account: 2")
-    window.tell("Page.addScriptToEvaluateOnNewDocument", source="""const real = fetch;
-        window.fetch = async (address, how) =>
-            `${address}`.endsWith("/v1/features") ? Response.json({ features: [] }) : real(address, how);""")
-    check_absent()

@@ -177,19 +177,6 @@ def test_a_refused_mark_is_reported_and_undone(team, chat):
 
 
 @pytest.mark.long
-def test_nothing_offers_a_mark_without_the_feature(team, chat):
-    post_read(team, "7b", "one")
-    chat.hide_feature()
-    chat.visit("ann", "7b").act("one", "Pin")
-    assert "Mark as unread" not in chat.actions("one")
-    assert not chat.run("return document.querySelector('.sidebar li > button:not([hidden])')")
-    chat.alt_click_message("one")
-    chat.send("two")
-    chat.shows("one", "two")
-    assert not chat.run("return document.querySelector('.separator.new')")
-
-
-@pytest.mark.long
 def test_the_keyboard_reaches_both_menus_and_the_screens_are_accessible(team, chat):
     ids = post_read(team, "7b", "one", "two")
     team.post("bob", "10a", "Hello @ann")

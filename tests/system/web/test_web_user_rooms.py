@@ -93,19 +93,6 @@ def test_the_menus_offer_only_what_the_user_may_do(team, chat):
 
 
 @pytest.mark.long
-def test_a_server_without_the_feature_offers_no_user_rooms(team, chat):
-    chat.tell("Page.addScriptToEvaluateOnNewDocument", source="""const real = fetch;
-        window.fetch = async (address, how) =>
-            `${address}`.endsWith("/v1/features") ? Response.json({ features: ["presence"] }) : real(address, how);""")
-    chat.visit("mara", "7b").reads("Offline")
-    chat.offers({"View members"}, {"Room details", "Edit topic…"})
-    assert chat.run("return document.querySelector(arguments[0]).hidden", ADD_MENU)
-    chat.click("#me button")
-    chat.reads("Account settings")
-    assert "Blocked users" not in chat.text()
-
-
-@pytest.mark.long
 def test_a_link_offers_to_join_an_open_room_and_reveals_nothing_of_a_private_room(team, chat):
     team.create("bob", "lunch", topic="At noon")
     team.create("bob", "secret", private=True)
