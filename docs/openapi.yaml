@@ -25,10 +25,6 @@ paths:
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
           description: "Makes retries safe. For one day, repeating the request with the same key returns the original response and does not apply the change again."
-        - name: Prefer
-          in: header
-          schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -93,7 +89,7 @@ paths:
       tags: [identities]
       summary: List or search users
       description: >-
-        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without`, `disabled`, `admin` or `order`, a page can be short or empty although `next` is not null. These parameters and `activity` need the feature `account_history`. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
+        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without`, `disabled`, `admin` or `order`, a page can be short or empty although `next` is not null. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
       security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}, {scopedToken: [act-as]}]
       parameters:
         - name: app
@@ -123,11 +119,11 @@ paths:
         - name: disabled
           in: query
           schema: {type: boolean}
-          description: "Return only the disabled users, or with `false` only the enabled users. A node that is too old responds with 400. Admins only."
+          description: "Return only the disabled users, or with `false` only the enabled users. Admins only."
         - name: admin
           in: query
           schema: {type: boolean}
-          description: "Return only the admins, or with `false` only the other users. A node that is too old responds with 400. Admins only."
+          description: "Return only the admins, or with `false` only the other users. Admins only."
         - name: begins
           in: query
           schema: {type: string}
@@ -242,10 +238,6 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Report what the import would do, without changing anything."
-        - name: codes
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Include `trouble_code`, and `code` in the rejected lines and notes that have a code."
         - name: moves
           in: query
           schema: {type: boolean, default: false}
@@ -254,6 +246,7 @@ paths:
           in: query
           schema: {type: string}
           description: "The `next` value of the previous response."
+        - {name: codes, in: query, deprecated: true, schema: {type: boolean}, description: It has no effect.}
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -552,10 +545,6 @@ paths:
         Signs in from a browser and sets the session cookie that authenticates later requests. The session of the cookie that it overwrites ends. If the user has an authenticator app and `code` is missing, the response is 401 `code_required`. A suspended `passkey` gets 401 `password_required`, until it is sent together with `password`. The correct password of a sign-up that awaits approval gets 401 with the `field` `login`.
       security: []
       parameters:
-        - name: Prefer
-          in: header
-          schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -614,10 +603,6 @@ paths:
         Returns the user that the session cookie belongs to.
       security: [{session: []}]
       parameters:
-        - name: Prefer
-          in: header
-          schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -747,10 +732,6 @@ paths:
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
           description: "The UUID of the user or group."
-        - name: Prefer
-          in: header
-          schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -1187,11 +1168,7 @@ paths:
         - name: online
           in: query
           schema: {oneOf: [{type: boolean}, {type: string, enum: [here]}], default: false}
-          description: "`true` returns only members who subscribe to any room right now, and `here` only those who subscribe to this room. Use `here` only if `GET /v1/features` lists `presence`. A page may be short while `next` is set."
-        - name: status
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Add the field `disabled` to each disabled member."
+          description: "`true` returns only members who subscribe to any room right now, and `here` only those who subscribe to this room. A page may be short while `next` is set."
         - name: begins
           in: query
           schema: {type: string}
@@ -1203,7 +1180,8 @@ paths:
         - name: details
           in: query
           schema: {type: boolean, default: false}
-          description: "Add the fields `online`, `position` and `disabled`. Only members of the room can request them."
+          description: "Add the fields `online` and `position`. Only members of the room can request them."
+        - {name: status, in: query, deprecated: true, schema: {type: boolean}, description: It has no effect.}
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -1384,11 +1362,11 @@ paths:
         - name: thread
           in: query
           schema: {type: integer, format: int64, minimum: 1}
-          description: "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."
+          description: "Selects a thread of the room by the ID of its root or of a reply."
         - name: in_room
           in: query
           schema: {type: boolean, default: false}
-          description: "Puts a reply into the room's timeline too. It needs `thread` and the feature `following`."
+          description: "Puts a reply into the room's timeline too. It needs `thread`."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
@@ -1477,7 +1455,7 @@ paths:
         - name: events
           in: query
           schema: {type: string}
-          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`. `threads` needs the feature `following`, and `habits` the feature `habits`."
+          description: "Further events for a subscription to rooms, separated by commas. They are `updated`, `typing`, `threads`, `habits`, `presence`, `members`, and `details`, which replaces the last two."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -1649,7 +1627,7 @@ paths:
         - name: events
           in: query
           schema: {type: string}
-          description: "Further events for a subscription to rooms, separated by commas. `presence` and `members` need the feature `presence` in `GET /v1/features`. `updated` and `typing` need the feature `rooms`. `details` needs the feature `details`, and replaces `presence` and `members`. `threads` needs the feature `following`, and `habits` the feature `habits`."
+          description: "Further events for a subscription to rooms, separated by commas. They are `updated`, `typing`, `threads`, `habits`, `presence`, `members`, and `details`, which replaces the last two."
         - name: heartbeat
           in: query
           schema: {type: integer, minimum: 1, maximum: 60}
@@ -1708,10 +1686,7 @@ paths:
           in: query
           schema: {type: string}
           description: "The `next` value of the previous response."
-        - name: in_force
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Also return the settings whose default depends on this database or on an option."
+        - {name: in_force, in: query, deprecated: true, schema: {type: boolean}, description: It has no effect.}
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -2052,10 +2027,6 @@ paths:
           in: query
           schema: {type: string}
           description: "Return only data after this position: the `id` of the last event received or, for the load history, the time of the last step."
-        - name: Prefer
-          in: header
-          schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -2158,14 +2129,8 @@ paths:
         Returns the nodes of the cluster in the order in which they joined, as this node sees them.
       security: [{}, {account: []}, {session: []}, {admin: []}]
       parameters:
-        - name: election
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Add what decides the election of the coordinator."
-        - name: redundancy
-          in: query
-          schema: {type: boolean, default: false}
-          description: "`true` adds the field `redundancy`."
+        - {name: election, in: query, deprecated: true, schema: {type: boolean}, description: It has no effect.}
+        - {name: redundancy, in: query, deprecated: true, schema: {type: boolean}, description: It has no effect.}
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -2235,7 +2200,7 @@ paths:
       tags: [cluster]
       summary: Remove a cluster node
       description: >-
-        Removes a node from the cluster. The name `self` means the node that receives the request. The removed node keeps its copy of the database. With `Prefer: warnings`, a removal that leaves two voters returns a JSON object whose field `warning` says so.
+        Removes a node from the cluster. The name `self` means the node that receives the request. The removed node keeps its copy of the database.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: name
@@ -2243,10 +2208,6 @@ paths:
           required: true
           schema: {type: string}
           description: "The name of the node."
-        - name: Prefer
-          in: header
-          schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -2258,6 +2219,10 @@ paths:
       responses:
         "202":
           description: Accepted.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Removal'}
+              example: {}
         "400":
           $ref: '#/components/responses/Problem'
         "401":
@@ -2326,10 +2291,7 @@ paths:
         Used by the login page. Returns what the user must do next for the pending `request` or, once nothing is left to do, the address at which the browser returns to the application.
       security: [{}, {session: []}]
       parameters:
-        - name: destination
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Add the field `destination`."
+        - {name: destination, in: query, deprecated: true, schema: {type: boolean}, description: It has no effect.}
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -3944,7 +3906,7 @@ paths:
         - name: pinned
           in: query
           schema: {type: boolean, default: false}
-          description: "Return only pinned messages. It needs the feature `rooms` in `GET /v1/features`."
+          description: "Return only pinned messages."
         - name: by
           in: query
           schema: {type: string}
@@ -3956,23 +3918,23 @@ paths:
         - name: thread
           in: query
           schema: {type: integer, format: int64, minimum: 1}
-          description: "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."
+          description: "Selects a thread of the room by the ID of its root or of a reply."
         - name: fold
           in: query
           schema: {type: integer, format: int64, minimum: 0}
-          description: "Omit the replies up to this ID whose root the user can read. It needs a room and the feature `threads`, and excludes `thread`."
+          description: "Omit the replies up to this ID whose root the user can read. It needs a room, and excludes `thread`."
         - name: replies
           in: query
           schema: {type: boolean, default: true}
-          description: "With `false`, the request covers only the timeline, which omits the replies without `in_room`. It needs the feature `following`."
+          description: "With `false`, the request covers only the timeline, which omits the replies without `in_room`."
         - name: files
           in: query
           schema: {type: boolean, default: false}
-          description: "Return only messages that have a file. A node that is too old responds with 400."
+          description: "Return only messages that have a file."
         - name: saved
           in: query
           schema: {type: boolean, default: false}
-          description: "Return only the messages that the user has saved. It needs the feature `habits`."
+          description: "Return only the messages that the user has saved."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4085,7 +4047,7 @@ paths:
         - name: temporary
           in: query
           schema: {type: boolean}
-          description: "Return only temporary rooms, or only other rooms. It needs the feature `program_rooms`."
+          description: "Return only temporary rooms, or only other rooms."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4368,11 +4330,7 @@ paths:
         - name: online
           in: query
           schema: {oneOf: [{type: boolean}, {type: string, enum: [here]}], default: false}
-          description: "`true` returns only members who subscribe to any room right now, and `here` only those who subscribe to this room. Use `here` only if `GET /v1/features` lists `presence`. A page may be short while `next` is set."
-        - name: status
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Add the field `disabled` to each disabled member."
+          description: "`true` returns only members who subscribe to any room right now, and `here` only those who subscribe to this room. A page may be short while `next` is set."
         - name: begins
           in: query
           schema: {type: string}
@@ -4384,7 +4342,8 @@ paths:
         - name: details
           in: query
           schema: {type: boolean, default: false}
-          description: "Add the fields `online`, `position` and `disabled`. Only members of the room can request them."
+          description: "Add the fields `online` and `position`. Only members of the room can request them."
+        - {name: status, in: query, deprecated: true, schema: {type: boolean}, description: It has no effect.}
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4699,11 +4658,7 @@ paths:
         - name: replies
           in: query
           schema: {type: boolean, default: true}
-          description: "With `false`, the request covers only the timeline, which omits the replies without `in_room`. It needs the feature `following`."
-        - name: Prefer
-          in: header
-          schema: {type: string}
-          description: "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, `participants` that field of a room, `room-messages` that number in the load history, and `warnings` the warning of a node's removal."
+          description: "With `false`, the request covers only the timeline, which omits the replies without `in_room`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4736,7 +4691,7 @@ paths:
       tags: [activities]
       summary: Mark a room as read or unread
       description: >-
-        Advances the user's read marker in a room. A lower ID changes nothing. The server stores markers once a second, so the response can take that long. `unread` sets or clears a mark instead, and needs the feature `habits`.
+        Advances the user's read marker in a room. A lower ID changes nothing. The server stores markers once a second, so the response can take that long. `unread` sets or clears a mark instead.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: to
@@ -4750,7 +4705,7 @@ paths:
         - name: replies
           in: query
           schema: {type: boolean, default: true}
-          description: "With `false`, the request covers only the timeline, which omits the replies without `in_room`. It needs the feature `following`."
+          description: "With `false`, the request covers only the timeline, which omits the replies without `in_room`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -4816,7 +4771,7 @@ paths:
         - name: thread
           in: query
           schema: {type: integer, format: int64, minimum: 1}
-          description: "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."
+          description: "Selects a thread of the room by the ID of its root or of a reply."
         - name: before
           in: query
           schema: {type: integer, format: int64, minimum: 0}
@@ -4853,7 +4808,7 @@ paths:
       tags: [activities]
       summary: Follow a thread, or mark it
       description: >-
-        Needs a room, `thread` and the feature `following`. A marker can take a second, never moves back, and is ignored unless the user follows the thread. `unread` needs the feature `habits`, and follows the thread.
+        Needs a room and `thread`. A marker can take a second, never moves back, and is ignored unless the user follows the thread. `unread` also follows the thread.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: to
@@ -4867,7 +4822,7 @@ paths:
         - name: thread
           in: query
           schema: {type: integer, format: int64, minimum: 1}
-          description: "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."
+          description: "Selects a thread of the room by the ID of its root or of a reply."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -5018,7 +4973,7 @@ paths:
       tags: [activities]
       summary: Choose the notification level of a room
       description: >-
-        `notify` selects which messages of the room notify the user, and null returns to the room's default. That is `all` for a direct conversation. In other rooms it is `mentions`, until a moderator or an admin sets `default`. The default `none` needs the feature `program_rooms`.
+        `notify` selects which messages of the room notify the user, and null returns to the room's default. That is `all` for a direct conversation. In other rooms it is `mentions`, until a moderator or an admin sets `default`.
       security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: to
@@ -5211,7 +5166,7 @@ paths:
       tags: [activities]
       summary: List optional features
       description: >-
-        Lists the optional features that every node of the cluster supports. `presence` stands for the values `presence` and `members` of the parameter `events`, for `online=here`, and for a message ID or `start` in `since`. `rooms` stands for user rooms, topics, notification levels, blocks, reactions, pins and typing. `push` is listed while the server has Web Push turned on. `webhooks` stands for incoming and outgoing webhooks. `files` is listed while users can upload files. `session_lifetimes` stands for the settings `herald.session.*` and the extension of sessions. `site_passwords` stands for app passwords at protected sites. `details` stands for the event `details`, and for the parameters `details`, `begins` and `users` of member lists. `moderation` stands for the precedence of admins over moderators, the joins and creators of user rooms, the removal of other users' reactions, and the speakers of General. `erasure` stands for erasing users. `mentions` stands for the parameters `mentions` and `by` of the history. `signups` stands for sign-up links. `unix` stands for Unix accounts, applications with `unix`, and SSH keys. `own_avatar` is listed while users may change their avatar, even if the server is private. `account_history` stands for the history and last activity of accounts, and for the filters and order of their list. `stable_signins` stands for late retries of a refresh, a `sid` that outlasts a second sign-in, and claim rules for `groups` and `preferred_username`. `leavers` stands for back-channel logout, the expiry of accounts and admin tokens, and the erasure of conversations. `notifications` stands for the default notification level of a room, and e-mails about missed messages. `threads` stands for the parameters `thread` and `fold`. `merged_sign_outs` stands for ended sessions and grants that stay ended when a split cluster merges. `complete_logouts` stands for back-channel logouts despite `offline_access`, after 400 days, and for a missing second factor. `following` stands for followed threads, their event, and the parameters `replies` and `in_room`. `program_rooms` stands for the `rooms` of applications, the default level `none`, and temporary rooms. `habits` stands for unread marks, saved messages, statuses and their event.
+        Lists `files` while users can upload files, `push` while Web Push is on, and `own_avatar` while users may change their avatar. The other features are always listed.
       security: []
       responses:
         "200":
@@ -5450,7 +5405,7 @@ paths:
       tags: [activities]
       summary: Save a message
       description: >-
-        Adds a stored room message to the user's private list of at most 1,000. It needs the feature `habits`. Repeating the request changes nothing.
+        Adds a stored room message to the user's private list of at most 1,000. Repeating the request changes nothing.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: origin
@@ -5598,10 +5553,7 @@ paths:
         Lists whatever stops users now or soon, the most urgent problem first.
       security: [{account: []}, {session: []}, {admin: []}, {scopedToken: [metrics]}]
       parameters:
-        - name: files
-          in: query
-          schema: {type: boolean, default: false}
-          description: "`true` adds the field `files`."
+        - {name: files, in: query, deprecated: true, schema: {type: boolean}, description: It has no effect.}
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -5917,10 +5869,7 @@ paths:
         Returns the server's public VAPID key, which a browser needs as `applicationServerKey`.
       security: [{session: []}]
       parameters:
-        - name: endpoint
-          in: query
-          schema: {type: boolean}
-          description: "Adds the endpoint of the calling session's subscription, if it has one."
+        - {name: endpoint, in: query, deprecated: true, schema: {type: boolean}, description: It has no effect.}
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -6852,7 +6801,7 @@ paths:
       tags: [identities]
       summary: Show what erasing a user would remove
       description: >-
-        Accepts the UUID of a deleted account, and refuses an admin's. It needs the feature `erasure`.
+        Accepts the UUID of a deleted account, and refuses an admin's.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
@@ -6907,7 +6856,7 @@ paths:
         - name: conversations
           in: query
           schema: {type: boolean, default: false}
-          description: "Also erase the other users' messages in the user's direct conversations, with their files, reactions and pins. It implies `details`, and needs the feature `leavers`."
+          description: "Also erase the other users' messages in the user's direct conversations, with their files, reactions and pins. It implies `details`."
         - name: details
           in: query
           schema: {type: boolean, default: false}
@@ -7644,7 +7593,7 @@ paths:
       tags: [identities]
       summary: List what happened to an account
       description: >-
-        Returns the account's sign-ins and changes, newest first. Access tokens and app passwords cannot read them. It needs the feature `account_history`.
+        Returns the account's sign-ins and changes, newest first. Access tokens and app passwords cannot read them.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
@@ -7856,7 +7805,7 @@ paths:
       tags: [activities]
       summary: Turn e-mail notifications on or off
       description: >-
-        Controls the e-mails about missed messages. Needs the feature `notifications`.
+        Controls the e-mails about missed messages.
       security: [{account: []}, {session: []}]
       parameters:
         - name: Herald-Clock
@@ -7948,7 +7897,7 @@ paths:
       tags: [activities]
       summary: Set a status or pause notifications
       description: >-
-        Replaces the user's own status. It needs the feature `habits`.
+        Replaces the user's own status.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid
@@ -8202,7 +8151,7 @@ components:
           items:
             type: object
             required: [line, login, why]
-            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: string}, code: {type: string, description: "With `codes`, `sub_dropped` if `columns` could keep a `sub` as the UUID, `enabled` if the import enables the account, `disabled` if a refused line disables it, or `status` if the note explains the status of a guest, a leaver or an expired account."}}
+            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: string}, code: {type: string, description: "It is `sub_dropped` if `columns` could keep a `sub` as the UUID, `enabled` if the import enables the account, `disabled` if a refused line disables it, or `status` if the note explains the status of a guest, a leaver or an expired account."}}
         lines:
           type: array
           maxItems: 1000
@@ -8210,10 +8159,10 @@ components:
           items:
             type: object
             required: [line, login, why]
-            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: string}, code: {type: string, description: "With `codes`, `login_taken` if `update` could apply the line, or `self_registered` if it needs `allow_self_registered`."}}
+            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: string}, code: {type: string, description: "It is `login_taken` if `update` could apply the line, or `self_registered` if it needs `allow_self_registered`."}}
         next: {type: [string, 'null'], description: "Pass this as `after` to continue the import. Null when it is complete."}
         trouble: {type: string, description: "The error that stopped the import before the end of the file."}
-        trouble_code: {type: string, description: "With `codes`, `ambiguous_login` or `password_digests` if a choice in `columns` lets the import continue."}
+        trouble_code: {type: string, description: "It is `ambiguous_login` or `password_digests` if a choice in `columns` lets the import continue."}
     Listed:
       type: object
       required: [login, name, email, groups, password]
@@ -8383,7 +8332,7 @@ components:
               position: {type: integer, format: int64, description: Sorts by the time of joining.}
               muted: {const: true}
               moderator: {const: true}
-              disabled: {const: true, description: Only with `status` or `details`.}
+              disabled: {const: true}
         next: {type: [string, 'null']}
     Setting:
       type: object
@@ -8399,7 +8348,7 @@ components:
       properties:
         settings: {type: array, items: {$ref: '#/components/schemas/Setting'}}
         in_force:
-          description: Only with `in_force=true`. The values that apply, by key.
+          description: The values that apply, for the keys whose default depends on the server.
           type: object
           additionalProperties: {type: string}
         next: {type: [string, 'null']}
@@ -8444,9 +8393,9 @@ components:
         version: {type: string}
         registration: {enum: [open, admin], description: "The value of the option `registration`."}
         anonymous: {enum: [accept, refuse]}
-        self_service: {enum: [all, password], description: Only with `options=true`.}
-        password_min: {type: integer, format: int32, description: Only with `options=true`.}
-        web: {enum: ['yes', 'no'], description: Only with `options=true`.}
+        self_service: {enum: [all, password]}
+        password_min: {type: integer, format: int32}
+        web: {enum: ['yes', 'no']}
         max_message: {type: integer, format: int32, description: "The maximum message size in bytes."}
         has_admin: {type: boolean, description: Whether an enabled admin has a password.}
         accounts: {type: integer, format: int32, description: The number of users. Only with `metrics = public`.}
@@ -8486,9 +8435,8 @@ components:
             Totals for the interval: `activities` (public messages), `sign_ins` (successful logins),
             `wrong` (failed logins) and `cpu_ms` (CPU time). Values at its end: `listeners`
             (subscribers), `connections`, `sent_us` (p99 fan-out latency in microseconds),
-            `disk_free` (bytes) and `away` (offline cluster nodes).
-            `Prefer: room-messages` appends the total `room_messages` (stored room
-            and direct messages).
+            `disk_free` (bytes) and `away` (offline cluster nodes). The last number is the total
+            `room_messages` (stored room and direct messages).
           items: {type: array, items: {type: integer, format: int64}}
     JoinToken:
       type: object
@@ -8601,10 +8549,10 @@ components:
         election: {enum: [stable, bully, random, rank, chain], description: "The algorithm that elects the coordinator."}
         coordinator: {type: string, description: "The name of the coordinator. Empty if there is none."}
         members: {type: array, items: {$ref: '#/components/schemas/Member'}}
-        chain: {type: array, items: {type: string}, description: The chain. Only with `election=true`.}
+        chain: {type: array, items: {type: string}, description: Only with the election `chain`.}
         redundancy:
           type: object
-          description: Only with `redundancy=true`, once this node has had quorum for three seconds.
+          description: Present once this node has had quorum for three seconds.
           required: [copies, tolerated_failures, summary]
           properties:
             copies:
@@ -8617,6 +8565,10 @@ components:
               description: How many more voters can fail, whichever they are, without stopping writes.
             summary: {type: string, description: Both figures in one sentence.}
         trouble: {type: string, description: "A cluster problem and its remedy. Absent if there is none."}
+    Removal:
+      type: object
+      properties:
+        warning: {type: string, description: Present if at most two voters remain.}
     Member:
       type: object
       required: [name, rank, role, state, clock, lag_ms, address, http, stream, version]
@@ -8631,10 +8583,10 @@ components:
         http: {type: string, description: "The HOST:PORT of the HTTP API. Empty if it is disabled."}
         stream: {type: string, description: "The HOST:PORT of the stream protocol."}
         version: {type: string}
-        number: {type: string, description: The node's random number. Only with `election=true`.}
+        number: {type: string, description: The node's random number.}
         fitness:
           type: string
-          description: Whether the node is fit to coordinate, or why not. Only with `election=true`.
+          description: Whether the node is fit to coordinate, or why not.
           x-extensible-enum: [fit, recovering, catching_up, behind, failing, hung, slow_disk, wrong_clock]
         trouble: {type: string, description: "A problem with this node and its remedy. Absent if there is none."}
     AuthorizationRequest:
@@ -9059,7 +9011,7 @@ components:
         topic: {type: string, description: One line of at most 255 bytes.}
         temporary:
           type: boolean
-          description: Moderators can delete the room. It needs the feature `program_rooms`.
+          description: Moderators can delete the room.
     RoomChange:
       type: object
       additionalProperties: false
@@ -9162,7 +9114,7 @@ components:
         notify_default: {enum: [all, mentions, none], description: Present only if it has been set.}
         blocked: {type: boolean, description: Present only if the user has blocked the other user.}
         participants:
-          description: The other members of a conversation of several users, if `Prefer` asks for them.
+          description: The other members of a conversation of several users.
           type: array
           items:
             type: object
@@ -9505,7 +9457,7 @@ components:
       required: [key]
       properties:
         key: {type: string, description: An uncompressed P-256 point in base64url.}
-        endpoint: {type: string, description: Only with `endpoint=true`.}
+        endpoint: {type: string, description: That of this session's subscription.}
     PushSubscription:
       description: The result of the browser's `PushSubscription.toJSON()`.
       type: object
@@ -9692,8 +9644,7 @@ components:
         verification: {$ref: '#/components/schemas/SignupVerification'}
     SignupVerification:
       description: >-
-        Only in the first response to a sign-up with `email` and `Prefer: signup-details`,
-        and only if the server sends e-mail.
+        Only in the first response to a sign-up with `email`, and only if the server sends e-mail.
       type: object
       required: [sent, receipt]
       properties:

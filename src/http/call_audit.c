@@ -35,7 +35,7 @@ static const char *sign_in_method(const struct call *call) {
 
 void call_audit_sign_in(const struct call *call) {
     char session[UUID_TEXT_SIZE];
-    // The session has not set the last activity if it is held in memory, or a node lacks the batch level.
+    // The session has not set the last activity if it is held in memory.
     uses_note(call->worker->server->on.desk, &call->account.uuid);
     uuid_format(&call->session.id, session);
     audit_from(AUDIT_signed_in, &call->conn->from,

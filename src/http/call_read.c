@@ -186,8 +186,12 @@ static bool check_parameters(struct call *call) {
     struct str query = call->request->query, name, value;
     while (http_parameter(&query, &name, &value)) {
         if (text_has(call->route->query, name) || is_for_caches(name)) continue;
-        refuse_parameter(call, name);
-        return false;
+        char ignored[32];
+        if (!text_has(call->route->ignored, name) || !str_copy(name, ignored, sizeof ignored)) {
+            refuse_parameter(call, name);
+            return false;
+        }
+        if (!call_switch(call, ignored, &(bool){false})) return false;
     }
     return true;
 }
@@ -384,12 +388,4 @@ bool call_is_expected_account(const struct call *call) {
     struct str expected = call_header_text(call, "herald-account");
     struct uuid uuid;
     return expected.len == 0 || (uuid_parse(expected, &uuid) && uuid_equal(&uuid, &call->account.uuid));
-}
-
-bool call_prefers(const struct call *call, const char *preference) {
-    struct str name, list, entry;
-    for (size_t i = 0; http_header_at(call->request, i, &name, &list); i++)
-        while (http_is_token(name, "prefer") && credentials_next_entry(&list, &entry))
-            if (http_is_token(entry, preference)) return true;
-    return false;
 }

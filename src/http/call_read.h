@@ -22,8 +22,6 @@ bool call_switch(struct call *call, const char *name, bool *on);
 bool call_header(struct call *call, const char *name, bool *found, struct str *value);
 // Returns a header's value, which is empty if the header is absent or repeated. Never sends a response.
 struct str call_header_text(const struct call *call, const char *name);
-// Returns whether a Prefer header (RFC 7240) lists the preference. Unlike a parameter, an older node ignores it.
-bool call_prefers(const struct call *call, const char *preference);
 // Parses the page size parameter `limit`.
 bool call_limit(struct call *call, unsigned *limit);
 // Parses If-Match and If-None-Match for a write.

@@ -42,11 +42,20 @@ static int put_parameter(struct buf *out, const struct route *route, struct str 
         found->name, found->where, in_path ? "          required: true\n" : "", found->schema, found->about);
 }
 
+static int put_ignored(struct buf *out, struct str name) {
+    return buf_printf(out,
+                      "        - {name: %.*s, in: query, deprecated: true, schema: {type: boolean}, "
+                      "description: It has no effect.}\n",
+                      (int)name.len, name.ptr);
+}
+
 static int put_parameters(struct buf *out, const struct route *route, const char *names) {
     int rc = 0;
     while (names != NULL && *names != '\0') {
         size_t len = strcspn(names, " ");
-        rc |= put_parameter(out, route, (struct str){names, len}, false);
+        struct str name = {names, len};
+        rc |=
+            text_has(route->ignored, name) ? put_ignored(out, name) : put_parameter(out, route, name, false);
         names += len + strspn(names + len, " ");
     }
     return rc;
@@ -59,6 +68,7 @@ static int put_all_parameters(struct buf *out, const struct route *route) {
         rc |= put_parameter(out, route, (struct str){open + 1, strcspn(open + 1, "}")}, true);
     if (route->who == WHO_ANYONE) return rc;
     rc |= put_parameters(out, route, route->query);
+    rc |= put_parameters(out, route, route->ignored);
     rc |= put_parameters(out, route, route->headers);
     rc |= put_parameters(out, route, "Herald-Clock Herald-Consistency");
     return rc | put_parameters(out, route, route->prepare != NULL ? "Herald-Write-Concern" : "");

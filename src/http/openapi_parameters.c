@@ -42,21 +42,14 @@ const struct openapi_parameter core_parameters[] = {
      "account. The old account is disabled and renamed."},
     {"allow_self_registered", "query", "{type: boolean, default: false}",
      "Accept lines that give a self-registered account access to an application."},
-    {"codes", "query", "{type: boolean, default: false}",
-     "Include `trouble_code`, and `code` in the rejected lines and notes that have a code."},
     {"moves", "query", "{type: boolean, default: false}",
      "In the preview of an update, add a note with the code `rare_move` for each user whose move between "
      "groups is rare. The manual defines that in `docs/admin/importing.md`."},
     {"verified", "query", "{type: boolean, default: false}",
      "Mark the e-mail addresses as verified, unless the file says otherwise or another user has "
      "already verified them."},
-    {"options", "query", "{type: boolean, default: false}",
-     "Also return the options `self_service`, `password_min` and `web`."},
-    {"stream_key", "query", "{type: boolean, default: false}", "Also return the field `stream_key`."},
-    {"status", "query", "{type: boolean, default: false}",
-     "Add the field `disabled` to each disabled member."},
     {"details", "query", "{type: boolean, default: false}",
-     "Add the fields `online`, `position` and `disabled`. Only members of the room can request them."},
+     "Add the fields `online` and `position`. Only members of the room can request them."},
     {"users", "query", "{type: string}",
      "Return only these members, in one page: up to 100 logins or UUIDs, separated by spaces."},
     {"has_password", "query", "{type: boolean, default: false}",
@@ -68,11 +61,9 @@ const struct openapi_parameter core_parameters[] = {
     {"group", "query", "{$ref: '#/components/schemas/Uuid'}",
      "Return only the members of this group. Admins only."},
     {"disabled", "query", "{type: boolean}",
-     "Return only the disabled users, or with `false` only the enabled users. A node that is too old "
-     "responds with 400. Admins only."},
+     "Return only the disabled users, or with `false` only the enabled users. Admins only."},
     {"admin", "query", "{type: boolean}",
-     "Return only the admins, or with `false` only the other users. A node that is too old responds with "
-     "400. Admins only."},
+     "Return only the admins, or with `false` only the other users. Admins only."},
     {"inactive", "query", "{type: string, pattern: '^[0-9]{1,5}d$'}",
      "Return only users with no recorded activity today or in this many days before, such as `90d`. "
      "Admins only."},
@@ -85,8 +76,6 @@ const struct openapi_parameter core_parameters[] = {
      "Report what the import would do, without changing anything."},
     {"secrets", "query", "{type: boolean, default: false}",
      "Include password hashes, for migration to another server. Requires an admin token."},
-    {"in_force", "query", "{type: boolean, default: false}",
-     "Also return the settings whose default depends on this database or on an option."},
     {"prefix", "query", "{type: string}", "Return only keys that start with this prefix."},
     {"since", "query", "{type: string}",
      "Return only data after this position: the `id` of the last event received or, for the load history, "
@@ -114,10 +103,6 @@ const struct openapi_parameter core_parameters[] = {
     {"Idempotency-Key", "header", "{type: string, minLength: 1, maxLength: 255}",
      "Makes retries safe. For one day, repeating the request with the same key returns the original response "
      "and does not apply the change again."},
-    {"Prefer", "header", "{type: string}",
-     "`session-details` requests the optional fields of a session, `signup-details` those about a sign-up, "
-     "`participants` that field of a room, `room-messages` that number in the load history, and `warnings` "
-     "the warning of a node's removal."},
     {"Last-Event-ID", "header", "{type: string}",
      "The same as `since`, and takes precedence over it. Browsers send it when they reconnect."},
     {"Herald-Clock", "header", "{type: string}",

@@ -68,6 +68,7 @@ struct route {
     // Sends an error response in a format other than problem+json, if the route's protocol has its own.
     void (*refuse)(struct call *call, unsigned status, const char *detail);
     const char *query;   // accepted query parameters, separated by spaces
+    const char *ignored; // accepted switches without an effect, whose fields the response always has
     const char *headers; // route-specific request headers, separated by spaces
     // The OpenAPI operation ID, tag and description. A route without a tag is left out of the document.
     const char *operation, *tag, *about;

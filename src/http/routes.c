@@ -56,7 +56,7 @@ static const struct route routes[] = {
      .operation = "serviceWorker", .about = "Serves the web UI's service worker.", .gives = "200,304,404"},
 
     {METHOD_POST, IDENTITIES, WHO_CREATOR, TAKES_JSON, JSON_MAX, .prepare = identities_create,
-     .steps = create_identity_steps, .headers = "Idempotency-Key Prefer", .operation = "createIdentity",
+     .steps = create_identity_steps, .headers = "Idempotency-Key", .operation = "createIdentity",
      .tag = "identities", .summary = "Create a user",
      .about =
          "Creates a user account. If the account has no password, only an admin can change it later. "
@@ -71,7 +71,6 @@ static const struct route routes[] = {
      .about = "Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, "
               "`without`, `disabled`, `admin` or `order`, a page can be short or empty although `next` is "
               "not null. "
-              "These parameters and `activity` need the feature `account_history`. "
               "With `login`, returns that one user instead of a page. A token with the scope `act-as` can "
               "only look up its own users with `login`.",
      .gives = "200 IdentityOrPage,304,404"},
@@ -79,8 +78,9 @@ static const struct route routes[] = {
      .steps = import_steps,
      .query =
          "file columns encoding update replace_groups enable_listed reassign allow_self_registered verified "
-         "preview codes moves after",
-     .operation = "importPeople", .tag = "identities", .summary = "Import users from a file",
+         "preview moves after",
+     .ignored = "codes", .operation = "importPeople", .tag = "identities",
+     .summary = "Import users from a file",
      .about =
          "Creates users and their groups from a file in any format that `herald user import` reads. Existing "
          "users are added to the groups that the file lists, and change further only with `update`. Each "
@@ -110,8 +110,7 @@ static const struct route routes[] = {
      .gives = "200 GroupPage,404"},
 
     {METHOD_POST, SESSIONS, WHO_SIGNS_IN, TAKES_JSON, JSON_MAX, .prepare = sessions_create,
-     .steps = sign_in_steps, .headers = "Prefer", .operation = "signIn", .tag = "sessions",
-     .summary = "Sign in",
+     .steps = sign_in_steps, .operation = "signIn", .tag = "sessions", .summary = "Sign in",
      .about =
          "Signs in from a browser and sets the session cookie that authenticates later requests. "
          "The session of the cookie that it overwrites ends. If the "
@@ -120,7 +119,7 @@ static const struct route routes[] = {
          "The correct password of a sign-up that awaits approval gets 401 with the `field` `login`.",
      .body = "SignIn", .gives = "201 Session,409,422"},
     {METHOD_GET, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .handle = sessions_self,
-     .headers = "Prefer", .operation = "getSession", .tag = "sessions", .summary = "Get the current session",
+     .operation = "getSession", .tag = "sessions", .summary = "Get the current session",
      .about = "Returns the user that the session cookie belongs to.", .gives = "200 Session"},
     {METHOD_DELETE, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .prepare = sessions_leave,
      .operation = "signOut", .tag = "sessions", .summary = "Sign out",
@@ -132,7 +131,7 @@ static const struct route routes[] = {
          "Creates a URL at which the user can set a password. The link works once and expires after 7 days.",
      .gives = "201 Link,404"},
     {METHOD_GET, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = sessions_list,
-     .headers = "Prefer", .operation = "listSessions", .tag = "sessions", .summary = "List a user's sessions",
+     .operation = "listSessions", .tag = "sessions", .summary = "List a user's sessions",
      .about = "Returns the user's browser sessions. A user has at most 20 sessions.",
      .gives = "200 Sessions,404"},
     {METHOD_DELETE, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = sessions_end_others,
@@ -167,8 +166,8 @@ static const struct route routes[] = {
      .summary = "Delete a group", .about = "Deletes the group. The accounts of its members are not deleted.",
      .gives = "204,404,412"},
     {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
-     .limited = true, .room = ROOM_IN_PATH, .query = "limit after flagged online status begins users details",
-     .operation = "listMembers", .tag = "groups", .summary = "List group members",
+     .limited = true, .room = ROOM_IN_PATH, .query = "limit after flagged online begins users details",
+     .ignored = "status", .operation = "listMembers", .tag = "groups", .summary = "List group members",
      .about = "Returns a page of members in the order in which they joined. Only members and admins can read "
               "the list.",
      .gives = "200 MemberPage,403,404"},
@@ -230,7 +229,7 @@ static const struct route routes[] = {
      .gives = "101,404,426"},
 
     {METHOD_GET, SETTINGS, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = settings_list,
-     .query = "prefix limit after in_force", .operation = "listSettings", .tag = "settings",
+     .query = "prefix limit after", .ignored = "in_force", .operation = "listSettings", .tag = "settings",
      .summary = "List settings",
      .about = "Returns a page of the settings whose keys start with `prefix`, sorted bytewise by key. Values "
               "are not included.",
@@ -262,7 +261,7 @@ static const struct route routes[] = {
      .about = "Returns this document.", .gives = "200 Document"},
 
     {METHOD_GET, "/v1/about", WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = about_get,
-     .query = "options stream_key", .operation = "about", .tag = "health",
+     .ignored = "options stream_key", .operation = "about", .tag = "health",
      .summary = "Get public server information",
      .about = "Returns the server's name, version and public options. No authentication is required.",
      .gives = "200 About,400,503"},
@@ -273,7 +272,7 @@ static const struct route routes[] = {
               "the offline nodes of its cluster.",
      .gives = "200 Servers"},
     {METHOD_GET, "/v1/load", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = load_get, .query = "since",
-     .headers = "Prefer", .operation = "getLoad", .tag = "health", .summary = "Get the load history",
+     .operation = "getLoad", .tag = "health", .summary = "Get the load history",
      .about = "Returns this server's load during the last hour, with one sample (a step) every ten seconds.",
      .gives = "200 Load"},
 

@@ -152,7 +152,7 @@ const char *const core_schemas[] = {
     "            type: object",
     "            required: [line, login, why]",
     ("            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: "
-     "string}, code: {type: string, description: \"With `codes`, `sub_dropped` if `columns` could keep a "
+     "string}, code: {type: string, description: \"It is `sub_dropped` if `columns` could keep a "
      "`sub` as the UUID, `enabled` if the import enables the account, `disabled` if a refused line disables "
      "it, or `status` if the note explains the "
      "status of a guest, a leaver or an expired account.\"}}"),
@@ -164,13 +164,13 @@ const char *const core_schemas[] = {
     "            type: object",
     "            required: [line, login, why]",
     ("            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: "
-     "string}, code: {type: string, description: \"With `codes`, `login_taken` if `update` could apply the "
+     "string}, code: {type: string, description: \"It is `login_taken` if `update` could apply the "
      "line, or `self_registered` if it needs `allow_self_registered`.\"}}"),
     ("        next: {type: [string, 'null'], description: \"Pass this as `after` to continue the import. "
      "Null when it is complete.\"}"),
     ("        trouble: {type: string, description: \"The error that stopped the import before the end of the "
      "file.\"}"),
-    ("        trouble_code: {type: string, description: \"With `codes`, `ambiguous_login` or "
+    ("        trouble_code: {type: string, description: \"It is `ambiguous_login` or "
      "`password_digests` if a choice in `columns` lets the import continue.\"}"),
     "    Listed:",
     "      type: object",
@@ -348,7 +348,7 @@ const char *const core_schemas[] = {
     "              position: {type: integer, format: int64, description: Sorts by the time of joining.}",
     "              muted: {const: true}",
     "              moderator: {const: true}",
-    "              disabled: {const: true, description: Only with `status` or `details`.}",
+    "              disabled: {const: true}",
     "        next: {type: [string, 'null']}",
     "    Setting:",
     "      type: object",
@@ -364,7 +364,7 @@ const char *const core_schemas[] = {
     "      properties:",
     "        settings: {type: array, items: {$ref: '#/components/schemas/Setting'}}",
     "        in_force:",
-    "          description: Only with `in_force=true`. The values that apply, by key.",
+    "          description: The values that apply, for the keys whose default depends on the server.",
     "          type: object",
     "          additionalProperties: {type: string}",
     "        next: {type: [string, 'null']}",
@@ -410,9 +410,9 @@ const char *const core_schemas[] = {
     "        version: {type: string}",
     "        registration: {enum: [open, admin], description: \"The value of the option `registration`.\"}",
     "        anonymous: {enum: [accept, refuse]}",
-    "        self_service: {enum: [all, password], description: Only with `options=true`.}",
-    "        password_min: {type: integer, format: int32, description: Only with `options=true`.}",
-    "        web: {enum: ['yes', 'no'], description: Only with `options=true`.}",
+    "        self_service: {enum: [all, password]}",
+    "        password_min: {type: integer, format: int32}",
+    "        web: {enum: ['yes', 'no']}",
     ("        max_message: {type: integer, format: int32, description: \"The maximum message size in "
      "bytes.\"}"),
     "        has_admin: {type: boolean, description: Whether an enabled admin has a password.}",
@@ -465,9 +465,8 @@ const char *const core_schemas[] = {
     "            Totals for the interval: `activities` (public messages), `sign_ins` (successful logins),",
     "            `wrong` (failed logins) and `cpu_ms` (CPU time). Values at its end: `listeners`",
     "            (subscribers), `connections`, `sent_us` (p99 fan-out latency in microseconds),",
-    "            `disk_free` (bytes) and `away` (offline cluster nodes).",
-    "            `Prefer: room-messages` appends the total `room_messages` (stored room",
-    "            and direct messages).",
+    "            `disk_free` (bytes) and `away` (offline cluster nodes). The last number is the total",
+    "            `room_messages` (stored room and direct messages).",
     "          items: {type: array, items: {type: integer, format: int64}}",
     "    JoinToken:",
     "      type: object",

@@ -142,7 +142,7 @@ class Objects:
     @cached_property
     def signup_proof(self) -> dict[str, str]:
         address = f"{self.unused_name()}@example.org"
-        request = self.signup.use(email=address, headers={"Prefer": "signup-details"}).json
+        request = self.signup.use(email=address).json
         self.once("POST", f"/v1/signup-requests/{request['id']}")
         return {"link": self.site.mail.wait(address).token, "receipt": request["verification"]["receipt"]}
 

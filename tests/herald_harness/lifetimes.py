@@ -11,7 +11,6 @@ from .factors import Site, cookie_of
 from .openid import SAME_ORIGIN, User
 
 HOUR, DAY = 3600, 86400
-DETAILS = {"Prefer": "session-details"}
 
 
 def seconds_of(time: str) -> float:
@@ -30,7 +29,7 @@ class Sessions(Site):
     def open(self, user: User, keep: bool, cookie: str = "") -> Any:
         """Signs in, over `cookie` if there is one, and returns the response."""
         response = self.request("POST", "/v1/sessions", {"login": user.login, "password": user.password, "keep": keep},
-                                headers=SAME_ORIGIN | DETAILS | ({"Cookie": cookie} if cookie else {}))
+                                headers=SAME_ORIGIN | ({"Cookie": cookie} if cookie else {}))
         assert response.status == 201, response
         return response
 
@@ -42,7 +41,7 @@ class Sessions(Site):
 
     def listed(self, user: User) -> Any:
         """Returns the user's sessions without using them."""
-        return self.request("GET", f"/v1/identities/{user.uuid}/sessions", headers=DETAILS, token=self.admin).json["sessions"]
+        return self.request("GET", f"/v1/identities/{user.uuid}/sessions", token=self.admin).json["sessions"]
 
     def hours(self, user: User) -> list[int]:
         """Returns the hours from the sign-in to the end of each of the user's sessions."""

@@ -7,7 +7,6 @@
 static const struct {
     const char *name;
     unsigned flag;
-    bool only_if_set; // Responses of earlier releases lack the field.
 } app_flag_fields[] = {
     {"everyone", APP_EVERYONE},
     {"public", APP_PUBLIC},
@@ -16,9 +15,9 @@ static const struct {
     {"require_pkce", APP_REQUIRE_PKCE},
     {"allow_http", APP_ALLOW_HTTP},
     {"second_factor", APP_SECOND_FACTOR},
-    {"app_passwords", APP_PASSWORDS, true},
-    {"unix", APP_UNIX, true},
-    {"groups_from_rules", APP_GROUPS_FROM_RULES, true},
+    {"app_passwords", APP_PASSWORDS},
+    {"unix", APP_UNIX},
+    {"groups_from_rules", APP_GROUPS_FROM_RULES},
 };
 
 static const struct {

@@ -119,10 +119,8 @@ static void put_app(struct json_writer *json, const struct app_server *server, c
     put_lines(json, "redirect_uris", str_of(settings->redirects));
     put_lines(json, "after_logout_uris", str_of(settings->after_logout));
     put_admitted(json, server->store, settings);
-    for (size_t i = 0; i < sizeof app_flag_fields / sizeof *app_flag_fields; i++) {
-        bool is_set = (settings->flags & app_flag_fields[i].flag) != 0;
-        if (is_set || !app_flag_fields[i].only_if_set) json_put_bool(json, app_flag_fields[i].name, is_set);
-    }
+    for (size_t i = 0; i < sizeof app_flag_fields / sizeof *app_flag_fields; i++)
+        json_put_bool(json, app_flag_fields[i].name, (settings->flags & app_flag_fields[i].flag) != 0);
     put_site(json, settings);
     unsigned rooms = app_put_rooms(json, server->store, &settings->rooms, NULL);
     if (settings->scopes != 0) put_scopes(json, settings->scopes);

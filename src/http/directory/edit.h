@@ -11,7 +11,7 @@ bool edit_key(struct call *call, struct str *key);
 // Allocates call->edit and reads the Idempotency-Key. Returns false after it has sent an error response.
 bool edit_new(struct call *call, enum change_kind kind);
 // Makes a SESSION_END also sign the user out of the selected applications. The change gets that flag only if the
-// user has such sessions, so it never needs a batch level that the cluster lacks.
+// user has such sessions.
 void edit_log_out(struct call *call, struct logout_selection selection);
 // Stores a digest of the request, without its password, to detect an idempotency key that is reused for a
 // different request. `has` is a bit mask of the fields in the body.

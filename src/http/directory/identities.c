@@ -69,7 +69,7 @@ static bool take_name(struct call *call, const struct value *value, struct chang
     return true;
 }
 
-// A new account has no attribute to remove, so its empty values are left out, and older nodes can create it.
+// A new account has no attribute to remove, so its empty values are left out.
 static bool take_attributes(struct call *call, const struct field *fields, unsigned *sets) {
     struct edit *edit = call->edit;
     bool creates = edit->proposal.change.kind == CHANGE_CREATE;
@@ -125,7 +125,7 @@ static bool take_own(struct call *call, const struct field fields[FIELDS_OF_CHAN
     return true;
 }
 
-// A new account has no date to remove, so null is left out, and older nodes can create it.
+// A new account has no date to remove, so null is left out.
 static bool take_expiry(struct call *call, const struct field *field, unsigned sets) {
     struct change *change = &call->edit->proposal.change;
     int64_t *expires_ms = &change->extension.expires_ms;

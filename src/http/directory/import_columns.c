@@ -60,10 +60,10 @@ int import_put_line(struct buf *out, uint64_t line, const struct list_record *re
     return rc | buf_append_text(out, "}");
 }
 
-int import_put_trouble(struct buf *out, const struct list *reader, const struct err *trouble, bool codes) {
+int import_put_trouble(struct buf *out, const struct list *reader, const struct err *trouble) {
     const char *code = reader->asks_about_digests  ? "password_digests"
                        : reader->columns.ambiguous ? "ambiguous_login"
                                                    : NULL;
     int rc = buf_append_text(out, ",\"trouble\":") | value_write_text(out, str_of(trouble->text));
-    return codes && code != NULL ? rc | buf_printf(out, ",\"trouble_code\":\"%s\"", code) : rc;
+    return code != NULL ? rc | buf_printf(out, ",\"trouble_code\":\"%s\"", code) : rc;
 }

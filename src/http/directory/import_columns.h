@@ -11,5 +11,5 @@ int import_put_record(struct buf *out, const struct list_record *record);
 // Appends an item of the list "lines" or "notes". `code` may be NULL.
 int import_put_line(struct buf *out, uint64_t line, const struct list_record *record, struct str why,
                     const char *code);
-// Appends the field "trouble". With `codes`, it also appends "trouble_code" if the error has a code.
-int import_put_trouble(struct buf *out, const struct list *reader, const struct err *trouble, bool codes);
+// Appends the field "trouble", and "trouble_code" if the error has a code.
+int import_put_trouble(struct buf *out, const struct list *reader, const struct err *trouble);

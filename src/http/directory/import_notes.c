@@ -18,11 +18,11 @@ static void drop_last_plain(struct import_notes *notes) {
 }
 
 int import_notes_add(struct import_notes *notes, uint64_t line, const struct list_record *record,
-                     struct str text, const char *code, bool with_code) {
+                     struct str text, const char *code) {
     if (notes->count == IMPORT_NOTES_MAX && code != NULL && notes->plain_count > 0) drop_last_plain(notes);
     if (notes->count == IMPORT_NOTES_MAX) return 0;
     size_t start = notes->json.len;
-    if (import_put_line(&notes->json, line, record, text, with_code ? code : NULL) != 0) return -1;
+    if (import_put_line(&notes->json, line, record, text, code) != 0) return -1;
     notes->count++;
     if (code != NULL) return 0;
     notes->plain[notes->plain_count].start = start;
@@ -31,7 +31,7 @@ int import_notes_add(struct import_notes *notes, uint64_t line, const struct lis
 }
 
 int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struct list_record *record,
-                          const struct line_plan *plan, const char *holder, bool updates, bool with_code) {
+                          const struct line_plan *plan, const char *holder, bool updates) {
     char shares[LOGIN_MAX_BYTES + 200];
     (void)snprintf(shares, sizeof shares,
                    "shares its e-mail address with %s, so the address is not verified%s", holder,
@@ -55,8 +55,7 @@ int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struc
          "is disabled in the file but stays enabled; herald user import --update disables it"},
     };
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
-        if (all[i].applies &&
-            import_notes_add(notes, line, record, str_of(all[i].text), all[i].code, with_code) != 0)
+        if (all[i].applies && import_notes_add(notes, line, record, str_of(all[i].text), all[i].code) != 0)
             return -1;
     return 0;
 }

@@ -15,10 +15,10 @@ struct import_notes {
     } plain[IMPORT_NOTES_MAX]; // the position of each entry without a code, including the comma before it
 };
 
-// Adds a note unless the list is full. `code` may be NULL, and is only written with `with_code`. Returns -1 if out of memory.
+// Adds a note unless the list is full. `code` may be NULL. Returns -1 if out of memory.
 int import_notes_add(struct import_notes *notes, uint64_t line, const struct list_record *record,
-                     struct str text, const char *code, bool with_code);
+                     struct str text, const char *code);
 // Adds the results of an accepted line that the admin may not expect. `holder` is the login for
 // `shares_address`, and `updates` is the import's option.
 int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struct list_record *record,
-                          const struct line_plan *plan, const char *holder, bool updates, bool with_code);
+                          const struct line_plan *plan, const char *holder, bool updates);

@@ -30,8 +30,7 @@ void import_respond(struct call *call, bool more) {
         buf_printf(out, "],\"updated\":%llu,\"without_password\":[", (unsigned long long)import->updated) |
         buf_append_str(out, buf_str(&import->without_password)) | buf_append_text(out, "],\"next\":") |
         (more ? cursor_write(out, import->reader.offset) : buf_append_text(out, "null"));
-    if (import->trouble.text[0])
-        rc |= import_put_trouble(out, &import->reader.list, &import->trouble, import->codes);
+    if (import->trouble.text[0]) rc |= import_put_trouble(out, &import->reader.list, &import->trouble);
     // After a failed allocation, the lists above may end within an entry.
     if ((rc | buf_append_text(out, "}")) != 0 || import->trouble.code == ERR_MEMORY)
         call->conn->doomed = true;
@@ -41,8 +40,7 @@ void import_respond(struct call *call, bool more) {
 void import_refuse_with_code(struct import *import, struct str why, const char *code) {
     import->checks_leaver = true;
     if (import->refused++ < LINES_MOST &&
-        import_put_line(&import->lines, import->reader.line, &import->record, why,
-                        import->codes ? code : NULL) != 0)
+        import_put_line(&import->lines, import->reader.line, &import->record, why, code) != 0)
         err_set(&import->trouble, ERR_MEMORY, "out of memory");
 }
 
@@ -56,8 +54,7 @@ void import_show(struct import *import) {
 }
 
 void import_note_with_code(struct import *import, struct str text, const char *code) {
-    if (import_notes_add(&import->notes, import->reader.line, &import->record, text, code, import->codes) !=
-        0)
+    if (import_notes_add(&import->notes, import->reader.line, &import->record, text, code) != 0)
         err_set(&import->trouble, ERR_MEMORY, "out of memory");
 }
 
@@ -67,7 +64,7 @@ void import_note(struct import *import, const char *text) {
 
 void import_note_plan(struct import *import) {
     if (import_notes_add_plan(&import->notes, import->reader.line, &import->record, &import->plan,
-                              import->holder.login, import->options.rules.update, import->codes) != 0)
+                              import->holder.login, import->options.rules.update) != 0)
         err_set(&import->trouble, ERR_MEMORY, "out of memory");
 }
 
@@ -81,9 +78,8 @@ void import_note_rare_moves(struct import *import) {
         if (!list[i].rare) continue;
         buf_truncate(&user.login, 0);
         buf_truncate(&text, 0);
-        status =
-            buf_append_text(&user.login, list[i].login) || moves_describe(&list[i], &text) ||
-            import_notes_add(&import->notes, list[i].line, &user, buf_str(&text), "rare_move", import->codes);
+        status = buf_append_text(&user.login, list[i].login) || moves_describe(&list[i], &text) ||
+                 import_notes_add(&import->notes, list[i].line, &user, buf_str(&text), "rare_move");
     }
     if (status) err_set(&import->trouble, ERR_MEMORY, "out of memory");
     list_record_fini(&user);

@@ -100,10 +100,10 @@ void settings_list(struct call *call) {
     struct page page = {.out = &worker->body};
     char prefix[CHANGE_SETTING_MAX + 1] = "", from[CHANGE_SETTING_MAX + 1] = "";
     struct str value;
-    bool found, in_force;
+    bool found;
     unsigned limit;
     struct err err;
-    if (!call_switch(call, "in_force", &in_force) || !call_parameter(call, "prefix", &found, &value)) return;
+    if (!call_parameter(call, "prefix", &found, &value)) return;
     if (found && !str_copy(value, prefix, sizeof prefix)) {
         call_problem(call, PROBLEM_PARAMETER, "the prefix is longer than the longest possible key", "prefix");
         return;
@@ -118,7 +118,7 @@ void settings_list(struct call *call) {
     if (!call_saw_all(call)) return;
     call_fresh(call);
     page.rc |= buf_append_text(&worker->body, "{");
-    int count = in_force ? add_in_force(worker, &page, &err) : 0;
+    int count = add_in_force(worker, &page, &err);
     page.rc |= buf_append_text(&worker->body, "\"settings\":[");
     if (count == 0) count = store_settings(store, prefix, from, limit, false, add_to_page, &page, &err);
     if (count < 0) {

@@ -111,8 +111,7 @@ static int write_side(struct buf *out, const char *name, const struct conflict_s
     int rc = buf_printf(out, ",\"%s\":", name);
     if (!side->there) return rc | buf_append_text(out, "null");
     if (family == FAMILY_SETTING) return rc | write_setting(out, &side->setting);
-    // Released versions write an account without values for a group or a membership.
-    if (family == FAMILY_ACCOUNT || family == FAMILY_GROUP || family == FAMILY_MEMBERSHIP)
+    if (family == FAMILY_ACCOUNT)
         return rc | identity_write(out, &side->account, &(struct identity_more){.own = true});
     return rc | buf_append_text(out, "{}");
 }

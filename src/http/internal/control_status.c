@@ -8,9 +8,9 @@
 
 void control_status(struct talk *talk, const struct value *line) {
     const struct http_server *server = talk->control->server;
-    const struct status_parts parts = {.files = value_is_true(value_member(line, "files")), .logins = true};
+    (void)line;
     if (buf_append_text(&talk->out, "{\"ok\":true,\"status\":") != 0 ||
-        status_write(server, privacy_settings(server), talk->control->store, parts, &talk->out) != 0 ||
+        status_write(server, privacy_settings(server), talk->control->store, true, &talk->out) != 0 ||
         buf_append_text(&talk->out, "}\n") != 0)
         talk->over = true;
 }

@@ -169,7 +169,7 @@ static bool take_rooms(struct call *call, struct buf *text, struct room_selectio
         !call_parameter(call, "rooms", &found, &value))
         return false;
     if (selection->with.ptr != NULL && selection->no_direct) {
-        // Released clients get this status for every conversation that they cannot open.
+        // Every conversation that a client cannot open gets this status.
         return call_refuse(call, PROBLEM_NO_IDENTITY, publish_reason(PUBLISH_NO_DIRECT), "with");
     }
     selection->scope = found && str_equal_text(value, "all") ? ROOMS_ALL : ROOMS_GROUPS;

@@ -172,31 +172,27 @@ static const struct openapi_parameter parameters[] = {
     {"flagged", "query", "{type: boolean, default: false}", "Return only moderators and muted members."},
     {"online", "query", "{oneOf: [{type: boolean}, {type: string, enum: [here]}], default: false}",
      "`true` returns only members who subscribe to any room right now, and `here` only those who subscribe "
-     "to "
-     "this room. Use `here` only if `GET /v1/features` lists `presence`. A page may be short while `next` is "
+     "to this room. A page may be short while `next` is "
      "set."},
     {"before", "query", "{type: integer, format: int64, minimum: 0}",
      "Return only messages with a lower ID."},
     {"after", "query", "{type: integer, format: int64, minimum: 0}",
      "Return only messages with a higher ID, oldest first."},
-    {"pinned", "query", "{type: boolean, default: false}",
-     "Return only pinned messages. It needs the feature `rooms` in `GET /v1/features`."},
+    {"pinned", "query", "{type: boolean, default: false}", "Return only pinned messages."},
     {"saved", "query", "{type: boolean, default: false}",
-     "Return only the messages that the user has saved. It needs the feature `habits`."},
+     "Return only the messages that the user has saved."},
     {"mentions", "query", "{type: boolean, default: false}",
      "Return only mentions of the user in a text or a `tag`, and `@all`, but not those by blocked users."},
-    {"files", "query", "{type: boolean, default: false}",
-     "Return only messages that have a file. A node that is too old responds with 400."},
+    {"files", "query", "{type: boolean, default: false}", "Return only messages that have a file."},
     {"thread", "query", "{type: integer, format: int64, minimum: 1}",
-     "Selects a thread of the room by the ID of its root or of a reply. It needs the feature `threads`."},
+     "Selects a thread of the room by the ID of its root or of a reply."},
     {"replies", "query", "{type: boolean, default: true}",
-     "With `false`, the request covers only the timeline, which omits the replies without `in_room`. It "
-     "needs the feature `following`."},
+     "With `false`, the request covers only the timeline, which omits the replies without `in_room`."},
     {"in_room", "query", "{type: boolean, default: false}",
-     "Puts a reply into the room's timeline too. It needs `thread` and the feature `following`."},
+     "Puts a reply into the room's timeline too. It needs `thread`."},
     {"fold", "query", "{type: integer, format: int64, minimum: 0}",
-     "Omit the replies up to this ID whose root the user can read. It needs a room and the feature "
-     "`threads`, and excludes `thread`."},
+     "Omit the replies up to this ID whose root the user can read. It needs a room, and excludes "
+     "`thread`."},
     {"q", "query", "{type: string, maxLength: 256}",
      "Return only messages that contain all of these words or parts of words, ignoring case, accents and "
      "width. "

@@ -13,7 +13,7 @@
 struct member_page {
     struct call *call;
     struct list_page page;
-    enum member_fields fields;
+    bool details;
     bool flagged, online, here, searches, names_users; // the parameters that select members
     struct room_view room;                             // Only `begins` and `users` need it.
     unsigned count;
@@ -44,14 +44,12 @@ static bool check_users(struct call *call, struct str users) {
 static bool read_parameters(struct member_page *members) {
     struct call *call = members->call;
     struct str value;
-    bool status, details;
     if (!call_switch(call, "flagged", &members->flagged) ||
-        !online_parse(call, &members->online, &members->here) || !call_switch(call, "status", &status) ||
-        !call_switch(call, "details", &details) ||
+        !online_parse(call, &members->online, &members->here) ||
+        !call_switch(call, "details", &members->details) ||
         !call_parameter(call, "begins", &members->searches, &value) ||
         !call_search_parameter(call, "users", &members->names_users, &value))
         return false;
-    members->fields = details ? MEMBER_WITH_DETAILS : status ? MEMBER_WITH_STATUS : MEMBER_PLAIN;
     if (members->flagged + members->searches + members->names_users > 1)
         return call_refuse(call, PROBLEM_PARAMETER, "send only one of flagged, begins and users",
                            members->searches ? "begins" : "users");
@@ -69,8 +67,8 @@ static bool add_member(const struct account *account, const struct membership *m
     if (members->online && !stream_is_online(stream, &account->uuid, members->here ? room : NULL))
         return true;
     json_begin_object(json, NULL);
-    member_write_fields(json, account, membership, members->fields);
-    if (members->fields == MEMBER_WITH_DETAILS) {
+    member_write_fields(json, account, membership, members->details);
+    if (members->details) {
         json_put_bool(json, "online", stream_is_online(stream, &account->uuid, room));
         members->failed = user_status_write_visible(members->call, &account->uuid, json, &members->err) != 0;
     }
@@ -127,8 +125,7 @@ void member_list_respond(struct call *call, const struct member_source *source) 
     struct member_page members = {.call = call};
     struct str text;
     if (!read_parameters(&members) || !source->permit(call)) return;
-    if ((members.online || members.fields == MEMBER_WITH_DETAILS) &&
-        !online_prepare(call, members.online ? "online" : "details"))
+    if ((members.online || members.details) && !online_prepare(call, members.online ? "online" : "details"))
         return;
     // The text is read last, because all parameters share one buffer.
     if (!list_page_begin(call, "members", &members.page) ||

@@ -193,7 +193,7 @@ static const struct route routes[] = {
      .summary = "Choose the notification level of a room",
      .about = "`notify` selects which messages of the room notify the user, and null returns to the room's "
               "default. That is `all` for a direct conversation. In other rooms it is `mentions`, until a "
-              "moderator or an admin sets `default`. The default `none` needs the feature `program_rooms`.",
+              "moderator or an admin sets `default`.",
      .body = "NotificationLevel", .gives = "204,403,404,409"},
     {METHOD_GET, "/v1/blocks", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = list_blocks, .limited = true,
      .operation = "listBlocks", .tag = "activities", .summary = "List blocked users",

@@ -132,8 +132,7 @@ static const struct route routes[] = {
      .gives = "204,403,404"},
     {METHOD_PUT, SAVED, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_saving, .steps = steps,
      .limited = true, .operation = "saveMessage", .tag = "activities", .summary = "Save a message",
-     .about = "Adds a stored room message to the user's private list of at most 1,000. It needs the feature "
-              "`habits`. "
+     .about = "Adds a stored room message to the user's private list of at most 1,000. "
               "Repeating the request changes nothing.",
      .gives = "204,403,404,409"},
     {METHOD_DELETE, SAVED, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_saving, .steps = steps,

@@ -23,7 +23,7 @@
 struct list_request {
     struct history_job job;
     struct room_name name;
-    bool with_participants, timeline;
+    bool timeline;
 };
 
 struct room_list {
@@ -123,7 +123,7 @@ static int write_webhooks(struct room_list *list, const struct room_view *view) 
 static int write_participants(struct room_list *list, const struct room_view *view) {
     struct list_request *request = list->request;
     struct participants others;
-    if (!request->with_participants || !request->name.sees_directory) return 0;
+    if (!request->name.sees_directory) return 0;
     if (store_participants(list->store, &request->name.reader, view, &others, &request->job.err) != 0)
         return -1;
     if (others.count == 0) return 0;
@@ -228,7 +228,6 @@ static enum step_result step_list_request(struct call *call) {
     if (request == NULL || !room_name_read(call, &request->name) ||
         !history_read_timeline(call, &request->timeline))
         return STEP_OVER;
-    request->with_participants = call_prefers(call, "participants");
     request->job.query = query_rooms;
     request->job.lane = HISTORY_PAGES;
     request->job.direct = request->name.direct;
@@ -324,8 +323,8 @@ const struct step read_marker_steps[] = {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/read", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = list_steps, .limited = true,
-     .room = ROOM_IN_QUERY, .query = "to with replies", .headers = "Prefer", .operation = "listConversations",
-     .tag = "activities", .summary = "List rooms with unread counts",
+     .room = ROOM_IN_QUERY, .query = "to with replies", .operation = "listConversations", .tag = "activities",
+     .summary = "List rooms with unread counts",
      .about = "Returns General and the user's groups, user rooms and direct conversations, or only the named "
               "room.",
      .gives = "200 Conversations,404"},
@@ -334,8 +333,7 @@ static const struct route routes[] = {
      .operation = "markRead", .tag = "activities", .summary = "Mark a room as read or unread",
      .about = "Advances the user's read marker in a room. A lower ID changes nothing. The server stores "
               "markers once a "
-              "second, so the response can take that long. `unread` sets or clears a mark instead, and needs "
-              "the feature `habits`.",
+              "second, so the response can take that long. `unread` sets or clears a mark instead.",
      .body = "ReadMarker", .gives = "204,404"},
 };
 
@@ -385,7 +383,7 @@ static const char *const schemas[] = {
     "        notify_default: {enum: [all, mentions, none], description: Present only if it has been set.}",
     "        blocked: {type: boolean, description: Present only if the user has blocked the other user.}",
     "        participants:",
-    "          description: The other members of a conversation of several users, if `Prefer` asks for them.",
+    "          description: The other members of a conversation of several users.",
     "          type: array",
     "          items:",
     "            type: object",

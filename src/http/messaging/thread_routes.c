@@ -87,9 +87,8 @@ static const struct route routes[] = {
     {METHOD_PUT, "/v1/threads", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
      .steps = read_marker_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with thread",
      .operation = "updateThread", .tag = "activities", .summary = "Follow a thread, or mark it",
-     .about = "Needs a room, `thread` and the feature `following`. A marker can take a second, never moves "
-              "back, and is ignored unless the user follows the thread. `unread` needs the feature `habits`, "
-              "and follows the thread.",
+     .about = "Needs a room and `thread`. A marker can take a second, never moves "
+              "back, and is ignored unless the user follows the thread. `unread` also follows the thread.",
      .body = "ThreadUpdate", .gives = "204,404,409"},
 };
 

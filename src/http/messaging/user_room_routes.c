@@ -31,8 +31,9 @@ static const struct route routes[] = {
          "room, unless an admin has moderated there. The name stays reserved, unless the room was temporary.",
      .gives = "204,404"},
     {METHOD_GET, ROOM "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_members,
-     .limited = true, .room = ROOM_IN_PATH, .query = "limit after flagged online status begins users details",
-     .operation = "listRoomMembers", .tag = "rooms", .summary = "List the members of a user room",
+     .limited = true, .room = ROOM_IN_PATH, .query = "limit after flagged online begins users details",
+     .ignored = "status", .operation = "listRoomMembers", .tag = "rooms",
+     .summary = "List the members of a user room",
      .about =
          "Returns a page of members in the order in which they joined. Only members and admins can read the "
          "list, and with `directory = admin` only admins.",
@@ -77,8 +78,7 @@ static const struct openapi_parameter parameters[] = {
     {"members", "query", "{type: string}",
      "Up to 100 UUIDs, separated by spaces. Return only the private rooms of exactly these users and the "
      "client's user, except for archived rooms. Temporary rooms match only with `temporary=true`."},
-    {"temporary", "query", "{type: boolean}",
-     "Return only temporary rooms, or only other rooms. It needs the feature `program_rooms`."},
+    {"temporary", "query", "{type: boolean}", "Return only temporary rooms, or only other rooms."},
     {0},
 };
 
@@ -96,7 +96,7 @@ static const char *const schemas[] = {
     "        topic: {type: string, description: One line of at most 255 bytes.}",
     "        temporary:",
     "          type: boolean",
-    "          description: Moderators can delete the room. It needs the feature `program_rooms`.",
+    "          description: Moderators can delete the room.",
     "    RoomChange:",
     "      type: object",
     "      additionalProperties: false",

@@ -255,7 +255,7 @@ static struct json_writer begin_response(struct call *call, const char *step) {
     if (state->app.name[0] != '\0') json_put_text(&json, "app", state->app.name);
     if (state->app.settings.display_name[0] != '\0')
         json_put_text(&json, "display_name", state->app.settings.display_name);
-    if (state->wants_destination && state->request.redirect_uri[0] != '\0')
+    if (state->request.redirect_uri[0] != '\0')
         json_put_text(&json, "destination", state->request.redirect_uri);
     if (call->credentials.kind == CREDENTIALS_COOKIE) json_put_text(&json, "login", call->account.login);
     return json;
@@ -293,8 +293,7 @@ static enum step_result send_expired(struct call *call) {
     char first_url[OAUTH_URI_MAX + 1];
     if (is_for_site(state) && site_open_state(call, str_of(state->request.state), first_url))
         return send_address(call, "done", str_of(first_url));
-    if (address.len == 0 && state->wants_destination && !oauth_uri_is_local(callback))
-        address = oauth_uri_origin(callback);
+    if (address.len == 0 && !oauth_uri_is_local(callback)) address = oauth_uri_origin(callback);
     return address.len > 0 ? send_address(call, "expired", address) : refuse_request(call);
 }
 
@@ -303,7 +302,6 @@ static enum step_result step_open_request(struct call *call) {
     struct oauth_call *state = oauth_call_of(call);
     struct field fields[FIELD_COUNT];
     bool valid;
-    if (!call_switch(call, "destination", &state->wants_destination)) return STEP_OVER;
     if (!read_body(call, fields)) return STEP_OVER;
     state->confirmed = value_is_true(fields[FIELD_CONFIRM].value);
     state->cancelled = value_is_true(fields[FIELD_CANCEL].value);

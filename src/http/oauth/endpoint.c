@@ -338,7 +338,7 @@ enum step_result step_oauth_client(struct call *call) {
     if (!call_header(call, "Authorization", &has_header, &header)) return STEP_OVER;
     if (has_header && !read_basic(&call->credentials, header, &id, &secret, &raw))
         return refuse_client(call, STR(""));
-    // RFC 6749 forbids sending credentials in two ways, but released applications do so.
+    // RFC 6749 forbids sending credentials in two ways, but some applications do so.
     if (contradicts(state->form.client_id, id) ||
         (contradicts(state->form.client_secret, secret) && contradicts(state->form.client_secret, raw)))
         return oauth_send_error(

@@ -18,7 +18,6 @@ struct oauth_call {
     struct oauth_request request;
     bool may_redirect;         // The redirect URI is registered, so errors go there.
     bool confirmed, cancelled; // The user has pressed Continue or Cancel on the login page.
-    bool wants_destination;    // The login page has asked for the redirect URI.
     bool unregistered;         // The application of a logout has not registered its after-logout URI.
     struct oauth_hint hint;    // the verified ID token of a logout, or all zero
 

@@ -53,7 +53,7 @@ static const struct route routes[] = {
      .operation = "loginPage", .about = "Serves the login page for applications.", .gives = "200,304,404"},
 
     {METHOD_POST, "/v1/authorizations", WHO_VISITOR, TAKES_JSON, JSON_MAX, .steps = authorization_steps,
-     .query = "destination", .operation = "continueAuthorization", .tag = "applications",
+     .ignored = "destination", .operation = "continueAuthorization", .tag = "applications",
      .summary = "Continue a sign-in or sign-out",
      .about = "Used by the login page. Returns what the user must do next for the pending `request` or, once "
               "nothing is left to do, the address at which the browser returns to the application.",
@@ -100,7 +100,6 @@ static const struct openapi_parameter parameters[] = {
     {"grant", "path", "{$ref: '#/components/schemas/Uuid'}", "The `id` of the grant."},
     {"all", "query", "{type: boolean, default: false}",
      "Also return the applications without an address, whose `url` is empty. Admins only."},
-    {"destination", "query", "{type: boolean, default: false}", "Add the field `destination`."},
     {NULL},
 };
 

@@ -4,7 +4,6 @@
 #include "http/oauth/oauth_routes.h"
 #include "http/oauth/provider.h"
 #include "oauth/scope.h"
-#include "store/signin/due_logouts.h"
 
 #include <stdio.h>
 
@@ -38,9 +37,6 @@ static const struct {
 };
 
 static enum step_result step_send_metadata(struct call *call) {
-    struct err err;
-    int sends_logouts = store_has_logout_urls(worker_store(call->worker), &err);
-    if (sends_logouts < 0) return step_fail(call, &err);
     char url[sizeof call->worker->settings.address + 32], scopes[OAUTH_SCOPE_TEXT_SIZE];
     struct json_writer json = oauth_begin_json(call);
     for (size_t i = 0; i < sizeof endpoints / sizeof *endpoints; i++) {
@@ -55,10 +51,8 @@ static enum step_result step_send_metadata(struct call *call) {
     json_put_bool(&json, "request_parameter_supported", false);
     json_put_bool(&json, "request_uri_parameter_supported", false); // The default would be true.
     json_put_bool(&json, "authorization_response_iss_parameter_supported", true);
-    if (sends_logouts == 1) { // A released response gains fields only while their feature is in use.
-        json_put_bool(&json, "backchannel_logout_supported", true);
-        json_put_bool(&json, "backchannel_logout_session_supported", true);
-    }
+    json_put_bool(&json, "backchannel_logout_supported", true);
+    json_put_bool(&json, "backchannel_logout_session_supported", true);
     return oauth_send_json(call, 200, &json);
 }
 

@@ -55,7 +55,7 @@ static int put_chain(struct buf *out, const struct election *election) {
     return rc || buf_append_text(out, "]");
 }
 
-static int put_member(struct buf *out, const struct member_view *view, size_t i, bool with_election) {
+static int put_member(struct buf *out, const struct member_view *view, size_t i) {
     const struct roster_member *member = &view->roster.members[i];
     const char *trouble = view->outside[i][0] ? view->outside[i] : member->trouble;
     const char *role = roster_votes(member) ? "voter" : "standby";
@@ -64,7 +64,7 @@ static int put_member(struct buf *out, const struct member_view *view, size_t i,
            put_text(out, "name", member->name) | put_text(out, "role", role) |
            put_text(out, "state", member_state(view, i)) | put_text(out, "address", member->address) |
            put_text(out, "http", member->http) | put_text(out, "stream", member->stream) |
-           put_text(out, "version", member->version) | (with_election ? put_candidacy(out, member) : 0) |
+           put_text(out, "version", member->version) | put_candidacy(out, member) |
            (trouble[0] ? put_text(out, "trouble", trouble) : 0) | buf_append_text(out, "}");
 }
 
@@ -76,8 +76,7 @@ static int put_redundancy(struct buf *out, const struct member_view *view) {
            put_text(out, "summary", redundancy.summary) || buf_append_text(out, "}");
 }
 
-static int put_cluster(struct buf *out, const struct member_view *view, struct proposer *proposer,
-                       bool with_election, bool with_redundancy) {
+static int put_cluster(struct buf *out, const struct member_view *view, struct proposer *proposer) {
     const struct roster_member *coordinator = roster_find(&view->roster, view->roster.coordinator);
     int rc = buf_printf(out, "{\"id\":\"%s\",\"epoch\":%" PRIu64 ",\"clock\":%" PRIu64 ",\"majority\":%s",
                         view->journal, proposer_epoch(proposer), proposer_clock(proposer),
@@ -85,26 +84,21 @@ static int put_cluster(struct buf *out, const struct member_view *view, struct p
              put_text(out, "election", election_name(&view->election)) |
              put_text(out, "coordinator", coordinator != NULL && view->reached ? coordinator->name : "") |
              buf_append_text(out, ",\"members\":[");
-    for (size_t i = 0; i < view->roster.count; i++) rc |= put_member(out, view, i, with_election);
+    for (size_t i = 0; i < view->roster.count; i++) rc |= put_member(out, view, i);
     rc |= buf_append_text(out, "]");
-    if (with_election && view->election.kind == ELECTION_CHAIN) rc |= put_chain(out, &view->election);
-    if (with_redundancy && view->knows_presence) rc |= put_redundancy(out, view);
+    if (view->election.kind == ELECTION_CHAIN) rc |= put_chain(out, &view->election);
+    if (view->knows_presence) rc |= put_redundancy(out, view);
     if (view->trouble[0]) rc |= put_text(out, "trouble", view->trouble);
     return rc | buf_append_text(out, "}");
 }
 
 static void cluster_get(struct call *call) {
     struct http_worker *worker = call->worker;
-    bool with_election, with_redundancy;
-    if (!is_member(call) || !call_switch(call, "election", &with_election) ||
-        !call_switch(call, "redundancy", &with_redundancy))
-        return;
+    if (!is_member(call)) return;
     struct member_view *view = malloc(sizeof *view);
     call_fresh(call);
     if (view != NULL) member_look(worker->server->member, view);
-    if (view == NULL ||
-        put_cluster(&worker->body, view, worker->proposer, with_election, with_redundancy) != 0)
-        call->conn->doomed = true;
+    if (view == NULL || put_cluster(&worker->body, view, worker->proposer) != 0) call->conn->doomed = true;
     free(view);
     call_json(call, 200);
 }
@@ -152,14 +146,11 @@ static void cluster_remove(struct call *call) {
     }
     call_audit(call, AUDIT_node_removed, (struct audit){.details = {L_STRN("node", call->conn->params[0])}});
     call_fresh(call);
-    if (leaves_two == 0 || !call_prefers(call, "warnings")) {
-        call_reply(call, 202, NULL);
-        return;
-    }
-    // A coordinator of release 0.6.0, or one with `voters = 1`, keeps only one voter.
-    const char *body = "{\"warning\":\"at most two voters remain, so one failure can stop writes; add a node "
-                       "with etcd, or set voters = 1 on every node to depend on one machine and one copy\"}";
-    if (buf_append_text(&call->worker->body, body) != 0) call->conn->doomed = true;
+    // A coordinator with `voters = 1` keeps only one voter.
+    const char *warning =
+        "{\"warning\":\"at most two voters remain, so one failure can stop writes; add a node "
+        "with etcd, or set voters = 1 on every node to depend on one machine and one copy\"}";
+    if (buf_append_text(&call->worker->body, leaves_two ? warning : "{}") != 0) call->conn->doomed = true;
     call_json(call, 202);
 }
 
@@ -167,7 +158,7 @@ static void cluster_remove(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/cluster", WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = cluster_get,
-     .query = "election redundancy", .operation = "getCluster", .tag = "cluster",
+     .ignored = "election redundancy", .operation = "getCluster", .tag = "cluster",
      .summary = "Get the cluster status",
      .about = "Returns the nodes of the cluster in the order in which they joined, as this node sees them.",
      .gives = "200 Cluster,404"},
@@ -177,19 +168,11 @@ static const struct route routes[] = {
          "Creates a token with which one new node can join the cluster. The token expires after an hour.",
      .gives = "201 JoinToken,404"},
     {METHOD_DELETE, "/v1/cluster/members/{name}", WHO_ADMIN, TAKES_NOTHING, JSON_MAX,
-     .handle = cluster_remove, .headers = "Prefer", .operation = "removeMember", .tag = "cluster",
+     .handle = cluster_remove, .operation = "removeMember", .tag = "cluster",
      .summary = "Remove a cluster node",
      .about = "Removes a node from the cluster. The name `self` means the node that receives the request. "
-              "The removed node keeps its copy of the database. With `Prefer: warnings`, a removal that "
-              "leaves two voters returns a JSON object whose field `warning` says so.",
-     .gives = "202,404,409"},
-};
-
-static const struct openapi_parameter parameters[] = {
-    {"redundancy", "query", "{type: boolean, default: false}", "`true` adds the field `redundancy`."},
-    {"election", "query", "{type: boolean, default: false}",
-     "Add what decides the election of the coordinator."},
-    {0},
+              "The removed node keeps its copy of the database.",
+     .gives = "202 Removal,404,409"},
 };
 
 static const char *const schemas[] = {
@@ -208,10 +191,10 @@ static const char *const schemas[] = {
     ("        coordinator: {type: string, description: \"The name of the coordinator. Empty if there is "
      "none.\"}"),
     "        members: {type: array, items: {$ref: '#/components/schemas/Member'}}",
-    "        chain: {type: array, items: {type: string}, description: The chain. Only with `election=true`.}",
+    "        chain: {type: array, items: {type: string}, description: Only with the election `chain`.}",
     "        redundancy:",
     "          type: object",
-    "          description: Only with `redundancy=true`, once this node has had quorum for three seconds.",
+    "          description: Present once this node has had quorum for three seconds.",
     "          required: [copies, tolerated_failures, summary]",
     "          properties:",
     "            copies:",
@@ -225,6 +208,10 @@ static const char *const schemas[] = {
     "            summary: {type: string, description: Both figures in one sentence.}",
     ("        trouble: {type: string, description: \"A cluster problem and its remedy. Absent if there is "
      "none.\"}"),
+    "    Removal:",
+    "      type: object",
+    "      properties:",
+    "        warning: {type: string, description: Present if at most two voters remain.}",
     "    Member:",
     "      type: object",
     "      required: [name, rank, role, state, clock, lag_ms, address, http, stream, version]",
@@ -243,10 +230,10 @@ static const char *const schemas[] = {
     "        http: {type: string, description: \"The HOST:PORT of the HTTP API. Empty if it is disabled.\"}",
     "        stream: {type: string, description: \"The HOST:PORT of the stream protocol.\"}",
     "        version: {type: string}",
-    "        number: {type: string, description: The node's random number. Only with `election=true`.}",
+    "        number: {type: string, description: The node's random number.}",
     "        fitness:",
     "          type: string",
-    "          description: Whether the node is fit to coordinate, or why not. Only with `election=true`.",
+    "          description: Whether the node is fit to coordinate, or why not.",
     ("          x-extensible-enum: [fit, recovering, catching_up, behind, failing, hung, slow_disk, "
      "wrong_clock]"),
     ("        trouble: {type: string, description: \"A problem with this node and its remedy. Absent if "
@@ -259,12 +246,10 @@ static const struct openapi_example examples[] = {
      "{id: CLUSTER_ID, epoch: 1, clock: 42, majority: true, election: stable, coordinator: node1, members: "
      "[{name: node1, rank: 1, role: voter, state: coordinator, clock: 42, lag_ms: 0, address: "
      "'192.0.2.1:3782', http: '192.0.2.1:3781', stream: '192.0.2.1:3780', version: 0.4.0}]}"},
+    {"Removal", NULL, "{}"},
     {"JoinToken", NULL, "{token: TOKEN}"},
     {0},
 };
 
-const struct api_section cluster_api = {.routes = routes,
-                                        .count = sizeof routes / sizeof *routes,
-                                        .parameters = parameters,
-                                        .schemas = schemas,
-                                        .examples = examples};
+const struct api_section cluster_api = {
+    .routes = routes, .count = sizeof routes / sizeof *routes, .schemas = schemas, .examples = examples};

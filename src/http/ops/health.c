@@ -36,8 +36,6 @@ void about_get(struct call *call) {
     struct avatar logo;
     struct err err;
     char site_name[SITE_NAME_MAX + 1], key[TLS_FINGERPRINT_SIZE];
-    bool with_options, with_key;
-    if (!call_switch(call, "options", &with_options) || !call_switch(call, "stream_key", &with_key)) return;
     int has_admin = store_has_admin(worker_store(worker), &err);
     int has_logo = store_avatar(worker_store(worker), LOGO_OWNER, &logo, &err);
     if (has_admin < 0 || has_logo < 0 || store_meta(worker_store(worker), &meta, &err) != 0) {
@@ -46,7 +44,6 @@ void about_get(struct call *call) {
     }
     call_fresh(call);
     int rc = buf_append_text(&worker->header, "Cache-Control: no-store\r\n");
-    // This is a header, because clients that were generated for release 0.1.0 reject a new field.
     if (worker->server->member != NULL) rc |= buf_append_text(&worker->header, "Herald-Cluster: true\r\n");
     rc |= buf_append_text(body, "{\"name\":");
     rc |= value_write_text(body, str_of(settings->name));
@@ -66,12 +63,11 @@ void about_get(struct call *call) {
                      has_admin ? "true" : "false");
     rc |= buf_printf(body, ",\"stream_port\":%u,\"stream_tls\":%s", (unsigned)stream_port(worker->stream),
                      settings->tls != NULL ? "true" : "false");
-    if (with_key && settings->tls_self_signed && tls_context_fingerprint(settings->tls, key) == 0)
+    if (settings->tls_self_signed && tls_context_fingerprint(settings->tls, key) == 0)
         rc |= buf_printf(body, ",\"stream_key\":\"%s\"", key);
-    if (with_options)
-        rc |= buf_printf(body, ",\"self_service\":\"%s\",\"web\":\"%s\",\"password_min\":%u",
-                         settings->self_service == SELF_SERVICE_ALL ? "all" : "password",
-                         settings->web == WEB_YES ? "yes" : "no", settings->password_min);
+    rc |= buf_printf(body, ",\"self_service\":\"%s\",\"web\":\"%s\",\"password_min\":%u",
+                     settings->self_service == SELF_SERVICE_ALL ? "all" : "password",
+                     settings->web == WEB_YES ? "yes" : "no", settings->password_min);
     if (settings->metrics == DIRECTORY_PUBLIC)
         rc |= buf_printf(body, ",\"accounts\":%" PRIu64 ",\"connections\":%u", meta.accounts,
                          conn_limits_now(worker->server->on.visitors));
@@ -133,7 +129,7 @@ static enum problem find_obstacle(struct http_worker *worker, char detail[DETAIL
     if (why[0] || fitness == FITNESS_FAILING)
         return tell(detail, PROBLEM_STORAGE,
                     "writes are currently rejected; see the server log for the cause", "");
-    if (fitness != FITNESS_FIT || !proposer_knows_level(worker->proposer))
+    if (fitness != FITNESS_FIT)
         return tell(detail, PROBLEM_STORAGE, "this node is catching up with the cluster", "");
     return PROBLEM_COUNT;
 }

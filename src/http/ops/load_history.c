@@ -24,7 +24,7 @@
 #define STEPS   360u
 
 // The metrics in each load sample. Each entry has a name and a flag for cumulative counters. For a counter, a
-// sample stores the increase. A response has room_messages only on request, so that entry comes last.
+// sample stores the increase.
 #define LOAD_NUMBERS(X)                                                                                      \
     X(activities, true)                                                                                      \
     X(sign_ins, true)                                                                                        \
@@ -154,7 +154,7 @@ void load_close(struct load *load) {
     free(load);
 }
 
-static int put_steps(struct load *load, struct buf *out, int64_t since_ms, unsigned count) {
+static int put_steps(struct load *load, struct buf *out, int64_t since_ms) {
     uint64_t first = load->count > STEPS ? load->count - STEPS : 0;
     bool begun = false;
     int rc = 0;
@@ -162,7 +162,7 @@ static int put_steps(struct load *load, struct buf *out, int64_t since_ms, unsig
         const struct load_step *one = &load->steps[i % STEPS];
         if (one->at_ms <= since_ms) continue;
         rc |= buf_printf(out, "%s[%" PRId64, begun ? "," : "", one->at_ms);
-        for (unsigned n = 0; n < count; n++) rc |= buf_printf(out, ",%" PRIu64, one->numbers[n]);
+        for (unsigned n = 0; n < LOAD_COUNT; n++) rc |= buf_printf(out, ",%" PRIu64, one->numbers[n]);
         rc |= buf_append_text(out, "]");
         begun = true;
     }
@@ -175,7 +175,6 @@ void load_get(struct call *call) {
         LOAD_NUMBERS(LOAD_NAME)
 #undef LOAD_NAME
     };
-    unsigned count = call_prefers(call, "room-messages") ? LOAD_COUNT : LOAD_room_messages;
     struct load *load = call->worker->server->load;
     struct buf *out = &call->worker->body;
     struct str value;
@@ -189,10 +188,10 @@ void load_get(struct call *call) {
     }
     call_fresh(call);
     int rc = buf_printf(out, "{\"cores\":%d,\"numbers\":[\"at\"", get_nprocs());
-    for (unsigned n = 0; n < count; n++) rc |= buf_printf(out, ",\"%s\"", names[n]);
+    for (unsigned n = 0; n < LOAD_COUNT; n++) rc |= buf_printf(out, ",\"%s\"", names[n]);
     rc |= buf_append_text(out, "],\"steps\":[");
     pthread_mutex_lock(&load->lock);
-    rc |= put_steps(load, out, (int64_t)since, count);
+    rc |= put_steps(load, out, (int64_t)since);
     pthread_mutex_unlock(&load->lock);
     if ((rc | buf_append_text(out, "]}")) != 0) call->conn->doomed = true;
     call_json(call, 200);

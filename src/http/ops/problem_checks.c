@@ -345,10 +345,11 @@ static void check_writes(struct problem_checks *checks) {
     if (disk != NULL || volume != VOLUME_USABLE) checks->excused_failures = failures;
     bool fails = why[0] != '\0' && failures != checks->excused_failures;
     if (checks->view != NULL) {
-        bool stalls = why[0] != '\0' || !proposer_is_current(proposer) || !proposer_knows_level(proposer) ||
-                      member_is_stale(checks->server->member);
-        fails =
-            has_lasted(checks, LISTED_WRITES, stalls && !problem_list_has(LISTED_QUORUM), CLUSTER_DELAY_MS);
+        bool stalls =
+            why[0] != '\0' || !proposer_is_current(proposer) || member_is_stale(checks->server->member);
+        char listed[ROSTER_TROUBLE]; // A lost quorum and a node that is too old have their own entries.
+        bool is_explained = member_say_trouble(checks->server->member, listed);
+        fails = has_lasted(checks, LISTED_WRITES, stalls && !is_explained, CLUSTER_DELAY_MS);
     }
     if (store_find_loss(checks->store, &loss))
         report_loss(checks, &loss);

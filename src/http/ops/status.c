@@ -70,7 +70,7 @@ static void put_node(struct json_writer *json, const struct http_server *server,
                      const struct member_view *view) {
     const struct roster_member *self = roster_find(&view->roster, view->self);
     char trouble[ROSTER_TROUBLE];
-    bool behind = !proposer_is_current(server->on.proposer) || !proposer_knows_level(server->on.proposer);
+    bool behind = !proposer_is_current(server->on.proposer);
     json_begin_object(json, "node");
     if (self != NULL) json_put_text(json, "name", self->name);
     json_put_bool(json, "catching_up", behind && !member_say_trouble(server->member, trouble));
@@ -87,7 +87,7 @@ static void put_files(struct json_writer *json, uint64_t bytes, uint64_t limit) 
     json_end_object(json);
 }
 
-static void put_usage(struct json_writer *json, struct store *store, bool with_files) {
+static void put_usage(struct json_writer *json, struct store *store) {
     struct history_state history = {0};
     struct room_settings limits = {0};
     struct store_disk disk;
@@ -102,7 +102,7 @@ static void put_usage(struct json_writer *json, struct store *store, bool with_f
     if (history.expired_rows > 0) json_put_int(json, "expired", (int64_t)history.expired_rows);
     if (store_index_lags(store, NULL) == 1) json_put_bool(json, "indexing", true);
     json_end_object(json);
-    if (with_files) put_files(json, history.file_bytes, limits.files.size);
+    put_files(json, history.file_bytes, limits.files.size);
     json_begin_object(json, "database");
     json_put_int(json, "bytes", (int64_t)space.database);
     json_put_int(json, "unused", (int64_t)space.unused);
@@ -132,7 +132,7 @@ static void put_saved_databases(struct json_writer *json, const char *data) {
 }
 
 int status_write(const struct http_server *server, const struct http_settings *settings, struct store *store,
-                 struct status_parts parts, struct buf *out) {
+                 bool with_logins, struct buf *out) {
     struct listed_problem problems[LISTED_COUNT];
     struct member_view *view = NULL;
     if (server->member != NULL) {
@@ -147,13 +147,13 @@ int status_write(const struct http_server *server, const struct http_settings *s
     json_put_text(&json, "version", HERALD_VERSION);
     json_put_bool(&json, "private", settings->is_private);
     if (view != NULL) put_node(&json, server, view);
-    put_usage(&json, store, parts.files);
+    put_usage(&json, store);
     backups_put_status(&server->backups, &json);
     put_saved_databases(&json, server->on.directory);
     json_begin_array(&json, "problems");
     for (size_t i = 0; i < count; i++) {
         char *logins = strstr(problems[i].cause, LARGEST_AUTHORS);
-        if (logins != NULL && !parts.logins) *logins = '\0';
+        if (logins != NULL && !with_logins) *logins = '\0';
         put_problem(&json, &problems[i], NULL);
     }
     if (view != NULL) put_other_nodes(&json, view);
@@ -164,26 +164,21 @@ int status_write(const struct http_server *server, const struct http_settings *s
 
 static void status_get(struct call *call) {
     struct http_worker *worker = call->worker;
-    struct status_parts parts = {.logins = call->principal.token_scopes == 0};
-    if (!call_switch(call, "files", &parts.files)) return;
+    bool with_logins = call->principal.token_scopes == 0;
     call_fresh(call);
     call->secret = true; // This sends Cache-Control: no-store.
-    if (status_write(worker->server, &worker->settings, worker_store(worker), parts, &worker->body) != 0)
+    if (status_write(worker->server, &worker->settings, worker_store(worker), with_logins, &worker->body) !=
+        0)
         call->conn->doomed = true;
     call_json(call, 200);
 }
 
 static const struct route routes[] = {
-    {METHOD_GET, "/v1/status", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = status_get, .query = "files",
+    {METHOD_GET, "/v1/status", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = status_get, .ignored = "files",
      .scopes = TOKEN_SCOPE_METRICS, .operation = "getStatus", .tag = "health",
      .summary = "Get the status and the list of problems",
      .about = "Lists whatever stops users now or soon, the most urgent problem first.",
      .gives = "200 Status"},
-};
-
-static const struct openapi_parameter parameters[] = {
-    {"files", "query", "{type: boolean, default: false}", "`true` adds the field `files`."},
-    {0},
 };
 
 static const char *const schemas[] = {
@@ -280,8 +275,5 @@ static const struct openapi_example examples[] = {
     {0},
 };
 
-const struct api_section status_api = {.routes = routes,
-                                       .count = sizeof routes / sizeof *routes,
-                                       .parameters = parameters,
-                                       .schemas = schemas,
-                                       .examples = examples};
+const struct api_section status_api = {
+    .routes = routes, .count = sizeof routes / sizeof *routes, .schemas = schemas, .examples = examples};

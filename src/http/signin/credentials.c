@@ -72,7 +72,7 @@ static bool read_bearer(struct call *call, struct str token) {
     return true;
 }
 
-bool credentials_next_entry(struct str *list, struct str *entry) {
+static bool next_entry(struct str *list, struct str *entry) {
     size_t start = 0, end;
     while (start < list->len && strchr(", \t", list->ptr[start]) != NULL) start++;
     for (end = start; end < list->len && strchr(", \t", list->ptr[end]) == NULL;) end++;
@@ -88,7 +88,7 @@ bool credentials_find_subprotocol(const struct call *call, const char *prefix, s
     struct str name, list, entry;
     for (size_t i = 0; http_header_at(call->request, i, &name, &list); i++) {
         if (name.len != strlen(header) || strncasecmp(name.ptr, header, name.len) != 0) continue;
-        while (credentials_next_entry(&list, &entry)) {
+        while (next_entry(&list, &entry)) {
             if (entry.len < len || memcmp(entry.ptr, prefix, len) != 0) continue;
             *rest = (struct str){entry.ptr + len, entry.len - len};
             return true;

@@ -13,8 +13,6 @@
 bool credentials_read(struct call *call);
 // If the value of Authorization has this scheme, removes the scheme and returns true. Never sends a response.
 bool credentials_take_scheme(struct str *value, const char *scheme);
-// Takes the next entry of a header's comma-separated list of tokens. Returns false at the end, without a response.
-bool credentials_next_entry(struct str *list, struct str *entry);
 // Decodes what follows the scheme Basic. Returns false if it is malformed. Never sends a response.
 bool credentials_read_basic(struct credentials *credentials, struct str encoded);
 // Returns whether a WebSocket handshake offers a subprotocol that starts with `prefix`, and sets the rest of it.

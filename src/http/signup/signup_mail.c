@@ -125,8 +125,7 @@ void signup_add_verification(struct call *call) {
     struct buf *body = &call->worker->body;
     char receipt[RECEIPT_SIZE];
     if (call->conn->doomed || is_approval(call) || call->edit->proposal.answer.outcome != OUTCOME_DONE ||
-        change->email.text[0] == '\0' || !call_prefers(call, "signup-details") ||
-        !mailer_is_enabled(call->worker->server->mailer))
+        change->email.text[0] == '\0' || !mailer_is_enabled(call->worker->server->mailer))
         return;
     derive_receipt(&change->secret_key, change->secret_hash, change->email.text, receipt);
     body->len--; // Removes the closing brace.

@@ -29,12 +29,12 @@ void member_write_flags(struct json_writer *json, const struct membership *membe
 }
 
 void member_write_fields(struct json_writer *json, const struct account *account,
-                         const struct membership *membership, enum member_fields fields) {
+                         const struct membership *membership, bool with_position) {
     json_put_uuid(json, "uuid", &account->uuid);
     json_put_text(json, "login", account->login);
     json_put_text(json, "name", account->name);
     if (account->avatar != 0) json_put_int(json, "avatar", (int64_t)account->avatar);
     member_write_flags(json, membership);
-    if (fields != MEMBER_PLAIN && account->disabled) json_put_bool(json, "disabled", true);
-    if (fields == MEMBER_WITH_DETAILS) json_put_int(json, "position", (int64_t)membership->joined);
+    if (account->disabled) json_put_bool(json, "disabled", true);
+    if (with_position) json_put_int(json, "position", (int64_t)membership->joined);
 }

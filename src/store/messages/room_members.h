@@ -18,13 +18,8 @@ int store_search_members(struct store *store, const struct room_view *room, stru
                          unsigned limit, bool (*each)(const struct account *account, void *context),
                          void *context, struct err *err);
 
-enum member_fields {
-    MEMBER_PLAIN,
-    MEMBER_WITH_STATUS,  // adds `disabled`
-    MEMBER_WITH_DETAILS, // also adds `position`, and the caller adds `online`
-};
 // Writes the fields of an entry of a member list into an open object.
 void member_write_fields(struct json_writer *json, const struct account *account,
-                         const struct membership *membership, enum member_fields fields);
+                         const struct membership *membership, bool with_position);
 // Writes the fields `muted` and `moderator` if they are true.
 void member_write_flags(struct json_writer *json, const struct membership *membership);

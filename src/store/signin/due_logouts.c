@@ -44,11 +44,6 @@ int store_logout_is_due(struct store *store, const struct logout_key *key, struc
     return row_exists(&row, err);
 }
 
-int store_has_logout_urls(struct store *store, struct err *err) {
-    struct row row = ROW_BEGIN(store, STATEMENT_LOGOUT_URLS_ANY);
-    return row_exists(&row, err);
-}
-
 int store_logout_failures(struct store *store,
                           void (*each)(const char *app, const struct send_cursor *status, bool waiting,
                                        void *context),

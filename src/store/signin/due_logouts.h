@@ -9,7 +9,6 @@
 #include "wire/logout_change.h"
 #include "wire/send_cursor.h"
 
-int store_has_logout_urls(struct store *store, struct err *err);
 // Advances *app, which starts as nil, to the next application with a due logout, and reads the time of its newest one.
 int store_next_logout_app(struct store *store, struct uuid *app, int64_t *newest_ms, struct err *err);
 // Advances *key to the application's next due logout, in descending order of time, account and `sid`. Start with the

@@ -18,7 +18,6 @@
       "SELECT at_ms, account, sid FROM (SELECT * FROM logouts WHERE due AND app = ?1 "                       \
       "AND (at_ms, account, due, sid) > (?2, ?3, 1, ?4) ORDER BY at_ms, account, due, sid LIMIT 1) "         \
       "WHERE until_ms <= (SELECT elapsed_ms FROM meta)")                                                     \
-    X(LOGOUT_URLS_ANY, true, "SELECT 1 FROM send_cursors CROSS JOIN apps ON uuid = id LIMIT 1")              \
     X(DUE_LOGOUT, true, "SELECT 1 " DUE_LOGOUT_WITH_KEY)                                                     \
     X(DUE_LOGOUT_DELETE, false, "DELETE " DUE_LOGOUT_WITH_KEY)                                               \
     X(LOGOUT_FAILURES, true,                                                                                 \

@@ -24,7 +24,7 @@ int room_details_of_member(struct buf *out, struct store *store, struct user_pre
     json_put_uuid(&json, "user", user);
     if (listed == 1) {
         json_begin_object(&json, "member");
-        member_write_fields(&json, &account, &membership, MEMBER_WITH_DETAILS);
+        member_write_fields(&json, &account, &membership, true);
         json_put_bool(&json, "online", user_presence_is_online(presence, user, room));
         json_end_object(&json);
     } else {

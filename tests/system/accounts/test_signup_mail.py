@@ -18,7 +18,6 @@ from herald_harness.places import WallClock
 from herald_harness.replicas import await_equal_tables, tables_of
 from herald_harness.signups import PASSWORD, REQUESTS, Link
 
-DETAILS = {"Prefer": "signup-details"}
 HOUR, DAY = 3600, 86400
 
 
@@ -37,7 +36,7 @@ def site(start, smtp):
 def join(link, login="", **fields):
     """Signs up with an address, and returns the response's fields and that address."""
     email = fields.pop("email", f"{new_name()}@example.org")
-    response = link.use(login, headers=DETAILS, email=email, **fields)
+    response = link.use(login, email=email, **fields)
     assert response.status in (201, 202), response
     return response.json | response.json["verification"] | {"email": email}
 
@@ -47,7 +46,7 @@ def verify(site, token, receipt):
 
 
 def sign_in(site, login, password=PASSWORD):
-    return site.request("POST", "/v1/sessions", {"login": login, "password": password}, headers=SAME_ORIGIN | DETAILS)
+    return site.request("POST", "/v1/sessions", {"login": login, "password": password}, headers=SAME_ORIGIN)
 
 
 def link_mails(site, smtp):
@@ -82,10 +81,10 @@ def expect_summaries(smtp, address, numbers, quiet=0):
 def test_only_a_link_sends_the_verification_once_and_without_the_visitors_text(site, smtp):
     link = Link(site, uses=9)
     assert site.request("POST", "/v1/identities", {"login": "bob", "password": PASSWORD, "email": "b@example.org"}).status == 201
-    assert "verification" not in link.use(headers=DETAILS).json
-    for _ in range(2):
+    assert "verification" not in link.use().json
+    for is_first in True, False:
         response = link.use("pills.example", name="Cheap pills", email="ann@example.org", headers={"Idempotency-Key": "once"})
-        assert response.status == 201 and "verification" not in response.json
+        assert response.status == 201 and ("verification" in response.json) == is_first
     assert all_recipients(site, smtp) == ["ann@example.org"]
     mail = smtp.received[0]
     assert "pills" not in mail.text + str(mail.message.items())

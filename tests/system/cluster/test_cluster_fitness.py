@@ -94,7 +94,7 @@ def check_replacement(cluster, name, fault):
             await_health(broken, 503, reason)
             await_health(healthy, 200, "ready")  # etcd's leadership is moving too.
             assert fitness_of(healthy, name) == state
-            assert advice in cluster.told(number)["trouble"] and "fitness" not in cluster.told(number)
+            assert advice in cluster.told(number)["trouble"]
             await_status(cluster, (number + 1) % 3, advice)
     await_health(broken, 200)
     eventually(lambda: {fitness_of(node, name) for node in cluster.members} == {"recovering"}, f"all see that {name} recovers")

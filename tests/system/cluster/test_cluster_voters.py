@@ -33,8 +33,7 @@ def test_a_removal_is_refused_while_the_remaining_voters_would_have_no_quorum(st
     cluster = in_order(Cluster(start, tmp_path))
     await_cluster_status(cluster, 0, ONE_MORE)
     with Http(cluster.members[0]) as http:
-        assert "redundancy" not in http.get("/v1/cluster?election=true").json
-        figures = http.get("/v1/cluster?redundancy=true").json["redundancy"]
+        figures = http.get("/v1/cluster").json["redundancy"]
     assert (figures["copies"], figures["tolerated_failures"]) == (2, 1)
     cluster.kill(1)
     await_cluster_status(cluster, 0, NO_MORE + "s1 or s3\n")

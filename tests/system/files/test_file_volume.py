@@ -111,9 +111,8 @@ def test_status_shows_the_volume_and_warns_before_it_is_full(volume, school, ann
         for way in ("--data", ann.server.directory), ("--server", url(ann.server), "--token-file", home / "token"):
             said = herald_run(home, "status", *way)
             assert "files:    128 KiB of 10 GiB; their disk has 1.1 GiB free of 1.1 GiB" in said.stdout
-            assert "files" not in json.loads(herald_run(home, "status", "--json", *way).stdout)
-        assert "files" not in school.ask("GET", "/v1/status") and list(problems(ann.server)) == ["disk"]
-        assert school.ask("GET", "/v1/status?files=true")["files"]["total"] == 1100 << 20
+            assert json.loads(herald_run(home, "status", "--json", *way).stdout)["files"]["total"] == 1100 << 20
+        assert list(problems(ann.server)) == ["disk"]
         school.ask("PUT", "/v1/settings/herald.files.size", b"0")
         await_no_problem(ann.server)
 

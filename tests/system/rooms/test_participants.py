@@ -5,7 +5,7 @@ from herald_harness.user_rooms import UserRoom, ask_as
 
 
 def participants(school, login):
-    rooms = ask_as(school, login, "GET", "/v1/read", headers={"Prefer": "participants"}).json["rooms"]
+    rooms = ask_as(school, login, "GET", "/v1/read").json["rooms"]
     return {room["name"]: [user["login"] for user in room["participants"]] for room in rooms if "participants" in room}
 
 
@@ -19,7 +19,6 @@ def test_only_private_rooms_with_a_suggested_name_and_three_members_have_partici
     UserRoom.create(school, "dee", "ann-bob-654321", "ann", "bob", private=True)
     school.change("dee", disabled=True)
     assert participants(school, "bob") == {name: ["ann", "cy"], "room-123456": ["ann", "cy"], "ann-bob-654321": ["dee", "ann"]}
-    assert not any("participants" in room for room in ask_as(school, "bob", "GET", "/v1/read").json["rooms"])
 
 
 def test_the_name_must_start_with_a_login_or_contain_two(start):

@@ -135,7 +135,7 @@ def test_a_conversation_is_named_by_its_members_unless_the_directory_is_private(
     for login in "ann", "bo", "cy":
         school.ask("PUT", f"/v1/rooms/{room}/members/{school[login].uuid}", {})
     say(school, "ann", f"to={room}", "@bo")
-    [listed] = ask_as(school, "bo", "GET", f"/v1/read?to={room}", headers={"Prefer": "participants"}).json["rooms"]
+    [listed] = ask_as(school, "bo", "GET", f"/v1/read?to={room}").json["rooms"]
     assert ("participants" in listed) == (directory != "admin")
     assert phone.wait()[0]["title"] == title
 

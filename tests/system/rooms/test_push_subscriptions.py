@@ -54,8 +54,8 @@ def test_a_test_notification_is_encrypted_and_signed(school, service):
     assert claims == {"aud": service.origin, "sub": ADDRESS, "exp": pytest.approx(time.time() + 12 * 3600, abs=600)}
     assert first.headers["authorization"] == second.headers["authorization"] and first.body != second.body
 
-    assert phone.request("GET", "/v1/push").json == {"key": key}
-    assert phone.request("GET", "/v1/push?endpoint=true").json == {"key": key, "endpoint": phone.subscription["endpoint"]}
+    for query in "", "?endpoint=true":
+        assert phone.request("GET", f"/v1/push{query}").json == {"key": key, "endpoint": phone.subscription["endpoint"]}
     assert phone.request("GET", "/v1/push?endpoint=maybe").status == 400
 
     service.replies += [refusal(403, '{"reason":"BadJwtToken"}'), 403, 410]

@@ -30,7 +30,7 @@ def refuses(answer, reason, status=403):
 
 
 def entry(dispute, room):
-    return dispute.ask("member", "GET", f"/v1/read?{room.to}", headers={"Prefer": "participants"}).json["rooms"][0]
+    return dispute.ask("member", "GET", f"/v1/read?{room.to}").json["rooms"][0]
 
 
 def listed(dispute, query):

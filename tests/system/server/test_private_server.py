@@ -68,6 +68,7 @@ def test_a_private_server_refuses_unauthenticated_clients_on_every_route(private
     assert {route: status for route, status in statuses.items() if status != 401} == expected
     with Http(private) as http:
         assert set(http.get("/v1/about").json) == {"name", "version", "registration", "anonymous", "max_message", "has_admin",
+                                                   "self_service", "web", "password_min",
                                                    "stream_port", "stream_tls", *["private"] * private.has_switch}
         assert http.request("HEAD", "/metrics").status == 401
         assert http.get("/v1/stream", connection="Upgrade", upgrade="websocket", sec_websocket_version="13",

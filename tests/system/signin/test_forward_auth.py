@@ -202,7 +202,7 @@ def test_outdated_pages_and_callbacks_lead_to_a_new_sign_in(start, tmp_path):
     assert provider.proceed(logout, session, cancel=True)["location"] == site.origin and provider.is_signed_in(session)
     assert provider.proceed(logout)["location"] == f"{site.origin}/"
     for address, request in requests.items():
-        response = provider.request("POST", "/v1/authorizations?destination=true", {"request": request}, headers=SAME_ORIGIN,
+        response = provider.request("POST", "/v1/authorizations", {"request": request}, headers=SAME_ORIGIN,
                                     Cookie=session)
         assert (response.status, response.json.get("location")) == (200 if address else 422, address)
     page = provider.visit("/oauth/response", session, request=requests["https://app.example/wiki"])

@@ -32,7 +32,8 @@ def test_anybody_is_told_what_the_server_is(start):
         about = http.get("/v1/about").json
         assert (about.pop("stream_port"), about.pop("stream_tls")) == (server.port, False)
         assert about == {"name": "school", "version": about["version"], "registration": "admin", "anonymous": "refuse",
-                         "max_message": 65536, "has_admin": False, "accounts": 1, "connections": 1}
+                         "max_message": 65536, "has_admin": False, "accounts": 1, "connections": 1,
+                         "self_service": "all", "web": "yes", "password_min": 1}
     with Http(start()) as http:
         about = http.get("/v1/about").json
         assert (about["registration"], about["anonymous"], about["accounts"]) == ("open", "accept", 0)

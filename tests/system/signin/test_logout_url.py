@@ -75,21 +75,6 @@ def test_the_api_refuses_a_url_that_cannot_receive_logouts(provider, chief):
         assert "only to OpenID Connect" in refusal(provider.add_app(redirect_uris=[], **other), backchannel_logout_uri=LOGOUT)
 
 
-def announced(provider):
-    document = provider.request("GET", "/.well-known/openid-configuration").json
-    return [document.get(f"backchannel_logout_{name}") for name in ("supported", "session_supported")]
-
-
-def test_discovery_announces_logouts_while_any_application_has_a_url(start):
-    provider = Provider(start())
-    _, app, _ = (provider.add_app() for _ in range(3))
-    assert announced(provider) == [None, None]
-    provider.change_app(app, backchannel_logout_uri=LOGOUT)
-    assert announced(provider) == [True, True]
-    provider.change_app(app, backchannel_logout_uri=None)
-    assert announced(provider) == [None, None]
-
-
 def test_a_logout_token_has_the_sid_of_every_id_token_but_cannot_replace_one(provider):
     user = provider.add_user()
     cookie, grants = provider.sign_in(user), f"/v1/identities/{user.uuid}/grants"

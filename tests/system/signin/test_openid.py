@@ -162,7 +162,7 @@ def test_a_user_outside_the_groups_is_told_why_and_gets_no_code(provider, user, 
     assert provider.returned(app, provider.authorize(app, cookie, prompt="none"))["error"] == "access_denied"
     request = provider.pending(provider.authorize(app, cookie))
     assert provider.proceed(request, cookie, confirm=True) == {"step": "not_admitted", "app": app.name, "login": user.login,
-                                                               "scopes": ["openid"]}
+                                                               "scopes": ["openid"], "destination": app.redirect}
     assert provider.returned(app, provider.proceed(request, cookie, cancel=True)["location"])["error"] == "access_denied"
 
 
@@ -458,7 +458,8 @@ def test_codes_requests_tokens_and_grants_expire(timed):
     assert not timed.accepts(replayed) and timed.proceed(request, cookie)["step"] == "done"
     assert timed.returned(app, timed.authorize(app, cookie, max_age=60, prompt="none"))["error"] == "login_required"
     timed.jump(15 * 60 + 1)
-    assert timed.request("POST", "/v1/authorizations", {"request": request}, headers=SAME_ORIGIN, Cookie=cookie).status == 422
+    expired = timed.proceed(request, cookie)
+    assert (expired["step"], expired["location"]) == ("expired", "https://app.example")
     assert timed.accepts(tokens)
     timed.jump(HOUR + 32)
     assert not timed.accepts(tokens)

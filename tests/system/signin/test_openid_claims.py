@@ -278,7 +278,7 @@ def test_groups_stay_hidden_without_rules_until_an_admin_turns_that_off(provider
     assert provider.userinfo(tokens).json["groups"] == []
     command(*turn_off)
     assert provider.userinfo(tokens).json["groups"] == [private["name"]]
-    assert "groups_from_rules" not in provider.control("app_show", name=app.name)
+    assert provider.control("app_show", name=app.name)["groups_from_rules"] is False
     command("modify", app.name, "--groups-from-rules")
     assert provider.userinfo(tokens).json["groups"] == []
 

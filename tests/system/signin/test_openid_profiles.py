@@ -53,7 +53,8 @@ def test_discovery_describes_every_endpoint_and_feature(provider):
         "token_endpoint_auth_methods_supported": methods, "introspection_endpoint_auth_methods_supported": methods,
         "revocation_endpoint_auth_methods_supported": methods,
         "claims_parameter_supported": False, "request_parameter_supported": False, "request_uri_parameter_supported": False,
-        "authorization_response_iss_parameter_supported": True}
+        "authorization_response_iss_parameter_supported": True,
+        "backchannel_logout_supported": True, "backchannel_logout_session_supported": True}
 
 
 def test_with_an_https_address_every_published_url_is_https_and_under_the_issuer(start):
@@ -78,7 +79,7 @@ def test_discovery_lists_every_claim_of_an_id_token(provider, app, cookie):
 def test_a_user_signs_in_and_the_client_gets_a_signed_id_token(provider, app, user):
     before = int(time.time())
     request = provider.pending(provider.authorize(app, nonce="n-0S6_WzA2Mj"))
-    assert provider.proceed(request) == {"step": "sign_in", "app": app.name, "scopes": ["openid"]}
+    assert provider.proceed(request) == {"step": "sign_in", "app": app.name, "scopes": ["openid"], "destination": app.redirect}
     cookie = provider.sign_in(user)
     response = provider.redeem(app, provider.returned(app, provider.proceed(request, cookie)["location"])["code"])
     after = int(time.time())

@@ -8,7 +8,7 @@ from herald_harness import eventually
 from herald_harness.command import herald_run
 from herald_harness.forward import Site, attributes_of, cookie_of
 from herald_harness.freezer import frozen
-from herald_harness.lifetimes import DAY, DETAILS, HOUR, Sessions, full_disk
+from herald_harness.lifetimes import DAY, HOUR, Sessions, full_disk
 from herald_harness.places import WallClock
 from herald_harness.sse import Reader
 
@@ -63,8 +63,7 @@ def test_the_settings_decide_the_lifetimes_and_raising_one_needs_a_recent_sign_i
     brief, kept = herald.open(user, False), herald.open(user, True)
     assert herald.hours(user) == [60 * 24, 2] and (brief.json["kept"], kept.json["kept"]) == (False, True)
     assert kept.json["lifetimes"] == {"length": 60 * DAY, "keep": 2 * HOUR, "max": 730 * DAY}
-    assert herald.request("GET", "/v1/sessions/self", headers=DETAILS, Cookie=cookie_of(kept)).json == kept.json
-    assert herald.send(cookie_of(kept), "GET", "/v1/sessions/self").json.keys() == {"uuid", "login", "admin", "until"}
+    assert herald.request("GET", "/v1/sessions/self", Cookie=cookie_of(kept)).json == kept.json
     entered = [site.navigate(*site.start(cookie_of(session))) for session in (brief, kept)]
     assert [[round(int(one[8:]) / DAY) for one in attributes_of(response) if one.startswith("Max-Age=")]
             for response in (brief, kept, *entered)] == [[], [730], [], [730]]

@@ -56,7 +56,7 @@ def test_the_commands_open_a_site_with_the_same_headers_as_a_cookie(provider, ho
     email = f"{new_name()}@example.org"
     site, user = Site(provider), provider.add_user(new_name("Änn"), email=email, email_verified=True)
     provider.add_group(user)
-    assert "app_passwords" not in provider.control("app_show", name=site.name)
+    assert provider.control("app_show", name=site.name)["app_passwords"] is False
     done = herald_run(home, "app", "modify", site.name, "--app-passwords", "--data", provider.server.directory)
     assert "app-passwords  yes" in done.stdout
     options = "--password", user.password, "--server", url(provider.server)

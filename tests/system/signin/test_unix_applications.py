@@ -29,7 +29,8 @@ def test_the_command_sets_and_clears_the_flag(provider, home):
     assert "set the option ldap" in no_ldap and "tls = file" in no_tls
     provider.server.wait_log(f"event=app_made .* app={name} unix=yes")
     herald_run(home, "app", "modify", name, "--unset", "unix", *data)
-    assert not {"unix", "bind_dn"} & set(provider.manage("GET", f"/v1/apps/{name}"))
+    app = provider.manage("GET", f"/v1/apps/{name}")
+    assert app["unix"] is False and "bind_dn" not in app
 
 
 @pytest.mark.parametrize("first, second", [("unix", "second_factor"), ("second_factor", "unix"), ("public", "unix")])

@@ -66,7 +66,7 @@ def test_the_list_is_complete_with_the_most_applications(provider):
     assert [app["display_name"] for app in listed(provider, user).json["apps"]] == names
 
 
-def test_responses_gain_the_display_name_only_if_it_is_set_and_the_destination_only_on_request(provider):
+def test_responses_have_the_display_name_if_it_is_set_and_the_destination(provider):
     user = provider.add_user()
     app, cookie = provider.add_app(), provider.sign_in(user)
     provider.tokens(app, cookie)
@@ -79,7 +79,7 @@ def test_responses_gain_the_display_name_only_if_it_is_set_and_the_destination_o
         return provider.request("POST", f"/v1/authorizations?destination={value}", {"request": pending}, headers=SAME_ORIGIN,
                                 Cookie=cookie)
 
-    assert provider.proceed(request).keys() == {"step", "app", "scopes"} and "display_name" not in grant()
+    assert provider.proceed(request).keys() == {"step", "app", "scopes", "destination"} and "display_name" not in grant()
     provider.change_app(app, display_name="Wiki")
     for described in provider.proceed(request), grant():
         assert (described["app"], described["display_name"]) == (app.name, "Wiki")
