@@ -43,7 +43,6 @@ static void look_at_all(const struct message *message) {
     look_at(message->since);
     look_at(message->cursor);
     look_at(message->to);
-    look_at(message->rooms);
     look_at(message->roll);
     look_at(message->refused);
     look_at(message->code);

@@ -3,7 +3,7 @@
 //   any thread: a use ──► the table ──► main thread, hourly: drop what the database knows ──► LAST_ACTIVE
 //
 // The table has only the uses since the last flush, so a restored or replaced database needs no special care. Uses
-// stay in it after a failed write, and while a node lacks the batch level. A crash loses them.
+// stay in it after a failed write. A crash loses them.
 #pragma once
 
 #include "cluster/log/propose.h"

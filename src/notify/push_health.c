@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define STATUS      " status " // The errors of a 0.2.0 coordinator also have this word before the status.
+#define STATUS      " status "
 #define OR_TURN_OFF "; to turn push notifications off, set the option push_origins to an empty value"
 
 bool push_status_is_gone(unsigned status) {

@@ -66,7 +66,6 @@ static void code_request(struct coder *coder, struct oauth_request *request) {
     CODE_TEXT(coder, request->redirect_uri, 0);
     CODE_TEXT(coder, request->state, 0);
     if (request->logout) {
-        // Nodes below batch level 20 cannot read this tail.
         if (coder->out != NULL ? request->unregistered_uri[0] != '\0' : coder->left.len > 0)
             CODE_TEXT(coder, request->unregistered_uri, 1);
         return;

@@ -38,7 +38,7 @@ static int keep_journal(struct store *store, const struct store_journal *journal
 }
 
 // Remembers the id of the replicated log from which the database has received its changes so far. The table
-// is created on demand, because adding it to the schema would stop older nodes from reading the database.
+// is not in the schema, so it is created on demand.
 static int note_before(struct store *store, struct err *err) {
     struct store_journal before = {0};
     if (store_journal(store, &before, err) != 0) return -1;

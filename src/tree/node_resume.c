@@ -53,7 +53,7 @@ static void node_lose(struct node *node, const struct node_link *link, uint32_t 
 
 void node_skipped(struct node *node, const struct node_link *link, uint32_t origin, uint64_t number) {
     const struct watermarks *heard = &node->heard.of[origin];
-    // An older Herald may start numbering messages anywhere after a restart, so a jump before its first
+    // A server without `resume` may number its messages from anywhere after a restart, so a jump before its first
     // message is not reported as a loss. Every server that it announces is marked `vague` (its messages may
     // lack IDs), but on its link a later jump in the numbers is the only sign of a loss.
     bool quietly = link->resumes ? heard->vague : (uint32_t)watermarks_until(heard, number) == 0;

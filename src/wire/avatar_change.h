@@ -1,6 +1,5 @@
 // The replicated change that sets or removes an avatar. The site's logo is the avatar of the nil account. The change
-// needs batch level 12. It is quiet: it advances the database revision, which becomes the avatar's version, but the
-// change feed omits it.
+// is quiet: it advances the database revision, which becomes the avatar's version, but the change feed omits it.
 //
 //   AVATAR_PUT  member (the account), value (the whole image; empty removes the avatar), uuid (a random ID for the
 //               image's file). It is authorized like a MODIFY of the full name. The logo needs an admin.

@@ -74,10 +74,10 @@ enum session_kind {
 
 // Who created an account. The database stores these numbers.
 enum creator {
-    CREATOR_UNKNOWN = 0, // The account was created before every node had batch level 8.
+    CREATOR_UNKNOWN = 0, // The account was created before 0.2.0, which began to record the creator.
     CREATOR_ADMIN = 1,   // An admin, an admin token or the control socket created or imported it.
     CREATOR_SELF = 2,    // Its user registered, over HTTP or TCP or on a federated server.
-    CREATOR_LINK = 3, // Like SELF, but with a sign-up link, which a private server admits (batch level 17).
+    CREATOR_LINK = 3,    // Like SELF, but with a sign-up link, which a private server admits.
 };
 
 #define PRIVATE_SETTING "herald.private"
@@ -110,10 +110,10 @@ struct change {
     // is merged, of nothing else. May all that a person may who is an admin.
     bool machine;
     // Selects the rules of batch level 5: password links end early (store/signin/links.c), a token cannot end an admin's
-    // session, and a new login must differ from other accounts' verified addresses. propose() sets it once every node
-    // knows these rules. Changes without it apply as they do at level 4.
+    // session, and a new login must differ from other accounts' verified addresses. Only changes in old logs lack it,
+    // and they apply as they did at level 4.
     bool strict;
-    // Selects later rules in the same way, from batch_revised_level on. change_has_revised_rules lists them.
+    // Selects later rules in the same way. change_has_revised_rules lists them.
     bool revised;
     struct uuid link; // The password link that allowed the change, or nil. It counts only with `strict`.
 
@@ -126,14 +126,14 @@ struct change {
     char created_from[CHANGE_ADDRESS_MAX + 1]; // CREATE: the client's address, without a port
     bool moved;                                // CREATE: it comes from another roll, where it was
     int64_t created_ms, modified_ms;           // ... made and changed then; else at_ms
-    enum creator creator;                      // CREATE: propose() resets it while a node lacks batch level 8
+    enum creator creator;                      // CREATE
     // CREATE, MODIFY. `verified`, `disabled`, `is_admin` are said by admins only
     struct email email; // empty: none
     bool verified;      // the e-mail is theirs, and nobody else's
     bool disabled;      // is let in nowhere; the login stays taken
     bool is_admin;
-    bool is_bot; // CREATE: Incoming webhooks may post as the account. It needs an admin, and batch level 11.
-    struct secret_key secret_key;       // of the secret; only when there is one
+    bool is_bot;                  // CREATE: Incoming webhooks may post as the account. It needs an admin.
+    struct secret_key secret_key; // of the secret; only when there is one
     char secret_hash[SECRET_HASH_SIZE]; // ours, or one that others made (base/imported_hash.h); empty: no
                                         // password (a MODIFY takes it away)
 
@@ -143,7 +143,7 @@ struct change {
     char setting[CHANGE_SETTING_MAX + 1]; // setting_key_valid()
     struct str value; // any bytes, at most CHANGE_VALUE_MAX; borrowed: stays whose it is, and must outlive
                       // the change (for a proposal: until it is answered)
-    // propose() sets `guarded` on every change of PRIVATE_SETTING, which then needs batch level 8. Such a change can
+    // propose() sets `guarded` on every change of PRIVATE_SETTING. Such a change can
     // turn the setting off only with `may_open`, which stands for the control socket or an admin's recent sign-in.
     bool guarded, may_open;
 
@@ -179,7 +179,7 @@ bool change_is_later(const struct change *change);
 // These return whether `strict` or `revised` can alter the effect of this change.
 bool change_has_strict_rules(const struct change *change);
 bool change_has_revised_rules(const struct change *change);
-// Returns whether the change has `creator` or `guarded`, which need batch level 8.
+// Returns whether the change has `creator` or `guarded`.
 bool change_has_privacy_fields(const struct change *change);
 bool change_is_of_private_setting(const struct change *change);
 bool admin_allows(const struct change *change); // It has `admin`, `person` or `machine`.

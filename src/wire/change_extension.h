@@ -15,32 +15,28 @@
 
 #define CHANGE_ADDRESS_MAX 64 // a numeric address
 
-// Each row has a flag and the batch level that it needs.
-//   recorded  Applying the change adds to the history of its account (store/directory/account_history.h). The storage
-//             thread sets it once every node has the level. Its fields are `address` and `merged`.
+// Each row has a flag and the batch level that introduced it. batch_choose_rules sets those that select a rule.
+//   recorded  Applying the change adds to the history of its account (store/directory/account_history.h). Its
+//             fields are `address` and `merged`.
 //   keeps_spent  A GRANT_REFRESH does not change which refresh token was used last, or when (signin_change.h).
 //   logs_out  A SESSION_END also makes the back-channel logouts in `logouts` due, even if its session is gone.
 //   sets_expiry  A CREATE or MODIFY gives the account the date `expires_ms`, or a new token gets it. Such a MODIFY needs
 //             no bit in `sets`.
 //   expired   A MODIFY only disables the account, if its date is still `expires_ms` (store/directory/account_expiry.h).
-//   retires_secret  A change that ends a secret's use by Linux hosts keeps its digest (store/signin/apps.h). The storage
-//             thread sets it once every node has the level.
+//   retires_secret  A change that ends a secret's use by Linux hosts keeps its digest (store/signin/apps.h).
 //   erases_conversations  A USER_ERASE also erases both sides of direct conversations (store/directory/erasure.h).
-//   keeps_missed  A SETTING_PUT of MISSED_SETTING keeps the waiting messages (store/messages/missed_mail.h). The storage
-//             thread sets it once every node has the level.
+//   keeps_missed  A SETTING_PUT of MISSED_SETTING keeps the waiting messages (store/messages/missed_mail.h).
 //   in_thread  A MESSAGE, WEBHOOK_POST or IMPORT is a reply in the thread of the message `thread` (message_change.h).
 //   remembers_ends  The sessions and grants that the change ends are remembered for a merge
-//             (store/signin/ended_sessions.h). The storage thread of a cluster node sets it once every node has the level.
-//   spans_days  A sign-in shares its history entry with those of other days (store/directory/account_history.h). The
-//             storage thread sets it once every node has the level.
+//             (store/signin/ended_sessions.h). Only a cluster node sets it.
+//   spans_days  A sign-in shares its history entry with those of other days (store/directory/account_history.h).
 //   in_room   A reply also belongs to its room's timeline.
-//   adds_followers  A reply adds followers to its thread, among them those in `mentioned` (store/messages/follows.h). The
-//             storage thread sets it once every node has the level.
+//   adds_followers  A reply adds followers to its thread, among them those in `mentioned` (store/messages/follows.h).
 //   reads_timeline  A READ leaves the replies in threads unread.
 //   reads_thread  A READ moves the markers of the thread of the message `thread`, and not those of the room.
 //   after_visit  A MISSED_MAIL need not wait for a day if its user has read a message since the previous e-mail.
 //   remembers_login  A rename, DELETE or USER_ERASE records the login without an application too, and a deleted UUID
-//             (store/signin/former_logins.c). The storage thread sets it once every node has the level.
+//             (store/signin/former_logins.c).
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \

@@ -1,4 +1,4 @@
-// The replicated changes that upload and delete files. They need batch level 12, and are silent. A MESSAGE attaches
+// The replicated changes that upload and delete files. They are silent. A MESSAGE attaches
 // complete files (message_change.h).
 //
 // `uuid` is the file's ID, which the proposing node picks at random. `member` is the uploader, and `credential` is its

@@ -1,4 +1,4 @@
-// The changes of a user's unread marks, saved messages and status (store/messages/habits.h). They need batch level 29.
+// The changes of a user's unread marks, saved messages and status (store/messages/habits.h).
 //
 //   kind          reads
 //   MARK          .author, .room and .id of change.message, extension.thread and `credential`. The thread is 0 for the

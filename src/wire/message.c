@@ -397,7 +397,6 @@ static const struct field {
                         {"cursor", AT(cursor), ORIGIN, OPTIONAL},
                         {"missed", AT(missed), MISSED, OPTIONAL},
                         {"gone", AT(gone), NAME, OPTIONAL},
-                        {"rooms", AT(rooms), TEXT, OPTIONAL},
                         {"group", AT(room_uuid), ORIGIN, OPTIONAL},
                         {"peer", AT(room_uuid), ORIGIN, OPTIONAL},
                         {"read", AT(read), SEQUENCE, OPTIONAL},

@@ -124,17 +124,16 @@ struct message {
     struct str to, with;        // the name or UUID of a group, or of the other user of a direct message
     bool has_to, has_files, has_thread; // The field (or `with`) is not null in a command that lacks it.
     uint64_t clock;                     // a database revision, as in struct live_header (room.h)
-    struct str rooms;         // It marks a HERALD about the rooms of an earlier release, which nodes ignore.
-    struct str roll;          // which one the server has
-    struct str refused, code; // why: for a person, for a program
-    uint64_t number;          // of what is refused, among all that the connection has said
-    struct str room_uuid;     // the UUID of the group, or of the other user
-    uint64_t read;            // the ID at which a read marker now stands, or 0
-    struct str changed;       // what has changed for the user: "rooms"
-    bool heartbeat, in_room, stores; // `stores`: the server stores room messages and honours keys
-    struct str subscription;         // the field `rooms` of a LOGIN
-    struct str key;                  // the idempotency key of a room message
-    const struct uuid *files;        // the IDs of the files that a ROOM_MESSAGE attaches
+    struct str roll;                    // which one the server has
+    struct str refused, code;           // why: for a person, for a program
+    uint64_t number;                    // of what is refused, among all that the connection has said
+    struct str room_uuid;               // the UUID of the group, or of the other user
+    uint64_t read;                      // the ID at which a read marker now stands, or 0
+    struct str changed;                 // what has changed for the user: "rooms"
+    bool heartbeat, in_room, stores;    // `stores`: the server stores room messages and honours keys
+    struct str subscription;            // the field `rooms` of a LOGIN
+    struct str key;                     // the idempotency key of a room message
+    const struct uuid *files;           // the IDs of the files that a ROOM_MESSAGE attaches
     size_t file_count;
     struct str author;           // the UUID of a room message's author
     uint64_t message_id, thread; // the IDs of a stored room message and of its thread's root, or 0

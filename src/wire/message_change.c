@@ -15,7 +15,7 @@ bool room_is_general(const struct uuid *uuid) {
     return memcmp(uuid, &room_general, sizeof *uuid) == 0;
 }
 
-// An older node would refuse a membership change in General, because it knows no such group.
+// A membership change in General always has them.
 bool change_has_room_fields(const struct change *change) {
     if (change->kind == CHANGE_MEMBER_ADD || change->kind == CHANGE_MEMBER_REMOVE)
         return change->room.sets != 0 || room_is_general(&change->uuid);

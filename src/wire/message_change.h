@@ -1,6 +1,5 @@
-// The replicated changes behind stored room messages. change.h includes this file. The first five kinds need
-// batch level 6, the next four level 11, and the last level 16. All are silent: they do not advance the database
-// revision, appear in the change feed or use change.request. moderation_change.h has further rules.
+// The replicated changes behind stored room messages. change.h includes this file. All are silent: they do not advance
+// the database revision, appear in the change feed or use change.request. moderation_change.h has further rules.
 //
 // Each kind lists the fields of struct change that it reads, and its outcomes other than DONE. Fields that
 // start with a dot are in `change.message`. `credential` is the credential version that authenticated .author,
@@ -129,7 +128,7 @@ struct message_key {
     uint64_t fingerprint; // It covers the room, the content, the files and the thread as the client named it.
 };
 
-// The files of a new message, which then needs batch level 12 (file_change.h).
+// The files of a new message (file_change.h).
 struct attachments {
     uint8_t count;
     struct uuid ids[MESSAGE_FILES_MAX];
@@ -181,7 +180,7 @@ int read_marker_append(struct buf *value, const struct read_marker *marker);
 // Takes the next marker off the value of a READ change. Returns false at its end.
 bool read_marker_next(struct str *value, struct read_marker *marker);
 
-// Returns whether a group or membership change needs batch level 6.
+// Returns whether a group or membership change has the fields of rooms in its encoding.
 bool change_has_room_fields(const struct change *change);
 
 // For change.c: these encode or decode the fields of the first five kinds, the other five, and change.room.

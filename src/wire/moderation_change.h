@@ -1,6 +1,6 @@
-// The rules by which admins prevail over moderators. They apply to a change with moderation.enforced, which propose()
-// sets once every node has batch level 16. The flag `revised` cannot select them, because older nodes set it on
-// messages. change.h includes this file.
+// The rules by which admins prevail over moderators. They apply to a change with moderation.enforced, which only
+// changes in old logs lack. The flag `revised` cannot select them, because those logs have it on messages.
+// change.h includes this file.
 //
 //  1. A moderator cannot mute, demote or remove an admin, or delete an admin's message.
 //  2. Only an admin can undo an admin's decision (the LOCK_... bits), or remove an admin's pin.

@@ -11,7 +11,7 @@
 //                 ABSENT: the member cannot read the room. FULL: NOTIFY_LEVELS_MAX.
 //   NOTIFY_DELETE  Like NOTIFY_PUT with the level NOTIFY_DEFAULT. The room's default then applies again.
 //   ROOM_NOTIFY_PUT  Sets a room's default level. It has the value of NOTIFY_PUT, and the rooms, permissions and
-//                 outcomes of TOPIC_PUT. NOTIFY_NONE needs batch level 27.
+//                 outcomes of TOPIC_PUT.
 //   BLOCK_ADD     uuid (the account to block). ABSENT: it does not exist. FULL: BLOCKS_MAX.
 //   BLOCK_REMOVE  uuid
 #pragma once

@@ -1,4 +1,4 @@
-// The replicated changes behind Web Push. They need batch level 11 and have no events.
+// The replicated changes behind Web Push. They have no events.
 //
 // Each kind lists the fields of struct change that it reads, and its outcomes other than DONE.
 //

@@ -140,7 +140,7 @@ int room_format_sse(struct buf *out, const struct room_event *event) {
         json_line_raw(&line, "event: gone\ndata: [");
         if (line.status == 0) line.status = json_write_text(out, event->name.id);
         if (line.status == 0) line.status = buf_printf(out, ",%" PRIu64 "]\n", event->name.last);
-        // Released clients take all of `data` as the name, and SSE parsers skip fields that they do not know.
+        // Clients take all of `data` as the name, and SSE parsers skip fields that they do not know.
         if (line.status == 0 && event->thread != 0)
             line.status = buf_printf(out, "thread: %" PRIu64 "\n", event->thread);
         break;

@@ -8,8 +8,8 @@
 // The name of every room message, whether stored, imported or live-only, has an origin with this suffix.
 #define ROOM_ORIGIN ".rooms"
 
-// The start of the refusal while herald.public_stream is off. It shares its error code with other refusals, so that
-// released clients understand it, and `herald` recognizes it by these words.
+// The start of the refusal while herald.public_stream is off. It shares its error code with other refusals,
+// so `herald` recognizes it by these words.
 #define ROOM_STREAM_OFF "the public stream is turned off"
 
 // --- to clients --------------------------------------------------------------------------------------------
@@ -74,7 +74,7 @@ struct live_header {
     uint64_t generation, clock;
     uint64_t run; // a random number that identifies the publishing server process
     bool direct;
-    bool typing; // The author is typing in the room, and the activity means nothing. It needs batch level 11.
+    bool typing; // The author is typing in the room, and the activity means nothing.
 };
 
 int room_write_live(struct buf *out, const struct live_header *header, uint64_t sequence, uint64_t at_ms,

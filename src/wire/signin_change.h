@@ -1,5 +1,5 @@
 // The replicated changes behind single sign-on: applications, keys, credentials and grants. change.h includes
-// this file. All of these changes need batch level 6.
+// this file.
 //
 // Each kind lists the fields of struct change that it reads, and its outcomes other than DONE. Fields that
 // start with a dot are in `change.signin`. ABSENT always means that the named object does not exist.
@@ -28,11 +28,10 @@
 //               .recovery_codes codes, which replace the account's earlier codes. Recovery codes need TOTP.
 //               TOTP raises the credential version, and ends all connections, links, grants and sessions of
 //               the account except .session.
-//               The `value` of an app password for one application is that application's UUID. It needs batch
-//               level 14, because older nodes would accept it everywhere. FORBIDDEN: the application is gone.
-//               Any other app password has a `value`, of one byte, only if it is short. It then needs batch
-//               level 10, because older nodes would store it but could not verify it.
-//               The `value` of an SSH key is its stored form (ssh_key.h). It needs batch level 18.
+//               The `value` of an app password for one application is that application's UUID.
+//               FORBIDDEN: the application is gone.
+//               Any other app password has a `value`, of one byte, only if it is short.
+//               The `value` of an SSH key is its stored form (ssh_key.h).
 //   CREDENTIAL_REMOVE  value (one or more credential IDs of 16 bytes each). Removing TOTP also removes the
 //               recovery codes. Using a recovery code is this change with `credential` set: the second use is
 //               ABSENT. FORBIDDEN: an admin token may not remove an admin's credentials.
@@ -50,7 +49,7 @@
 //   LOGIN_RELEASE  login. Forgets the former owner of a login, or the deleted account whose UUID is given as the login.
 //               Needs an admin.
 //
-//   SCOPED_TOKEN_ADD  Like TOKEN_ADD, with .scopes (TOKEN_SCOPE_...). It needs batch level 7.
+//   SCOPED_TOKEN_ADD  Like TOKEN_ADD, with .scopes (TOKEN_SCOPE_...).
 //
 // Earlier kinds read these fields too. They keep their earlier encoding while all of the fields are zero.
 //   SESSION_ADD (browser)  .factors; .once; .session, a session that the new one replaces and whose grants it
@@ -64,7 +63,7 @@
 //               takes .once. A link from the control socket removes TOTP instead. A mailed link verifies the
 //               address. With a SESSION_VERIFY `link`, the account may set its own address as verified.
 //               .spares: `value` lists the IDs of credentials that survive the new password (for a merge).
-//               .removes_ssh_keys: even the user's own new password removes the SSH keys (batch level 18).
+//               .removes_ssh_keys: even the user's own new password removes the SSH keys.
 //   TOKEN_ADD   .act_for, .act_for_everyone.
 //
 // With `revised`, these rules apply too. .passkey, .with_password and .suspends travel only with that flag.
@@ -76,7 +75,7 @@
 //   MODIFY of the password, CREDENTIAL_ADD, CREDENTIAL_REMOVE  .suspends: the change also suspends all of the
 //               account's passkeys (for a merge). The list of a CREDENTIAL_REMOVE may then be empty.
 //
-// Session lifetimes (store/signin/lifetimes.h) need batch level 13. .kept and .only_lowers travel only with .lifetimes.
+// Session lifetimes (store/signin/lifetimes.h): .kept and .only_lowers travel only with .lifetimes.
 //   SESSION_EXTEND  uuid. Records a use of a kept session at `at_ms`. ABSENT: the session had ended by then.
 //               VERSION: no extension is due.
 //   SESSION_ADD (browser) with .lifetimes  .kept. The settings decide the lifetime, instead of lasts_ms.
@@ -151,7 +150,7 @@ const char *sign_in_method_name(unsigned factors);
 // Returns whether a credential with this kind and data works only at one application. Sets `app` to it, or to nil.
 bool credential_is_for_app(int kind, struct str data, struct uuid *app);
 
-// Returns whether a change of an earlier kind sets one of the fields above, and so needs batch level 6.
+// Returns whether a change of an earlier kind sets one of the fields above.
 bool change_has_signin_fields(const struct change *change);
 // Returns whether one of the rules for `revised` above applies to the change.
 bool signin_has_revised_rules(const struct change *change);

@@ -1,4 +1,4 @@
-// The replicated changes behind sign-up links. They need batch level 17, and the change feed omits their events.
+// The replicated changes behind sign-up links. The change feed omits their events.
 //
 // Each kind lists the fields of struct change that it reads, and its outcomes other than DONE. All kinds except
 // SIGNUP_USE need an admin (`admin`, `person` or `machine`), and are otherwise FORBIDDEN.

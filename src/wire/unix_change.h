@@ -1,5 +1,5 @@
-// The replicated changes behind Unix accounts and groups, and the rules for their values. The changes need batch
-// level 18, and the change feed omits their events.
+// The replicated changes behind Unix accounts and groups, and the rules for their values. The change feed
+// omits their events.
 //
 // `member` is the UUID of the owner, which is an account or a group. `value` comes from unix_fields_encode, except that
 // UNIX_DELETE has none. All kinds are FORBIDDEN unless `person` or `machine` is set.

@@ -16,7 +16,7 @@ enum user_writer { USER_WRITER_ADMINS, USER_WRITER_OWNER_OR_ADMINS };
 
 // The columns are the JSON field, which also names the value in the database; the label for messages; the LDAP
 // attribute; the claim of the scope `profile`; the permitted writers; and whether it is a part of the full name. Add new
-// rows at the end, with a new batch level (cluster/log/order_batch.c).
+// rows at the end, with a new batch level (batch_level_for).
 #define USER_ATTRIBUTES(X)                                                                                   \
     X(first_name, "first name", givenName, "given_name", USER_WRITER_ADMINS, true)                           \
     X(last_name, "last name", sn, "family_name", USER_WRITER_ADMINS, true)

@@ -1,4 +1,4 @@
-// The replicated changes behind user rooms (store/messages/user_rooms.h). They need batch level 11. They advance the
+// The replicated changes behind user rooms (store/messages/user_rooms.h). They advance the
 // database revision, so that subscribers learn of them, but the change feed omits them.
 //
 // `uuid` is the room, `member` is the affected account, and `value` is an encoded struct user_room_change, whose fields
@@ -46,7 +46,7 @@ struct user_room_change {
     struct login name; // Only with USER_ROOM_SETS_NAME. It starts with "@".
     char topic[TOPIC_MAX + 1];
     bool is_private, archived, muted, moderator;
-    bool temporary; // Only USER_ROOM_ADD reads this flag, which needs batch level 27.
+    bool temporary; // Only USER_ROOM_ADD reads this flag.
 
     struct uuid actor; // It is nil for an admin token and for a merge.
     uint64_t credential;

@@ -1,4 +1,4 @@
-// The replicated changes of webhooks, and their encoding. All of them need batch level 11.
+// The replicated changes of webhooks, and their encoding.
 //
 // Each kind lists the fields of struct change that it reads, and its outcomes other than DONE. `uuid` is always the
 // webhook. The first three kinds need an admin (`admin`, `person` or `machine`), and are otherwise FORBIDDEN.

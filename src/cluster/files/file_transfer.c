@@ -32,7 +32,7 @@ void file_peers_fini(struct file_peers *peers) {
         if (peers->nodes[i].client != NULL) member_client_close(peers->nodes[i].client);
 }
 
-// Returns true if the response has status 200. A node of an older release responds with 404, and it has no files.
+// Returns true if the response has status 200.
 static bool ask(const struct file_peers *peers, struct file_peer *node, const char *path, struct buf *body) {
     struct err err;
     unsigned status = 0;

@@ -2,7 +2,7 @@
 // (store_tick). Each batch of a single server or of the coordinator carries the time since its previous batch.
 // When there are no changes, that server sends empty batches ("ticks").
 //
-// From batch level 9 on, the same server also paces the removal of rows from the message history. A removal is an
+// The same server also paces the removal of rows from the message history. A removal is an
 // empty batch with the flag `removes`, so a change waits for at most one step and never carries one:
 //
 //   removal ──► rows remain? ── yes ──► a short pause, in which the other nodes catch up ──► the next removal
@@ -21,7 +21,6 @@ uint64_t tick_interval(struct store *store, const struct store_meta *meta, bool 
 
 // A replica's state for pacing removals. It starts as zeros.
 struct removal_pace {
-    bool adopted;      // history_state.hides_expired, which is read only while `wanted` is set
     bool wanted;       // Rows await their removal.
     bool unfinished;   // The last removal stopped at its bound.
     bool timing;       // The last removal was applied in this step, so its duration is not known yet.
@@ -43,7 +42,7 @@ void ticks_begin(struct replica *replica, uint64_t now_ms);
 bool ticks_due(struct replica *replica, uint64_t now_ms);
 // Lowers *again_ms to the time at which ticks_due may become true.
 void ticks_schedule(const struct replica *replica, uint64_t now_ms, uint64_t *again_ms);
-// Puts the elapsed time, the agreed level and the flag `removes` into the header of a new batch.
+// Puts the elapsed time and the flag `removes` into the header of a new batch.
 void ticks_fill_header(struct replica *replica, bool is_empty, uint64_t now_ms, struct batch_header *header);
 // Applies what a batch's level and the flag `removes` demand, before its changes. Returns 0 or -1.
 int ticks_apply_removal(struct replica *replica, const struct batch_header *header, uint64_t revision,

@@ -16,6 +16,7 @@ struct proposer {
     struct cache *cache;    // not owned; may be NULL
     struct mailbox *home;   // receives the answers of proposals that name no mailbox
     pthread_t thread;
+    bool in_cluster;
 
     // Fields of the storage thread.
     struct id_clock ids;
@@ -45,8 +46,7 @@ struct proposer {
     atomic_bool congested;      // a copy of queue_is_congested
     atomic_bool lifts_rates;    // see proposer_lift_rates
     atomic_bool holds_private;  // see proposer_hold_private
-    _Atomic uint8_t level;
-    _Atomic bool knows_level;
+    _Atomic uint8_t level;      // see proposer_agree; written under the mutex
     _Atomic uint64_t outcomes[OUTCOME_UNKNOWN + 1];
     _Atomic uint64_t log_bytes;       // see proposer_note_log_size
     _Atomic uint64_t log_measured_at; // `replica.bytes` at the time of that measurement

@@ -45,7 +45,7 @@ static int add_user(const struct login *login, void *context) {
     return found == 1 ? add_account(finder, &account.uuid) : found;
 }
 
-// The participants of a conversation of several users count like tagged users, so every node of batch level 26 adds them.
+// The participants of a conversation of several users count like tagged users.
 static int add_participants(struct finder *finder, const struct message_change *message) {
     struct participants others;
     struct room_view view;

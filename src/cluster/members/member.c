@@ -5,6 +5,7 @@
 #include "cluster/log/order.h"
 #include "cluster/members/member_requests.h"
 #include "tree/cluster_peers.h"
+#include "wire/batch_rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,8 +22,9 @@ bool member_say_trouble(struct member *member, char text[ROSTER_TROUBLE]) {
     pthread_mutex_lock(&member->mutex);
     const struct member_view *view = &member->view;
     const struct roster_member *own = roster_find(&view->roster, view->self);
-    bool stops = view->trouble[0];
-    (void)str_copy(str_of(stops ? view->trouble : own ? own->trouble : ""), text, ROSTER_TROUBLE);
+    unsigned level = member->proposer ? proposer_level(member->proposer) : 0;
+    bool stops = view->trouble[0] || (level != 0 && level < BATCH_FLOOR);
+    (void)str_copy(str_of(view->trouble[0] ? view->trouble : own ? own->trouble : ""), text, ROSTER_TROUBLE);
     pthread_mutex_unlock(&member->mutex);
     return stops;
 }

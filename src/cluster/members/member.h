@@ -142,8 +142,7 @@ struct member_comer {
 };
 int member_host_join(struct member *member, const struct member_comer *comer, struct buf *out,
                      struct err *err);
-// How recent a database snapshot must be. Room messages advance only the log revision, and older releases ask
-// only for the database revision.
+// How recent a database snapshot must be. Room messages advance only the log revision.
 struct image_minimum {
     uint64_t clock;    // database revision
     uint64_t revision; // log revision

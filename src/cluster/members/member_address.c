@@ -42,8 +42,7 @@ static bool read_standing(struct member *member, const char *address, struct str
                 str_copy(value_member_text(object, "journal"), standing->journal, sizeof standing->journal) &&
                 text_parse_u64(value_member_text(object, "generation"), &standing->generation) &&
                 text_parse_u64(value_member_text(object, "clock"), &standing->clock);
-    if (!text_parse_u64(value_member_text(object, "root"), &standing->root))
-        standing->root = standing->generation; // nodes of older releases do not send `root`
+    (void)text_parse_u64(value_member_text(object, "root"), &standing->root);
     standing->survives = str_equal_text(value_member_text(object, "survives"), "1");
     standing->there = str_equal_text(value_member_text(object, "there"), "1");
     standing->twin = str_equal_text(value_member_text(object, "twin"), "1");

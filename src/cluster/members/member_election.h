@@ -12,8 +12,7 @@
 //  7. A better candidate takes over from the coordinator once it has been online for COORDINATOR_SETTLE_MS.
 //     It has caught up by then, so its database has every change that was acknowledged in its absence.
 //  8. Rules 2 to 6 choose among the fit candidates (member_fitness.h). If there is none, they choose among the recovering
-//     candidates, or else among all. Fitness counts only once every node has reported BATCH_FITNESS, because an older node
-//     ignores it, and two nodes could otherwise each wait for the other to take the role.
+//     candidates, or else among all.
 #pragma once
 
 #include "cluster/members/member_presence.h"

@@ -43,7 +43,7 @@ enum fitness {
 
 const char *fitness_name(enum fitness fitness);
 const char *fitness_sentence(enum fitness fitness);
-// An older node reports no name, and counts as fit. A fault that only a newer node knows is FITNESS_FAILING.
+// A report from before 0.5.0 has no name, and counts as fit. A fault that only a newer node knows is FITNESS_FAILING.
 enum fitness fitness_parse(struct str name);
 
 struct member;

@@ -6,8 +6,7 @@
 //     or if the other nodes need a newer report than the one in etcd.
 //  2. It renews the lease only after a linearizable read of the roster, because a renewal does not prove quorum.
 //  3. It has no lease, and writes every second, while it is not ready or its report keeps changing, and for
-//     LEASE_PAUSE_MS after a failure. A lease would only add requests when etcd may be overloaded. The same applies
-//     while any node's last report is from a release that does not know leases. Offline nodes count too.
+//     LEASE_PAUSE_MS after a failure. A lease would only add requests when etcd may be overloaded.
 //     A node that waits for a slow disk has no lease either, because it could not renew it in time (member_disk.h).
 //  4. It also writes an unchanged report now and then, because only a write reveals a slow disk or an etcd alarm.
 //     The coordinator does so more often, because its etcd is normally the leader.

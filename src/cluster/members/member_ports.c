@@ -112,7 +112,7 @@ static void begin_round(struct member *member, uint64_t now_ms) {
 
 // --- judging a round --------------------------------------------------------------------------------------
 
-// Rule 4. A node of an earlier release sends none of these fields.
+// Rule 4.
 static void read_status(struct parser *parser, const struct client_request *request,
                         struct probed_node *node) {
     const struct value *status =

@@ -6,6 +6,7 @@
 #include "cluster/members/member_roster.h"
 
 #define PRESENCE_AWAY_MS   3000u // a node is offline after this long without a report or a renewal of its lease
+#define PRESENCE_GONE_MS   6000u  // See presence_level. It outlasts the silence during an election of etcd.
 #define PRESENCE_SLOWED_MS 20000u // the additional time for a node that waits for a slow disk
 
 struct presence { // zero-initialised
@@ -28,9 +29,13 @@ uint64_t presence_ms(const struct presence *presence, const char *id,
                      uint64_t now_ms); // time online; 0 if offline
 uint64_t presence_away_ms(const struct presence *presence, const char *id,
                           uint64_t now_ms); // time offline; 0 if the node is online or unknown
-// Returns the highest feature level of database changes (wire/batch_rules.h) that all nodes can apply. An online
-// node that has not reported its level yet may run an older release, and counts as level 1. An offline node
-// that has never reported is ignored, since it may have been admitted and never started. Sets *oldest to the
-// first node at the returned level, or to NULL if no node is at a lower level than this node.
-unsigned presence_level(const struct presence *presence, const struct roster *roster, uint64_t now_ms,
-                        const struct roster_member **oldest);
+
+// Returns the batch level (wire/batch_rules.h) up to which the node `self` may write, or 0 if that is not known yet.
+// Sets *oldest to the node that limits the level, or to NULL. `writes` means that `self` has been allowed to write.
+//  1. The level is the lowest that the other nodes have reported. An offline node counts, because it must catch up.
+//  2. A node below BATCH_FLOOR would stop at the first batch of `self`, so `self` writes nothing while it is online.
+//  3. Such a node does not count once `self` has seen it silent for PRESENCE_GONE_MS, or one dead machine would block
+//     all writes. Until `self` can tell whether it is online, the level is not known.
+//  4. It does not count either once any node writes at the floor. If it returns then, it stops applying the log.
+unsigned presence_level(const struct presence *presence, const struct roster *roster, const char *self,
+                        bool writes, uint64_t now_ms, const struct roster_member **oldest);

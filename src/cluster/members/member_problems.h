@@ -19,6 +19,7 @@ struct roster_member;
 enum member_trouble {
     TROUBLE_LOST,    // etcd has lost changes that are in the account database
     TROUBLE_DAMAGE,  // SQLite has reported corruption in the account database
+    TROUBLE_TOO_OLD, // this node refuses writes, because an online node is below BATCH_FLOOR
     TROUBLE_ETCD,    // the local etcd is not running
     TROUBLE_DIFFERS, // the voters' etcd data differs; reported by the coordinator
     TROUBLE_ROLL,    // the account database differs from that of the other nodes

@@ -23,8 +23,8 @@ static void mark_place(struct member *member, uint64_t revision, uint64_t now_ms
     member->lag.marks[member->lag.count++][1] = now_ms;
 }
 
-// Clears etcd's corruption alarm. The etcd of an older Herald compares itself with the others, and raises an
-// alarm that stops all of them if one differs.
+// Clears etcd's corruption alarm. The etcd data of an early release can hold one, because its etcd compared
+// itself with the others. The alarm blocks all writes.
 static void end_alarms(struct member *member) {
     struct err err;
     if (etcd_end_alarms(member->etcd, &err) == 0)
@@ -91,6 +91,7 @@ void member_send_report(struct member *member, struct proposer *proposer, uint64
     now.peer_port_silent = member->ports.is_peer_port_silent;
     now.faults = member->faults;
     if (proposer) {
+        if (proposer_level(proposer) >= BATCH_FLOOR) now.floor = BATCH_FLOOR;
         now.applied = proposer_revision(proposer, NULL);
         now.synced = proposer_synced(proposer);
         now.clock = proposer_clock(proposer);

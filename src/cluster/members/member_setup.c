@@ -17,7 +17,7 @@ const struct roster_member *member_find_remote(const struct roster *roster) {
     return NULL;
 }
 
-// A join with a loopback address is refused, but a node can have moved there, or have joined under release 0.3.0.
+// A join with a loopback address is refused, but a node can have moved there, or have joined before 0.4.0.
 static void check_addresses(struct member *member) {
     const struct roster_member *remote = member_find_remote(&member->view.roster);
     char text[ROSTER_TROUBLE] = "";
@@ -168,7 +168,7 @@ static void check_mail(struct member *member, uint64_t now_ms) {
 static void check_versions(struct member *member, uint64_t now_ms) {
     const struct roster_member *other = find_different(member, has_other_version);
     char text[ROSTER_TROUBLE] = "";
-    if (has_lasted(other, &member->setup.version_ms, now_ms))
+    if (has_lasted(other, &member->setup.version_ms, now_ms) && member->troubles[TROUBLE_TOO_OLD][0] == '\0')
         (void)snprintf(text, sizeof text,
                        "%s runs Herald %s and %s runs %s, so new features may be off: "
                        "upgrade and restart every node",

@@ -25,7 +25,7 @@ bool member_log_is_large(const struct member *member);
 // Compacts the replicated log, at most once a second. Only the coordinator calls this.
 void member_trim_log(struct member *member, struct proposer *proposer, uint64_t now_ms);
 
-// Finds the online node, other than `self`, that has the least space for files. Older releases report no space.
+// Finds the online node, other than `self`, that has the least space for files.
 struct cluster_space space_of_cluster(const struct roster *roster, const struct presence *presence,
                                       const char *self, uint64_t now_ms);
 // Returns true if a node's space for files has changed so much that it must write a new report. The free space of a

@@ -30,7 +30,7 @@ void member_merge_end(struct member *member); // ends the merge; no write result
 // Saves the database's position in its current log, before this node begins the log `journal`.
 int member_save_fork(const struct member *member, const char *journal, struct err *err);
 // Returns true if the node at `address` began its log `journal` with every write that this node has. The local etcd
-// must be stopped. Returns false if that is unknown, as with a survivor of release 0.3.0.
+// must be stopped. Returns false if that is unknown.
 bool member_is_covered_by(struct member *member, const char *address, const char *journal);
 
 // --- checking whether this node may rejoin with its data (recover_rejoin.c) --------------------------------

@@ -200,7 +200,7 @@ static void tell_split(struct member *member, size_t own) {
     const struct roster *roster = &member->view.roster;
     char text[ROSTER_TROUBLE];
     size_t other = rolls_other(roster, own);
-    if (other < roster->count) // Release 0.6.0 searches reports for "differ, and no majority agrees on one".
+    if (other < roster->count)
         (void)snprintf(text, sizeof text,
                        "the databases of %s and %s differ, and no majority agrees on one: remove the "
                        "node with the wrong data (herald cluster remove), then reset it and join it again",

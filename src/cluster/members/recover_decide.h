@@ -37,9 +37,9 @@
 struct standing {
     const char *address;
     uint64_t generation, root, clock;
-    uint64_t revision; // applied log revision; 0 if unknown, as for a node of an older release
+    uint64_t revision; // applied log revision; 0 if unknown
     uint64_t synced;   // log revision that the requester had synced, as far as the responder knows
-    uint64_t wall_ms;  // the responder's system time; 0 for a node of an older release
+    uint64_t wall_ms;  // the responder's system time
     bool reached;      // the responder has quorum
     bool member;       // the requester is in the responder's roster
     bool survives;     // the responder would recover the cluster automatically (--survive)

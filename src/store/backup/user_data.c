@@ -5,16 +5,7 @@
 #include "store/directory/account_history.h"
 #include "store/internal.h"
 
-#define OLDEST_SCHEMA  14 // The queries use no later table or column, except for those that follow.
-#define JOINS_SCHEMA   19 // `room_joins`
-#define UNIX_SCHEMA    21 // `unix_entries`
-#define HISTORY_SCHEMA 23 // `account_history` and `last_active`
-#define LEAVERS_SCHEMA 24 // `logouts` and `accounts.expires_ms`
-#define MISSED_SCHEMA  25 // `missed_mail`
-#define THREADS_SCHEMA 26 // `messages.thread`
-#define ENDED_SCHEMA   27 // `ended_sessions`
-#define FOLLOWS_SCHEMA 29 // `follows`
-#define HABITS_SCHEMA  33 // `saved`, `statuses` and the columns `marked`
+#define OLDEST_SCHEMA 34 // that of the previous release; the queries must work from this schema on
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -32,9 +23,6 @@
 #define MESSAGES     VISIBLE_MESSAGES "AND (m.author IN (SELECT author FROM usage WHERE uuid = ?1) "         \
                      "OR m.room IN (SELECT id FROM rooms WHERE a = ?1 OR b = ?1)) "
 #define RECORD(type) "SELECT json_object('type', '" type "', "
-
-static const char expiry_query[] =
-    RECORD("expiry") "'expires_at', " TIME("expires_ms") ") FROM accounts WHERE uuid = ?1 AND expires_ms > 0";
 
 static const char *const queries[] = {
     (RECORD("account") "'uuid', uuid_text(?1), 'login', login, 'name', name, 'email', email, "
@@ -90,28 +78,22 @@ static const char *const queries[] = {
      "'avatar', " FLAG("role = 2") ", 'uploaded_at', " TIME("created_ms") "), size, crc, (SELECT start FROM contents c "
      "WHERE c.id = f.id AND c.size = f.size) FROM files f WHERE received = size AND "
      "iif(message IS NULL, uploader = ?1, message IN (SELECT m.id FROM " MESSAGES ")) ORDER BY created_ms, id"),
+    (RECORD("application_session") "'name', name, 'noted_at', " TIME("at_ms") ", 'logout_pending', " FLAG("due") ") "
+     "FROM logouts JOIN apps ON uuid = app WHERE account = ?1 ORDER BY at_ms"),
+    (RECORD("expiry") "'expires_at', " TIME("expires_ms") ") FROM accounts WHERE uuid = ?1 AND expires_ms > 0"),
+    (RECORD("ended_session") "'ended_at', " TIME("at_ms") ") FROM ended_sessions WHERE account = ?1 ORDER BY at_ms"),
+    (RECORD("missed_message_email") "'enabled', " FLAG("NOT turned_off") ", 'last_sent_at', " TIME("mailed_ms") ", "
+     "'last_dropped_at', " TIME("dropped_ms") ") FROM missed_mail WHERE account = ?1"),
+    (RECORD("thread") PLACE ", 'thread', thread, 'following', " FLAG("following") ", 'read', read) "
+     "FROM follows JOIN rooms r ON r.id = room WHERE account = " OWNER " ORDER BY thread"),
+    (RECORD("unread_mark") PLACE ", 'message', marked) FROM (SELECT account, room, marked FROM reads "
+     "UNION ALL SELECT account, room, marked FROM follows) JOIN rooms r ON r.id = room "
+     "WHERE account = " OWNER " AND marked NOT NULL UNION ALL "
+     RECORD("saved_message") "'message', message) FROM saved WHERE account = ?1 UNION ALL "
+     RECORD("status") "'text', text, 'text_until', " TIME("text_until_ms") ", "
+     "'paused_until', " TIME("paused_until_ms") ") FROM statuses WHERE account = ?1"),
+    (RECORD("last_use") "'day', date(day * 86400, 'unixepoch')) FROM last_active WHERE account = " OWNER),
 };
-
-static const char last_use[] =
-    RECORD("last_use") "'day', date(day * 86400, 'unixepoch')) FROM last_active WHERE account = " OWNER;
-static const char application_sessions[] =
-    RECORD("application_session") "'name', name, 'noted_at', " TIME("at_ms") ", 'logout_pending', " FLAG("due") ") "
-    "FROM logouts JOIN apps ON uuid = app WHERE account = ?1 ORDER BY at_ms";
-static const char ended_sessions[] =
-    RECORD("ended_session") "'ended_at', " TIME("at_ms") ") FROM ended_sessions WHERE account = ?1 ORDER BY at_ms";
-static const char threads[] =
-    RECORD("thread") PLACE ", 'thread', thread, 'following', " FLAG("following") ", 'read', read) "
-    "FROM follows JOIN rooms r ON r.id = room WHERE account = " OWNER " ORDER BY thread";
-static const char habits[] =
-    RECORD("unread_mark") PLACE ", 'message', marked) FROM (SELECT account, room, marked FROM reads "
-    "UNION ALL SELECT account, room, marked FROM follows) JOIN rooms r ON r.id = room "
-    "WHERE account = " OWNER " AND marked NOT NULL UNION ALL "
-    RECORD("saved_message") "'message', message) FROM saved WHERE account = ?1 UNION ALL "
-    RECORD("status") "'text', text, 'text_until', " TIME("text_until_ms") ", "
-    "'paused_until', " TIME("paused_until_ms") ") FROM statuses WHERE account = ?1";
-static const char missed_mail[] =
-    RECORD("missed_message_email") "'enabled', " FLAG("NOT turned_off") ", 'last_sent_at', " TIME("mailed_ms") ", "
-    "'last_dropped_at', " TIME("dropped_ms") ") FROM missed_mail WHERE account = ?1";
 
 // ?1 is a UUID or NULL, and ?2 is a folded login.
 static const char find_user[] =
@@ -134,7 +116,6 @@ struct reading {
     struct store store;
     struct str backup;
     struct uuid user;
-    int64_t schema;
     const struct user_data_ops *ops;
     void *context;
 };
@@ -157,25 +138,13 @@ static int open_database(struct reading *reading, uint64_t size, struct err *err
         rc = sqlite3_create_function(store->db, "uuid_text", 1, SQLITE_UTF8, NULL, uuid_text, NULL, NULL);
     if (rc != SQLITE_OK) return store_refused(store, rc, err);
     if (store_ask(store, "PRAGMA user_version", &schema, err) != 0) return -1;
-    reading->schema = schema;
     if (schema < OLDEST_SCHEMA)
-        return err_set(err, ERR_VERSION, "the server is older than release 0.2.0; upgrade it first");
+        return err_set(err, ERR_VERSION, "the server is too old for this herald; upgrade the server");
     if (schema > STORE_SCHEMA_VERSION)
         return err_set(err, ERR_VERSION,
                        "the server is newer than this herald; use the herald of its release");
-    rc = store_exec(
+    return store_exec(
         store, "PRAGMA temp_store = MEMORY; CREATE TEMP TABLE contents (id PRIMARY KEY, size, start)", err);
-    if (rc == 0 && schema < THREADS_SCHEMA)
-        rc = store_exec(store, "CREATE TEMP VIEW messages AS SELECT *, NULL AS thread FROM main.messages",
-                        err);
-    if (rc == 0 && schema < UNIX_SCHEMA)
-        rc = store_exec(
-            store,
-            "CREATE TEMP TABLE unix_entries (revision, holder, owner, is_group, number, name, home, shell)",
-            err);
-    if (rc != 0 || schema >= JOINS_SCHEMA) return rc;
-    return store_exec(store, "CREATE TEMP TABLE room_joins (revision, room, account, added_by, kind, at_ms)",
-                      err);
 }
 
 // Notes where the contents of each file start.
@@ -274,7 +243,6 @@ static bool export_event(const struct account_event *event, void *context) {
 
 static int export_history(struct reading *reading, struct err *err) {
     struct event_export export = {.reading = reading, .err = err};
-    if (run_query(reading, last_use, err) != 0) return -1;
     int rc = store_account_history(&reading->store, &reading->user, 0, export_event, &export, err);
     (void)sqlite3_finalize(reading->store.statements[STATEMENT_ACCOUNT_EVENTS]);
     buf_free(&export.record);
@@ -293,13 +261,7 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
     if (rc == 0) rc = index_contents(&reading, size, err);
     for (size_t i = 0; rc == 0 && i < sizeof queries / sizeof *queries; i++)
         rc = run_query(&reading, queries[i], err);
-    if (rc == 0 && reading.schema >= LEAVERS_SCHEMA) rc = run_query(&reading, application_sessions, err);
-    if (rc == 0 && reading.schema >= LEAVERS_SCHEMA) rc = run_query(&reading, expiry_query, err);
-    if (rc == 0 && reading.schema >= ENDED_SCHEMA) rc = run_query(&reading, ended_sessions, err);
-    if (rc == 0 && reading.schema >= MISSED_SCHEMA) rc = run_query(&reading, missed_mail, err);
-    if (rc == 0 && reading.schema >= FOLLOWS_SCHEMA) rc = run_query(&reading, threads, err);
-    if (rc == 0 && reading.schema >= HABITS_SCHEMA) rc = run_query(&reading, habits, err);
-    if (rc == 0 && reading.schema >= HISTORY_SCHEMA) rc = export_history(&reading, err);
+    if (rc == 0) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);
     return rc;
 }

@@ -20,6 +20,6 @@ struct user_data_ops {
 // `backup` is a whole backup whose checksum was verified, and `user` is a login or a UUID. A deleted account has data as
 // long as it has messages. Returns 0, or -1:
 //   ERR_ABSENT   the backup has nothing about the user
-//   ERR_VERSION  the backup is older than release 0.2.0, or newer than this program
+//   ERR_VERSION  the backup is older than the previous release, or newer than this program
 int user_data_read(struct str backup, const char *user, const struct user_data_ops *ops, void *context,
                    struct err *err);

@@ -19,7 +19,7 @@ int store_expiring_accounts(struct store *store, int64_t until_ms, struct expiri
     return more < 0 ? -1 : count;
 }
 
-// Rule 3 needs no flag in the change, because no account has a date until every node knows the rule.
+// Rule 3 needs no flag in the change, because no account had a date before this rule.
 int64_t account_expiry_after(const struct change *change, const struct account *before) {
     if (change->extension.sets_expiry) return change->extension.expires_ms;
     bool enables = before->disabled && change->sets & CHANGE_SETS_DISABLED && !change->disabled;

@@ -8,8 +8,7 @@
 //
 // Sign-ins also fold across days (extension.spans_days), so that the victim's own routine displaces nothing either.
 //
-// A session that is held in memory (auth/signed_in.h) has no event. Neither has a change that a starting node writes
-// before it knows the batch level, for which HTTP requests wait two seconds. The audit log has both.
+// A session that is held in memory (auth/signed_in.h) has no event. The audit log has it.
 //
 // Admins and tokens are stored by reference, so an erased name survives in nobody's history. Groups and applications
 // keep the name that they had at the time.

@@ -10,7 +10,7 @@ bool attributes_need_admin(const struct change *change);
 //   - A new full name removes the stored parts of the name, unless the change names one of them.
 //   - An account that has a part of the name, but no full name, gets a full name from its parts.
 // Returns the CHANGE_SETS_... bits of the attributes that the change names or removes, and of such a new full name. For
-// an account and a change without attributes, it changes nothing and returns 0, so older nodes get the same result.
+// an account and a change without attributes, it changes nothing and returns 0, so changes from old logs keep their effect.
 unsigned attributes_apply(const struct change *change, bool renamed, struct account *account);
 
 // Writes the rows in which the list `after` differs from `before`. Returns -1 on error.

@@ -108,7 +108,7 @@ static int write_account(struct buf *out, const struct logged *logged, bool own)
     return rc | buf_append_text(out, before[1] == '"' ? "" : "]");
 }
 
-// This event has no `uuid` or `key`, because released mirrors take those for an account or a setting.
+// This event has no `uuid` or `key`, because `herald mirror` takes those for an account or a setting.
 static int write_group(struct buf *out, const struct logged *logged) {
     char uuid[UUID_TEXT_SIZE];
     uuid_format(&logged->group, uuid);

@@ -200,7 +200,7 @@ static enum outcome permit_addition(struct room_edit *edit) {
         return blocked < 0 ? OUTCOME_FAILED
                            : refuse(edit, OUTCOME_MUTED,
                                     TRANSLATABLE("this user has blocked you, so you cannot add the user"));
-    // Nodes before batch level 16 let a moderator add any removed user.
+    // Changes from before batch level 16 let a moderator add any removed user.
     int allowed = edit->of_account.removed && !edit->change->moderation.enforced ? 1 : may_reach(edit);
     return allowed < 0    ? OUTCOME_FAILED
            : allowed == 1 ? OUTCOME_DONE

@@ -4,7 +4,7 @@
 //
 //   always                   its author, and the users that its text names
 //   unless they unfollowed   the root's author, users that the root mentions, tagged users, and the others in a direct
-//                            conversation or a conversation of several users (participants.h). Released clients tag every
+//                            conversation or a conversation of several users (participants.h). A client may tag every
 //                            participant, which must not undo that choice.
 //
 // The mentions travel in the change (cluster/log/reply_mentions.h). FOLLOW and UNFOLLOW read .author, .room and .id of

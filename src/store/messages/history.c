@@ -119,7 +119,7 @@ int history_follow(struct store *store, const struct change *change, const struc
         return STORE_RUN(store, STATEMENT_MARKERS_OF_ACCOUNT_DELETE, err, AS_NUMBER(account));
     if (change->kind != CHANGE_MODIFY || answer->account.enabled != answer->clock || change->revised)
         return 0;
-    // Nodes before batch level 7 treat re-enabling an account as joining its groups again.
+    // Changes from before batch level 7 treat re-enabling an account as joining its groups again.
     return STORE_RUN(store, STATEMENT_MEMBER_RESTART, err, AS_NUMBER(account),
                      AS_NATURAL(store->history.last_id), AS_NATURAL(answer->clock));
 }

@@ -86,7 +86,7 @@ struct stored_message {
     uint64_t message;  // The ID of the message: `id` itself, or the target of a notice.
     uint64_t thread;   // The ID of a reply's root (threads.h), or 0.
     bool in_room;      // The reply also belongs to its room's timeline.
-    bool implicitly;   // It does so only because of `@all`. Released clients then see no new field.
+    bool implicitly;   // It does so only because of `@all`. Only a timeline then shows `in_room`.
     struct str origin; // The message's name is [origin, number].
     uint64_t number;
     int64_t room;        // See room_view.number.

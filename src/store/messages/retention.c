@@ -225,7 +225,7 @@ static int expired_chunk_step(struct sweep *sweep) {
     return remove_expired(sweep, CHUNK_ROWS);
 }
 
-// Removes the expired rows of one room in the way of nodes before batch level 9.
+// Removes the expired rows of one room as batches below level 9 did.
 static int expire_room_step(struct sweep *sweep) {
     struct store *store = sweep->store;
     struct due_room due;

@@ -176,8 +176,7 @@ enum outcome apply_webhook_change(struct store *store, const struct change *chan
 
 // --- pausing -----------------------------------------------------------------------------------------------
 
-// Changes of earlier batch levels lead here too. They still apply equally on all nodes, because no webhook exists
-// until every node has this code.
+// Changes of earlier batch levels lead here too. Their effect is the same, because no webhook existed then.
 int webhooks_revoke(struct store *store, const struct uuid *author, struct err *err) {
     return STORE_RUN(store, STATEMENT_WEBHOOKS_REVOKE, err, AS_ID(author), AS_NUMBER(WEBHOOK_PAUSED_REVOKED),
                      AS_NATURAL(store->meta.clock + 1));

@@ -17,7 +17,7 @@ struct session_lifetimes {
     int64_t length_ms, keep_ms, max_ms;
 };
 
-// The lifetimes of new sessions while a node lacks batch level 13.
+// The lifetimes of sessions whose change lacks the flag `lifetimes`, as in old logs.
 extern const struct session_lifetimes fixed_lifetimes;
 
 // Reads the settings. A missing or invalid value means the default. Returns -1 on error.

@@ -65,7 +65,7 @@ static bool ident_parse(struct str text, const char *place, int64_t wall_ms, str
     if (last > INT64_MAX - 2 * SERVER_ID_STEP) return false;
     // The run number (the upper half of this process's sequence numbers) comes from the wall clock. It must
     // exceed the previous one even if the clock was set back or the restart was immediate. If the previous
-    // process did not count from position 1, it was an older Herald and may have overflowed into the next run
+    // process did not count from position 1, which only early releases did, it may have overflowed into the next run
     // number, so skip that number too.
     uint64_t run = (wall_ms > 0 ? (uint64_t)wall_ms * 1000 : 0) / SERVER_ID_STEP;
     uint64_t next = last / SERVER_ID_STEP + (last % SERVER_ID_STEP > 1 ? 2 : 1);

@@ -286,7 +286,6 @@ static bool cable_rooms(struct cable *cable, const struct message *message, uint
             now_ms);
         return true;
     }
-    if (message->command != COMMAND_ROOM_BROADCAST) return true; // a list from a node of an earlier release
     enum live_result result =
         live_ring_receive(&stream->hub.live, cable->id, trunk->parser, message, &trunk->frame);
     cable->choked |= result == LIVE_NO_MEMORY;
@@ -295,14 +294,9 @@ static bool cable_rooms(struct cable *cable, const struct message *message, uint
     return result != LIVE_BUSY;
 }
 
-static bool message_is_of_rooms(const struct message *message) {
-    return message->command == COMMAND_ROOM_BROADCAST ||
-           (message->command == COMMAND_HERALD && message->rooms.ptr != NULL);
-}
-
 // Returns false if the message must be repeated in the next turn.
 static bool cable_message(struct cable *cable, const struct message *message, uint64_t now_ms) {
-    if (message_is_of_rooms(message)) return cable_rooms(cable, message, now_ms);
+    if (message->command == COMMAND_ROOM_BROADCAST) return cable_rooms(cable, message, now_ms);
     if (message->command == COMMAND_LOCK_REQUEST && ++cable->turn_locks > TURN_LOCKS_MAX) return false;
     return node_message(&cable->trunk->stream->node, cable->id, message, now_ms) != NODE_AGAIN;
 }

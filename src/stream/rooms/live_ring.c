@@ -49,7 +49,6 @@ static uint64_t *latest_sequence(struct live_ring *ring, uint64_t run) {
 enum live_result live_ring_receive(struct live_ring *ring, uint32_t link, struct parser *parser,
                                    const struct message *message, struct buf *scratch) {
     struct live_header header;
-    // A node of an earlier release keeps its room messages in its own file, and imports them when it is upgraded.
     if (!room_read_live(message, &header) || header.run == ring->run) return LIVE_DROPPED;
     uint64_t *latest = latest_sequence(ring, header.run);
     if (message->sequence <= *latest) return LIVE_DROPPED;

@@ -38,7 +38,7 @@ struct str live_frame_read(const struct reel_frame *frame, struct live_header *h
 
 enum live_result {
     LIVE_APPENDED,
-    LIVE_DROPPED, // The message is a duplicate, too long, or from an earlier release.
+    LIVE_DROPPED, // The message is a duplicate, too long or incomplete.
     LIVE_BUSY,    // Nothing happened; pass the same message again later.
     LIVE_NO_MEMORY,
 };

@@ -2,8 +2,7 @@
 //
 //   GENERATION-ID        It has received everything up to this ID. The numbers are hexadecimal.
 //   GENERATION-ID-LAST   It still expects the latest LAST messages up to this ID.
-//   GENERATION-ID-0-LAG  It still expects the update notices after ID minus LAG (update_throttle.h). Only nodes with
-//                        the batch level BATCH_FEWER_UPDATES can read this form.
+//   GENERATION-ID-0-LAG  It still expects the update notices after ID minus LAG (update_throttle.h).
 //   0                    It is anonymous, and has no position.
 //   x                    It has yet to learn that its earlier cursor was invalid.
 #pragma once

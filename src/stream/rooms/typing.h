@@ -25,7 +25,7 @@ bool typing_throttle_admit(struct typing_throttle *throttle, const struct uuid *
 struct stream;
 
 // Announces that `user` is typing in `room`, unless that was announced within the interval or the ring buffer is busy.
-// The caller has checked the permission and that every node has batch level 11, and runs on the thread of `worker`.
+// The caller has checked the permission, and runs on the thread of `worker`.
 // Returns -1 if the database fails or memory runs out.
 int stream_announce_typing(struct stream *stream, unsigned worker, const struct uuid *user,
                            const struct room_ref *room);

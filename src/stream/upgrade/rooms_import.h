@@ -4,7 +4,7 @@
 //        └──── of another generation, or not fully readable ──► DATA/rooms.rejected
 //
 // An import is idempotent, because a message keeps its name. An interrupted import therefore starts over, and
-// every node of a cluster imports its own file. The nodes wait until all of them have been upgraded.
+// every node of a cluster imports its own file. A node waits until it may write.
 #pragma once
 
 #include "cluster/log/propose.h"

@@ -137,15 +137,14 @@ def test_root_leaves_everything_to_the_owner_and_follows_no_link(start, tmp_path
     assert {(entry.lstat().st_uid, entry.lstat().st_gid) for entry in data.rglob("*")} == {(65534, 65534)}
 
 
-def test_a_reset_waits_for_etcd_and_for_a_server_of_an_earlier_release(site):
+def test_a_reset_waits_for_etcd_and_a_start_waits_for_a_reset(site):
     database = site.data / "cluster/etcd/member/snap/db"
     with database.open("rb") as file, pytest.raises(BlockingIOError):
         fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)  # The reset relies on this lock of etcd.
     site.kill(0)
-    for locked, cause in (database, "an etcd is still using"), (site.data / "lock", "stop the server first"):
-        with locked.open("rb") as file:
-            fcntl.flock(file, fcntl.LOCK_EX)
-            assert cause in reset(site.data, REFUSED)
+    with database.open("rb") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        assert "an etcd is still using" in reset(site.data, REFUSED)
     directory = os.open(site.data, os.O_RDONLY)
     fcntl.flock(directory, fcntl.LOCK_EX)
     assert "start the server when it has finished" in refused(**site.options[0])

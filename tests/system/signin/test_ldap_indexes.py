@@ -237,15 +237,6 @@ def test_a_paging_cookie_does_not_reveal_whether_a_hidden_user_matches(start):
     assert pages[0].cookie and {(*page.names, page.cookie) for page in pages} == {("ann", pages[0].cookie)}
 
 
-def test_a_cookie_of_release_0_5_continues_a_scan_but_no_search_that_had_another_order(directory):
-    """That release accepts a cookie only if its last number, the count of sent entries, fits into 31 bits."""
-    first_user = b"".join(number.to_bytes(8) for number in (3, 0, 0, 0))
-    with connect(directory, directory.everyone) as app:
-        for query, is_shared in ("(objectClass=person)", True), ("(uid=ann*)", True), (f"(memberOf={group_dn('staff')})", False):
-            assert app.ask(search_request(query, "1.1"), paging(1, first_user)).code == (0 if is_shared else 53)
-            assert (int.from_bytes(app.ask(search_request(query, "1.1"), paging(1)).cookie[24:]) < 2**31) == is_shared
-
-
 def test_a_stored_last_name_is_found_over_ldap_but_not_by_the_search_for_users(directory):
     login = next(iter(directory.users))
     with connect(directory, directory.everyone) as app:

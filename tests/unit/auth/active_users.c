@@ -91,13 +91,10 @@ static void a_large_flush_takes_several_changes_and_known_days_take_none(void **
     tick(2 * HOUR_MS, 2, MANY);
 }
 
-static void uses_wait_for_the_batch_level_and_keep_their_day(void **state) {
+static void a_use_that_is_written_late_keeps_its_day(void **state) {
     start(*state, 1);
-    proposer_agree(proposer, (uint8_t)(change_level(CHANGE_LAST_ACTIVE) - 1), "a node is older");
     note(0, 1);
-    tick(48 * HOUR_MS, 0, 0);
-    proposer_agree(proposer, change_level(CHANGE_LAST_ACTIVE), "");
-    tick(48 * HOUR_MS + 1000, 1, 1);
+    tick(48 * HOUR_MS, 1, 1);
 }
 
 static void a_crowded_table_is_flushed_early_and_a_full_table_takes_no_more(void **state) {
@@ -115,7 +112,7 @@ static void a_crowded_table_is_flushed_early_and_a_full_table_takes_no_more(void
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(a_large_flush_takes_several_changes_and_known_days_take_none),
-        TEST(uses_wait_for_the_batch_level_and_keep_their_day),
+        TEST(a_use_that_is_written_late_keeps_its_day),
         TEST(a_crowded_table_is_flushed_early_and_a_full_table_takes_no_more),
     };
     return cmocka_run_group_tests_name("active_users", tests, NULL, NULL);

@@ -15,45 +15,11 @@
 #include <stdio.h>
 #include <string.h>
 
-static void a_member_of_before_applies_all_but_what_it_does_not_know(void **state) {
+static void no_batch_is_written_below_the_floor(void **state) {
     (void)state;
-    struct proposal second = {.change = {.kind = CHANGE_RENEW}}, first = {.next = &second};
-    first.change.kind = CHANGE_DELETE;
-    assert_int_equal(batch_level(NULL), 1);
-    assert_int_equal(batch_level(&first), 2);
-    second.change.kind = CHANGE_CREATE;
-    assert_int_equal(batch_level(&first), 1);
-    second.change.moved = true;
-    assert_int_equal(batch_level(&first), 2);
-    first.change.kind = CHANGE_EPOCH;
-    assert_int_equal(batch_level(&first), 3);
-    second.change.machine = true;
-    assert_int_equal(batch_level(&first), 4);
-    second.change.machine = false;
-    first.change.kind = CHANGE_SESSION_END;
-    assert_int_equal(batch_level(&first), 4);
-    second.change.strict = true;
-    assert_int_equal(batch_level(&first), 5);
-}
-
-static void a_hash_that_older_nodes_cannot_verify_raises_the_level(void **state) {
-    (void)state;
-    static const char *const hashes[] = {"=$argon2d$",
-                                         "=$scrypt$",
-                                         "=$bcrypt-sha256$",
-                                         "=$pbkdf2-sha1$",
-                                         "=$pbkdf2-sha224$",
-                                         "=$pbkdf2-sha384$",
-                                         "=$2x$",
-                                         "=$argon2id$",
-                                         "=$pbkdf2-sha256$",
-                                         "$argon2id$",
-                                         ""};
-    for (size_t i = 0; i < sizeof hashes / sizeof *hashes; i++) {
-        struct change change = {.kind = i % 2 ? CHANGE_CREATE : CHANGE_MODIFY};
-        assert_true(str_copy(str_of(hashes[i]), change.secret_hash, sizeof change.secret_hash));
-        assert_int_equal(batch_level_for(&change), i < 7 ? BATCH_INTEGRATIONS : 1);
-    }
+    struct proposal second = {.change.kind = CHANGE_RENEW}, first = {.next = &second};
+    assert_int_equal(batch_level(NULL), BATCH_FLOOR);
+    assert_int_equal(batch_level(&first), BATCH_FLOOR);
 }
 
 static void a_batch_of_a_later_level_is_told_from_a_damaged_one(void **state) {
@@ -289,24 +255,9 @@ static void what_is_ordered_in_an_unknown_form_stops_a_member_and_is_never_dropp
     buf_free(&batch.bytes);
 }
 
-static void only_extended_application_settings_need_a_later_level(void **state) {
-    (void)state;
-    static const struct app_settings released = {.flags = APP_EVERYONE}, extended = {.display_name = "TV"};
-    for (unsigned i = 0; i < 4; i++) {
-        struct change change = {.kind = i % 2 ? CHANGE_APP_ADD : CHANGE_APP_MODIFY, .label = "tv"};
-        struct buf encoded = {0};
-        assert_int_equal(app_settings_encode(i < 2 ? &released : &extended, &encoded), 0);
-        change.value = buf_str(&encoded);
-        assert_int_equal(batch_level_for(&change), i < 2 ? BATCH_MESSAGES : BATCH_INTEGRATIONS);
-        buf_free(&encoded);
-    }
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_extended_application_settings_need_a_later_level),
-        cmocka_unit_test(a_member_of_before_applies_all_but_what_it_does_not_know),
-        cmocka_unit_test(a_hash_that_older_nodes_cannot_verify_raises_the_level),
+        cmocka_unit_test(no_batch_is_written_below_the_floor),
         cmocka_unit_test(a_batch_of_a_later_level_is_told_from_a_damaged_one),
         cmocka_unit_test(only_a_batch_of_level_9_can_remove_rows),
         cmocka_unit_test(what_is_ordered_has_another_number_when_its_form_changes),

@@ -32,7 +32,7 @@ static void a_batch_level_never_gains_a_kind(void **state) {
         [1] = 7,  [2] = 3,  [3] = 1,  [4] = 7,  [5] = 0,  [6] = 17, [7] = 1,  [11] = 24, [12] = 4, [13] = 1,
         [16] = 2, [17] = 6, [18] = 4, [20] = 1, [21] = 1, [22] = 6, [24] = 1, [26] = 2,  [29] = 4};
     unsigned found[BATCH_LEVEL + 1] = {0};
-    for (size_t i = 0; i < KIND_COUNT; i++) found[batch_level_of(kinds[i])]++;
+    for (size_t i = 0; i < KIND_COUNT; i++) found[change_level(kinds[i])]++;
     for (unsigned level = 1; level <= BATCH_LEVEL; level++)
         if (found[level] != expected[level])
             fail_msg("batch level %u has %u kinds instead of %u: give new kinds a new level in "
@@ -44,7 +44,7 @@ static void every_sample_has_its_level_queue_and_audience(void **state) {
     (void)state;
     for (const struct kind_sample *sample = kind_samples; sample < END; sample++) {
         enum change_kind kind = sample->change.kind;
-        if (batch_level_for(&sample->change) != sample->level)
+        if (batch_level_for(&sample->change) != (sample->level > BATCH_FLOOR ? sample->level : BATCH_FLOOR))
             fail_msg("%s needs batch level %u", name_of(sample), batch_level_for(&sample->change));
         if (change_queue(kind) != sample->queue) fail_msg("%s is in another queue", name_of(sample));
         if (change_audience(kind) != sample->audience) fail_msg("%s has another audience", name_of(sample));
@@ -98,7 +98,6 @@ static void every_sample_survives_encoding(void **state) {
         extension->recorded = extension->merged = true;
         assert_true(str_copy(STR("2001:db8::1"), extension->address, sizeof extension->address));
         assert_survives_encoding(&recorded);
-        assert_int_equal(batch_level_for(&recorded.change), BATCH_HISTORY);
     }
 }
 

@@ -67,7 +67,6 @@ static void begin(const char *rule) {
     for (unsigned rank = 1; rank <= 3; rank++) {
         struct roster_member *node = &roster.members[rank - 1];
         *node = (struct roster_member){.rank = rank, .role = ROSTER_VOTER, .record = 1, .ready = true};
-        node->level = BATCH_LEVEL;
         node->number = rank == 2 ? 9 : rank;
         (void)snprintf(node->id, sizeof node->id, "%u", rank);
         (void)snprintf(node->name, sizeof node->name, "s%u", rank);
@@ -121,18 +120,6 @@ static void an_unfit_coordinator_hands_over_only_to_an_online_node_that_has_caug
     assert_int_equal(decide(&policy, &election, &roster, &presence, "2", NOW_MS).change, MEMBERSHIP_NONE);
 }
 
-static void fitness_does_not_count_while_an_older_node_is_in_the_roster(void **state) {
-    (void)state;
-    begin("rank");
-    roster.members[0].fitness = FITNESS_HUNG;
-    roster.members[2].level = BATCH_FITNESS - 1;
-    assert_int_equal(winner(), 1);
-    presence_lose(&presence, "3", NOW_MS);
-    assert_int_equal(winner(), 1);
-    roster.members[2] = (struct roster_member){.id = "3", .rank = 3}; // It has just been admitted.
-    assert_int_equal(winner(), 2);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rule_2_a_short_fault_is_not_reported),
@@ -141,7 +128,6 @@ int main(void) {
         cmocka_unit_test(a_missing_name_is_fit_and_an_unknown_name_is_a_fault),
         cmocka_unit_test(every_rule_prefers_fit_nodes_and_then_recovering_nodes),
         cmocka_unit_test(an_unfit_coordinator_hands_over_only_to_an_online_node_that_has_caught_up),
-        cmocka_unit_test(fitness_does_not_count_while_an_older_node_is_in_the_roster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -77,9 +77,8 @@ static int start_idle(void **state) {
     etcd_fails = lease_is_lost = false;
     node = (struct member){.number = 5, .state = {.id = SELF}};
     *roster = (struct roster){.revision = 10, .term = 2, .count = 2};
-    *own = (struct roster_member){.id = SELF, .record = 1, .knows_leases = true};
-    *other =
-        (struct roster_member){.id = OTHER, .record = 2, .report = 3, .knows_leases = true, .lease_term = 2};
+    *own = (struct roster_member){.id = SELF, .record = 1};
+    *other = (struct roster_member){.id = OTHER, .record = 2, .report = 3, .lease_term = 2};
     report = (struct roster_member){.id = SELF, .ready = true, .number = 5, .wall_ms = 1700000000000};
     return count_writes(3) == 2 ? 0 : -1;
 }
@@ -154,15 +153,11 @@ static void a_slow_write_is_repeated_until_the_disk_can_be_judged(void **state) 
     assert_int_equal(count_writes(5), 0);
 }
 
-static void a_node_writes_every_second_for_older_nodes_and_until_it_is_ready(void **state) {
+static void a_node_writes_every_second_until_it_is_ready(void **state) {
     (void)state;
-    other->knows_leases = false;
-    assert_int_equal(count_writes(100), 100);
-    assert_int_equal(own->lease_term, 0);
-    other->report = 0; // It has been admitted, and has never started.
-    assert_one_write();
     report.ready = false;
     assert_int_equal(count_writes(100), 100);
+    assert_int_equal(own->lease_term, 0);
 }
 
 static void a_busy_node_has_no_lease(void **state) {
@@ -280,7 +275,7 @@ int main(void) {
         TEST(only_a_large_change_of_the_free_space_causes_a_report),
         TEST(the_coordinator_writes_every_second_while_uploads_wait_for_compaction),
         TEST(a_slow_write_is_repeated_until_the_disk_can_be_judged),
-        TEST(a_node_writes_every_second_for_older_nodes_and_until_it_is_ready),
+        TEST(a_node_writes_every_second_until_it_is_ready),
         TEST(a_busy_node_has_no_lease),
         TEST(a_node_writes_every_second_for_a_while_after_a_failure),
         TEST(a_node_is_offline_soon_after_its_lease_has_expired),

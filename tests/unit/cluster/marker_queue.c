@@ -53,22 +53,10 @@ static void the_number_of_waiting_markers_is_limited(void **state) {
     assert_int_equal(drain(&queue), MARKER_BUNDLES_MAX * READ_MARKERS_MAX);
 }
 
-static void only_changes_with_room_fields_need_upgraded_nodes(void **state) {
-    (void)state;
-    struct change member = {.kind = CHANGE_MEMBER_ADD}, group = {.kind = CHANGE_GROUP_MODIFY};
-    assert_int_equal(batch_level_for(&member), 4);
-    assert_int_equal(batch_level_for(&group), 4);
-    member.uuid = room_general;
-    group.room.sets = ROOM_SETS_PAST;
-    assert_int_equal(batch_level_for(&member), BATCH_MESSAGES);
-    assert_int_equal(batch_level_for(&group), BATCH_MESSAGES);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(markers_are_released_together_once_a_second),
         cmocka_unit_test(the_number_of_waiting_markers_is_limited),
-        cmocka_unit_test(only_changes_with_room_fields_need_upgraded_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -185,7 +185,7 @@ static void look(struct member *member, bool coordinates, uint64_t now_ms) {
 }
 
 // Seconds from when it was made until it lets nobody in. Meanwhile etcd has other leaders, and grants its lease anew; another
-// member coordinates, which has come later; and one that knows only of uses writes one off.
+// member coordinates, which has come later; and a machine uses the token.
 static uint64_t lives(unsigned told_s) {
     static struct member first, second;
     uint64_t s;
@@ -193,7 +193,8 @@ static uint64_t lives(unsigned told_s) {
     roster = (struct roster){.token_count = 1, .tokens = {{"SHA256:a", 2, told_s, 7, 5}}};
     for (s = 0; s < 9000 && roster.token_count > 0; s++) {
         uint64_t now_ms = 12345 + s * 1000;
-        if (s == 1800) roster.tokens[0] = (struct roster_token){"SHA256:a", 1, 0, 1000, 6};
+        if (s == 1800)
+            roster.tokens[0] = (struct roster_token){"SHA256:a", 1, roster.tokens[0].left_s, 1000, 6};
         if (s < 3000) look(&first, true, now_ms);
         if (s >= 1000) look(&second, s >= 3000, now_ms + 777777); // its clock is its own
     }
@@ -203,7 +204,6 @@ static uint64_t lives(unsigned told_s) {
 static void an_hour_is_an_hour(void **state) {
     (void)state;
     assert_in_range(lives(3600), 3590, 3670);
-    assert_in_range(lives(0), 3590, 3670); // made by a Herald that did not say it
     assert_in_range(lives(60), 55, 65);
 }
 

@@ -533,28 +533,6 @@ static void the_earlier_expiry_applies_but_never_to_an_admin(void **state) {
     }
 }
 
-static bool expect_conflict(const struct logged *logged, void *merge) {
-    struct change change;
-    struct buf value = {0};
-    assert_int_equal(merge_advise(merge, logged, &change, &value, NULL), MERGE_CONFLICT);
-    buf_free(&value);
-    return true;
-}
-
-static void an_expiry_is_a_conflict_in_a_cluster_that_is_too_old_for_it(void **state) {
-    struct sides sides;
-    struct change token = change_token(CHANGE_TOKEN_ADD, 5);
-    token.extension = (struct change_extension){.sets_expiry = true, .expires_ms = 5};
-    (void)state;
-    begin(&sides);
-    struct merge old = {store_open_writer(sides.before, NULL), sides.now, SHARED, .level = BATCH_LEAVERS - 1};
-    write_expiry(old.had, "5");
-    apply(old.had, token);
-    assert_int_equal(store_history(old.had, SHARED, 100, expect_conflict, &old, NULL), 2);
-    store_close(old.had);
-    end(&sides);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_one_side_changed_is_in_both),
@@ -562,7 +540,6 @@ int main(void) {
         cmocka_unit_test(a_private_cluster_takes_no_self_registered_account),
         cmocka_unit_test(the_shorter_of_two_session_lifetimes_applies),
         cmocka_unit_test(the_earlier_expiry_applies_but_never_to_an_admin),
-        cmocka_unit_test(an_expiry_is_a_conflict_in_a_cluster_that_is_too_old_for_it),
         cmocka_unit_test(what_both_changed_stays_as_the_cluster_has_it),
         cmocka_unit_test(what_both_did_alike_is_no_conflict),
         cmocka_unit_test(what_one_side_took_is_taken),

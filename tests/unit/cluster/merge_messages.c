@@ -19,7 +19,6 @@ static struct sides sides;
 static struct store *alone, *cluster; // the writers of the abandoned database and of the cluster's
 static uint64_t shared;
 static int64_t now_us;
-static uint8_t level; // the cluster's batch level
 
 static struct uuid uuid_of(unsigned number) {
     return change_of(CHANGE_CREATE, number).uuid;
@@ -88,7 +87,6 @@ static void assert_reads(unsigned account, unsigned group, const char *expected)
 static int setup(void **state) {
     (void)state;
     now_us = clock_wall_us() - INT64_C(3600) * 1000000;
-    level = BATCH_LEVEL;
     begin(&sides);
     cluster = sides.now;
     apply(cluster, change_creating("cat", CAT));
@@ -128,7 +126,6 @@ static int attempt_merge(unsigned accepted, struct merger_sum *sum) {
     struct err err = {0};
     int more;
     assert_int_equal(merger_open(&merger, sides.home, sides.scratch.directory, &err), 1);
-    merger_set_level(merger, level);
     for (unsigned steps = 0; (more = merger_step(merger, &wanted, &err)) > 0; steps++) {
         assert_true(steps < 1000);
         assert_int_equal(store_begin(cluster, NULL), 0);
@@ -254,17 +251,6 @@ static void replies_to_a_removed_root_never_join_another_message(void **state) {
     assert_thread(ANN, TEAM, removed, "b ");
 }
 
-static void an_older_cluster_gets_replies_as_ordinary_messages(void **state) {
-    (void)state;
-    uint64_t root = reply(cluster, 0, "root");
-    split();
-    reply(alone, root, "reply");
-    level = BATCH_THREADS - 1;
-    merge();
-    assert_reads(ANN, TEAM, "root reply ");
-    assert_thread(ANN, TEAM, root, "root ");
-}
-
 static void bulk_deletions_of_both_sides_apply(void **state) {
     (void)state;
     post(cluster, TEAM, ANN, "ann-before");
@@ -320,18 +306,6 @@ static void conversations_that_either_side_erased_stay_erased(void **state) {
     assert_int_equal(received_by(CAT), 0);
     assert_int_equal(received_by(DAN), 0);
     assert_int_equal(received_by(EVE), 1);
-}
-
-static void an_older_cluster_erases_the_user_and_lists_the_conversations_as_a_conflict(void **state) {
-    (void)state;
-    write_to(cluster, CAT, ANN);
-    write_to(cluster, BOB, CAT);
-    split();
-    erase_user(alone, CAT, true);
-    level = BATCH_LEAVERS - 1;
-    assert_int_equal(merge().left, 1);
-    assert_int_equal(received_by(CAT), 1);
-    assert_int_equal(received_by(BOB), 0);
 }
 
 static void an_expiry_date_is_retried_after_the_demotion_in_the_same_page(void **state) {
@@ -563,10 +537,8 @@ int main(void) {
         TEST(a_deletion_on_either_side_wins_and_so_does_the_later_edit),
         TEST(replies_follow_their_root_to_its_id_in_the_cluster),
         TEST(replies_to_a_removed_root_never_join_another_message),
-        TEST(an_older_cluster_gets_replies_as_ordinary_messages),
         TEST(bulk_deletions_of_both_sides_apply),
         TEST(conversations_that_either_side_erased_stay_erased),
-        TEST(an_older_cluster_erases_the_user_and_lists_the_conversations_as_a_conflict),
         TEST(an_expiry_date_is_retried_after_the_demotion_in_the_same_page),
         TEST(members_read_only_what_they_could_read_on_the_side_that_accepted_it),
         TEST(suspensions_on_either_side_hide_no_merged_message),

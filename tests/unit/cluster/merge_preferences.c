@@ -130,27 +130,19 @@ static enum notify_level default_of(struct store *store, unsigned room) {
     return preset.level;
 }
 
-static void a_default_level_is_merged_unless_the_cluster_has_set_it_or_is_too_old(void **state) {
+static void a_default_level_is_merged_unless_the_cluster_has_set_it(void **state) {
     struct split *split = *state;
     set_default(split->abandoned, TEAM, NOTIFY_ALL);
     set_default(split->abandoned, CHOIR, NOTIFY_ALL);
     set_default(split->cluster, CHOIR, NOTIFY_MENTIONS);
-    split->merge.level = BATCH_NOTIFICATIONS - 1;
-    merge(split);
-    assert_int_equal(default_of(split->cluster, TEAM), NOTIFY_MENTIONS);
-    split->merge.level = BATCH_NOTIFICATIONS;
     merge(split);
     assert_int_equal(default_of(split->cluster, TEAM), NOTIFY_ALL);
     assert_int_equal(default_of(split->cluster, CHOIR), NOTIFY_MENTIONS);
 }
 
-static void the_default_none_is_left_out_in_an_older_cluster(void **state) {
+static void the_default_none_is_merged(void **state) {
     struct split *split = *state;
     set_default(split->abandoned, TEAM, NOTIFY_NONE);
-    split->merge.level = BATCH_PROGRAM_ROOMS - 1;
-    merge(split);
-    assert_int_equal(default_of(split->cluster, TEAM), NOTIFY_MENTIONS);
-    split->merge.level = BATCH_PROGRAM_ROOMS;
     merge(split);
     assert_int_equal(default_of(split->cluster, TEAM), NOTIFY_NONE);
 }
@@ -162,15 +154,11 @@ static bool has_opted_out(struct store *store, unsigned account) {
     return user.turned_off;
 }
 
-static void an_opt_out_of_emails_survives_the_merge_if_the_cluster_supports_it(void **state) {
+static void an_opt_out_of_emails_survives_the_merge(void **state) {
     struct split *split = *state;
     apply(split->abandoned, by(ANN, CHANGE_MISSED_OFF, ANN, STR("")));
     apply(split->abandoned, by(BOB, CHANGE_MISSED_OFF, BOB, STR("")));
     apply(split->abandoned, by(BOB, CHANGE_MISSED_ON, BOB, STR("")));
-    split->merge.level = BATCH_NOTIFICATIONS - 1;
-    merge(split);
-    assert_false(has_opted_out(split->cluster, ANN));
-    split->merge.level = BATCH_NOTIFICATIONS;
     merge(split);
     assert_true(has_opted_out(split->cluster, ANN));
     assert_false(has_opted_out(split->cluster, BOB));
@@ -303,9 +291,9 @@ static void blocks_and_levels_stop_at_their_limits(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         SPLIT(a_block_on_either_side_survives_the_merge),
-        SPLIT(an_opt_out_of_emails_survives_the_merge_if_the_cluster_supports_it),
-        SPLIT(a_default_level_is_merged_unless_the_cluster_has_set_it_or_is_too_old),
-        SPLIT(the_default_none_is_left_out_in_an_older_cluster),
+        SPLIT(an_opt_out_of_emails_survives_the_merge),
+        SPLIT(a_default_level_is_merged_unless_the_cluster_has_set_it),
+        SPLIT(the_default_none_is_merged),
         SPLIT(a_topic_is_merged_unless_the_cluster_has_changed_it_and_a_level_is_not),
         SPLIT(an_avatar_is_merged_unless_the_cluster_has_changed_it),
         SPLIT(the_removal_of_an_avatar_is_merged_and_a_lost_image_is_not),

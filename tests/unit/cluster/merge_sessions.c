@@ -15,16 +15,13 @@ enum { OFFLINE = GRANT + 1, DERIVED, DERIVED_OFFLINE, TABLET, PASSKEY, MANY = 10
 static struct store *cluster, *alone;
 static char data[100], home[120], alone_data[120];
 static uint64_t shared;
-static uint8_t level;     // the batch level of the cluster
 static unsigned proposed; // the changes that merges have proposed
 static int64_t now_ms;
 static atomic_bool stop;
 
-static enum outcome write_at_level(struct store *store, struct change change, uint8_t at_level) {
+static enum outcome write_as_node(struct store *store, struct change change) {
     struct buf bytes = {0};
-    batch_choose_rules(&change, at_level);
-    batch_choose_latest_rules(&change, at_level, true);
-    assert_in_range(batch_level_for(&change), 1, at_level);
+    batch_choose_rules(&change, true);
     assert_true(change_encode(&change, &bytes) == 0 && change_decode(buf_str(&bytes), &change) == 0);
     enum outcome outcome = apply_to(store, &change, &last_answer);
     buf_free(&bytes);
@@ -33,7 +30,7 @@ static enum outcome write_at_level(struct store *store, struct change change, ui
 
 static void write_to(struct store *store, struct change change) {
     change.at_ms = ++now_ms;
-    assert_string_equal(outcome_name(write_at_level(store, change, BATCH_LEVEL)), "done");
+    assert_string_equal(outcome_name(write_as_node(store, change)), "done");
 }
 
 static struct change ending(unsigned number) {
@@ -65,7 +62,6 @@ static int split(void **state) {
     set_up(state);
     cluster = store_of(state);
     alone = NULL;
-    level = BATCH_LEVEL;
     proposed = 0;
     now_ms = NOW_MS + 1000; // after the changes of set_up
     (void)snprintf(data, sizeof data, "%s", ((struct place *)*state)->scratch.directory);
@@ -99,13 +95,12 @@ static int run_merge(bool fails) {
     struct proposal *wanted;
     int more;
     assert_int_equal(merger_open(&merger, home, data, NULL), 1);
-    merger_set_level(merger, level);
     for (unsigned step = 0; (more = merger_step(merger, &wanted, &(struct err){0})) > 0; step++) {
         assert_in_range(step, 0, STEPS_MAX);
         for (; wanted != NULL; wanted = wanted->next) {
             proposed += change_family(wanted->change.kind) == FAMILY_SESSION;
             (void)err_set(&wanted->err, ERR_BUSY, "no quorum");
-            wanted->answer.outcome = fails ? OUTCOME_UNKNOWN : write_at_level(cluster, wanted->change, level);
+            wanted->answer.outcome = fails ? OUTCOME_UNKNOWN : write_as_node(cluster, wanted->change);
             merger_take(merger, wanted);
         }
     }
@@ -354,18 +349,6 @@ static void the_cluster_remembers_every_merged_end_and_is_not_told_twice(void **
     assert_int_equal(proposed, 2);
 }
 
-static void an_older_cluster_ends_the_sessions_and_remembers_nothing(void **state) {
-    (void)state;
-    write_to(alone, replacing(alone, LAPTOP, TABLET, ANN));
-    write_to(alone, ending(TABLET));
-    write_to(alone, ending(OFFLINE));
-    level = BATCH_SESSION_ENDS - 1;
-    merge();
-    assert_left(PHONE);
-    assert_true(is_due(LAPTOP));
-    assert_int_equal(remembered(cluster), 0);
-}
-
 // --- the records -------------------------------------------------------------------------------------------
 
 static void wait_days(struct store *store, unsigned days) {
@@ -446,7 +429,6 @@ static void a_later_sign_out_does_not_hide_that_records_were_replaced(void **sta
     revoke_many_grants();
     write_to(alone, replacing(alone, PHONE, TABLET, ANN));
     write_to(alone, ending(TABLET));
-    level = BATCH_SESSION_ENDS - 1; // An older cluster gets the same ends.
     merge();
     assert_left(LAPTOP, GRANT);
 }
@@ -460,12 +442,12 @@ static void an_erasure_removes_the_records_and_a_merge_does_not_bring_them_back(
     assert_int_equal(remembered(cluster), 0);
 }
 
-static void a_single_server_and_an_older_cluster_remember_nothing(void **state) {
+static void a_single_server_and_a_change_from_an_old_log_remember_nothing(void **state) {
     struct change change = ending(LAPTOP);
     (void)state;
-    batch_choose_latest_rules(&change, BATCH_LEVEL, false);
+    batch_choose_rules(&change, false);
     expect(cluster, change, DONE);
-    assert_int_equal(write_at_level(cluster, ending(PHONE), BATCH_SESSION_ENDS - 1), OUTCOME_DONE);
+    expect(cluster, ending(PHONE), DONE);
     assert_int_equal(remembered(cluster), 0);
 }
 
@@ -520,14 +502,13 @@ int main(void) {
         SPLIT_TEST(an_interrupted_merge_keeps_the_saved_database_and_starts_over),
         SPLIT_TEST(after_a_manual_recovery_the_saved_database_stays_until_its_sign_outs_are_merged),
         SPLIT_TEST(the_cluster_remembers_every_merged_end_and_is_not_told_twice),
-        SPLIT_TEST(an_older_cluster_ends_the_sessions_and_remembers_nothing),
         SPLIT_TEST(an_end_is_remembered_for_90_days_or_while_its_session_could_be_extended),
         SPLIT_TEST(revoked_grants_replace_the_oldest_ones_and_never_a_sign_out),
         SPLIT_TEST(a_grant_whose_record_was_replaced_stays_ended),
         SPLIT_TEST(a_session_whose_record_was_replaced_stays_ended),
         SPLIT_TEST(a_later_sign_out_does_not_hide_that_records_were_replaced),
         SPLIT_TEST(an_erasure_removes_the_records_and_a_merge_does_not_bring_them_back),
-        SPLIT_TEST(a_single_server_and_an_older_cluster_remember_nothing),
+        SPLIT_TEST(a_single_server_and_a_change_from_an_old_log_remember_nothing),
         SPLIT_TEST(a_database_of_schema_26_keeps_its_sessions_and_then_remembers_their_ends),
         SPLIT_TEST(a_change_with_an_invalid_end_is_refused),
     };

@@ -112,26 +112,6 @@ static struct change protecting_site(enum change_kind kind, unsigned number) {
     return change;
 }
 
-static void an_older_cluster_gets_an_application_without_its_logout_url(void **state) {
-    struct split *split = *state;
-    const struct app_settings settings = {.flags = APP_STREAM,
-                                          .backchannel_logout = "https://example.net/out"};
-    struct buf encoded = {0};
-    assert_int_equal(app_settings_encode(&settings, &encoded), 0);
-    for (unsigned number = WIKI; number <= CHAT; number++) {
-        struct change change = change_app(number == WIKI ? CHANGE_APP_MODIFY : CHANGE_APP_ADD, number, 0, 0);
-        change.value = buf_str(&encoded);
-        apply(split->abandoned, change);
-    }
-    buf_free(&encoded);
-    split->merge.level = BATCH_LEAVERS - 1;
-    for (unsigned pass = 0; pass < 2; pass++) assert_int_equal(merge(split), 2);
-    for (unsigned number = WIKI; number <= CHAT; number++) {
-        assert_true(has_app(split->cluster, number) == 1 && found_app.settings.flags == APP_STREAM);
-        assert_string_equal(found_app.settings.backchannel_logout, "");
-    }
-}
-
 static struct change limited_to(enum change_kind kind, unsigned number, unsigned room, unsigned other_room) {
     struct change change = change_app(kind, number, 0, 0);
     struct app_settings settings = {.flags = APP_STREAM,
@@ -161,19 +141,6 @@ static void an_application_keeps_only_the_rooms_that_both_sides_allow(void **sta
         assert_int_equal(merge(split), 1);
         for (unsigned room = 1; room <= 4; room++)
             assert_int_equal(reaches_room(split->cluster, WIKI, room), room == 2 && first == 2);
-    }
-}
-
-static void an_older_cluster_gets_a_limited_application_without_messaging(void **state) {
-    struct split *split = *state;
-    apply(split->abandoned, limited_to(CHANGE_APP_ADD, CHAT, 1, 2));
-    apply(split->abandoned, limited_to(CHANGE_APP_MODIFY, WIKI, 1, 2));
-    apply(split->cluster, change_app(CHANGE_APP_MODIFY, WIKI, APP_STREAM | APP_EVERYONE, 0));
-    split->merge.level = BATCH_PROGRAM_ROOMS - 1;
-    for (unsigned pass = 0; pass < 2; pass++) assert_int_equal(merge(split), 2);
-    for (unsigned app = WIKI; app <= CHAT; app++) {
-        assert_false(reaches_room(split->cluster, app, 1));
-        assert_false(found_app.settings.rooms.applies);
     }
 }
 
@@ -238,7 +205,6 @@ static struct change site_password(unsigned number, unsigned app) {
     struct change change = change_credential(CREDENTIAL_APP_PASSWORD, number, BOB);
     struct uuid id = id_of(app);
     change.value = borrowed(&id, sizeof id);
-    assert_int_equal(batch_level_for(&change), BATCH_SITE_PASSWORDS);
     return change;
 }
 
@@ -333,9 +299,7 @@ static void a_token_keeps_its_users(void **state) {
     struct split *split = *state;
     struct change token = change_token(CHANGE_TOKEN_ADD, NEW);
     struct token_users users;
-    assert_int_equal(batch_level_for(&token), 1);
     token.signin.act_for_everyone = true;
-    assert_int_equal(batch_level_for(&token), 6);
     apply(split->abandoned, token);
     assert_int_equal(merge(split), 0);
     assert_true(store_token_users(split->cluster, &token.uuid, &users, NULL) == 1 && users.everyone);
@@ -505,9 +469,7 @@ int main(void) {
         TEST(a_merged_own_password_keeps_only_the_ssh_keys_that_the_user_saw),
         TEST(a_merged_own_password_repeats_its_removal_of_ssh_keys),
         TEST(a_new_password_in_the_cluster_keeps_a_new_ssh_key_out),
-        TEST(an_older_cluster_gets_an_application_without_its_logout_url),
         TEST(an_application_keeps_only_the_rooms_that_both_sides_allow),
-        TEST(an_older_cluster_gets_a_limited_application_without_messaging),
         TEST(a_token_keeps_its_users),
         TEST(a_token_keeps_its_scopes),
         TEST(a_revocation_counts_as_the_first_change_that_the_cluster_lacks),

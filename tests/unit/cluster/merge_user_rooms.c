@@ -320,14 +320,6 @@ static void a_new_temporary_room_keeps_its_protection(void **state) {
     assert_true(room_of(split, OTHER).temporary && room_of(split, OTHER).locks == 0);
 }
 
-static void a_temporary_room_becomes_an_ordinary_room_in_an_older_cluster(void **state) {
-    struct split *split = *state;
-    apply(split->abandoned, creating_temporary_room(ANN, NEW, "new"));
-    split->merge.level = BATCH_PROGRAM_ROOMS - 1;
-    assert_int_equal(store_history(split->abandoned, split->merge.shared, 100, merge_one, split, NULL), 1);
-    assert_true(split->conflicts == 1 && room_of(split, NEW).members == 1 && !room_of(split, NEW).temporary);
-}
-
 static void the_deletion_of_a_temporary_room_that_the_cluster_protects_is_a_conflict(void **state) {
     struct split *split = *state;
     apply_to_both(split, creating_temporary_room(ANN, NEW, "new"));
@@ -364,7 +356,6 @@ int main(void) {
         SPLIT(a_join_is_recorded_once_although_the_user_has_left),
         SPLIT(the_speakers_and_mutes_of_general_are_merged),
         SPLIT(a_new_temporary_room_keeps_its_protection),
-        SPLIT(a_temporary_room_becomes_an_ordinary_room_in_an_older_cluster),
         SPLIT(the_deletion_of_a_temporary_room_that_the_cluster_protects_is_a_conflict),
         SPLIT(an_admins_mute_in_a_temporary_room_that_the_cluster_deleted_is_a_conflict),
     };

@@ -461,48 +461,49 @@ static void out_of_memory_it_does_not_open_and_opens_the_next_time(void **state)
     assert_true(failures >= 2);
 }
 
-// In a cluster with one that could not read it.
-static void what_a_member_does_not_know_is_refused_with_its_name(void **state) {
+static void beside_a_node_below_the_floor_only_barriers_that_read_pass(void **state) {
     struct world *world = *state;
-    struct asked create = {0}, group = {0};
-    group.proposal.change = change_of(CHANGE_GROUP_ADD, 2);
-    group.proposal.change.login = change_creating("chess", 2).login;
-    group.proposal.done = answered;
-    proposer_agree(world->proposer, 3, "s2 runs Herald 0.1.0");
-    assert_false(proposer_lacks_level(world->proposer, 3));
-    assert_true(proposer_lacks_level(world->proposer, 4));
-    propose(world->proposer, &group.proposal);
+    struct asked create = {0}, read = {.proposal.done = answered}, copied = read;
+    copied.proposal.copies = 2;
+    proposer_agree(world->proposer, BATCH_FLOOR - 1, "s2 is too old");
     ask(world, &create, "alice", 1);
-    wait_for(world, 2);
-    assert_int_equal(create.proposal.answer.outcome, OUTCOME_DONE);
-    assert_int_equal(group.proposal.answer.outcome, OUTCOME_FAILED);
-    assert_int_equal(group.proposal.err.code, ERR_VERSION);
-    assert_string_equal(group.proposal.err.text, "s2 runs Herald 0.1.0");
-    proposer_agree(world->proposer, 4, "");
-    propose(world->proposer, &group.proposal);
+    propose(world->proposer, &read.proposal);
+    propose(world->proposer, &copied.proposal);
     wait_for(world, 3);
-    assert_int_equal(group.proposal.answer.outcome, OUTCOME_DONE);
+    assert_int_equal(read.proposal.answer.outcome, OUTCOME_DONE);
+    assert_int_equal(copied.proposal.err.code, ERR_VERSION);
+    assert_int_equal(create.proposal.answer.outcome, OUTCOME_FAILED);
+    assert_int_equal(create.proposal.err.code, ERR_VERSION);
+    assert_string_equal(create.proposal.err.text, "s2 is too old");
+    proposer_agree(world->proposer, BATCH_FLOOR, "");
+    propose(world->proposer, &create.proposal);
+    wait_for(world, 4);
+    assert_int_equal(create.proposal.answer.outcome, OUTCOME_DONE);
 }
 
-static void a_queued_change_is_refused_if_the_level_falls_before_its_turn(void **state) {
+// A task makes the storage thread take a turn, and returns after it.
+static int do_nothing(void *context, struct store *writer, struct err *err) {
+    (void)context, (void)writer, (void)err;
+    return 0;
+}
+
+static void a_change_waits_until_the_level_is_known_and_is_judged_then(void **state) {
     struct world *world = *state;
-    struct asked first = {0}, plain = {0}, enabling = {.proposal.done = answered};
-    assert_int_equal(proposer_change_order(world->proposer, open_slow, NULL, NULL, NULL), 0);
-    unsigned batches = slow.batches;
-    slow.held = true;
-    ask(world, &first, "alice", 1);
-    await_more(&slow.batches, batches);
-    enabling.proposal.change = change_of(CHANGE_MODIFY, 1);
-    enabling.proposal.change.sets = CHANGE_SETS_DISABLED;
-    propose(world->proposer, &enabling.proposal);
-    ask(world, &plain, "bob", 2);
-    proposer_agree(world->proposer, BATCH_MESSAGES, "");
-    slow.held = false;
-    wait_for(world, 3);
-    assert_int_equal(enabling.proposal.answer.outcome, OUTCOME_FAILED);
-    assert_int_equal(enabling.proposal.err.code, ERR_BUSY);
-    assert_int_equal(plain.proposal.answer.outcome, OUTCOME_DONE);
-    assert_true(first.proposal.change.extension.recorded && !plain.proposal.change.extension.recorded);
+    for (unsigned level = BATCH_FLOOR - 1, count = 1; level <= BATCH_FLOOR; level++, count++) {
+        struct asked create = {0};
+        struct proposer_counts counts;
+        proposer_agree(world->proposer, 0, "");
+        for (int i = 0; i < 2; i++)
+            assert_int_equal(proposer_with_writer(world->proposer, do_nothing, NULL, NULL), 0);
+        ask(world, &create, "alice", 1);
+        for (int i = 0; i < 2; i++)
+            assert_int_equal(proposer_with_writer(world->proposer, do_nothing, NULL, NULL), 0);
+        proposer_counts(world->proposer, &counts);
+        assert_int_equal(counts.waiting, 1);
+        proposer_agree(world->proposer, (uint8_t)level, "s2 is too old");
+        wait_for(world, count);
+        assert_int_equal(create.proposal.answer.outcome, level < BATCH_FLOOR ? OUTCOME_FAILED : OUTCOME_DONE);
+    }
 }
 
 // The account does not exist, so a chunk that reaches the database has OUTCOME_CREDENTIAL.
@@ -553,8 +554,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         STORY(a_proposal_is_answered_once_and_is_then_in_the_store),
         STORY(what_waits_together_is_committed_together),
-        STORY(what_a_member_does_not_know_is_refused_with_its_name),
-        STORY(a_queued_change_is_refused_if_the_level_falls_before_its_turn),
+        STORY(beside_a_node_below_the_floor_only_barriers_that_read_pass),
+        STORY(a_change_waits_until_the_level_is_known_and_is_judged_then),
         STORY(who_was_together_may_come_alone_again),
         STORY(news_does_not_part_who_comes_together),
         STORY(news_on_an_empty_queue_keeps_the_expected_batch_size),

@@ -56,7 +56,6 @@ static int setup(void **state) {
     assert_int_equal(replica_init(&world.replica, store, order_alone_open(), world.now_ms, NULL), 0);
     world.place->store = NULL; // The replica owns it.
     world.replica.keeps_time = true;
-    world.replica.level = BATCH_REMOVALS;
     write_change(&world, change_setting(CHANGE_SETTING_PUT, "herald.history.age", "10s"));
     return 0;
 }

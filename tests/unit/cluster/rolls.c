@@ -97,7 +97,7 @@ static void rule_5_a_moment_is_named_now_and_then_and_soon_for_who_had_none(void
     there[1] = false;
     assert_false(rolls_due(&roster, there, COMPARE_SOON_MS));
     there[1] = true;
-    roster.members[1].roll.schema = 0; // a member of before will never have one
+    roster.members[1].roll.schema = 0; // A node without a database has no digest.
     assert_false(rolls_due(&roster, there, COMPARE_SOON_MS));
 }
 
@@ -111,14 +111,10 @@ static unsigned faults_of(struct str report) {
     return roster.members[0].faults;
 }
 
-static void only_a_report_without_the_bits_is_searched_for_the_sentences_of_0_6_0(void **state) {
+static void a_report_carries_the_faults_of_the_database(void **state) {
     struct buf report = {0};
     (void)state;
-    assert_int_equal(faults_of(STR("{\"trouble\":\"the database is damaged on this node\"}")),
-                     ROSTER_DAMAGED);
-    assert_int_equal(faults_of(STR("{\"trouble\":\"s1 and s2 differ, and no majority agrees on one\"}")),
-                     ROSTER_DISPUTED);
-    assert_int_equal(faults_of(STR("{\"trouble\":\"the database was damaged\"}")), 0);
+    assert_int_equal(faults_of(STR("{}")), 0); // An old report in etcd lacks most fields.
     struct roster_member member = {.faults = ROSTER_DISPUTED, .trouble = "the database is damaged"};
     assert_int_equal(roster_write_report(&member, &report), 0);
     assert_int_equal(faults_of(buf_str(&report)), ROSTER_DISPUTED);
@@ -132,7 +128,7 @@ int main(void) {
         cmocka_unit_test(rule_3_who_cannot_read_its_roll_is_wrong),
         cmocka_unit_test(rule_4_nobody_says_that_it_cannot_be_told_before_all_have_answered),
         cmocka_unit_test(rule_5_a_moment_is_named_now_and_then_and_soon_for_who_had_none),
-        cmocka_unit_test(only_a_report_without_the_bits_is_searched_for_the_sentences_of_0_6_0),
+        cmocka_unit_test(a_report_carries_the_faults_of_the_database),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

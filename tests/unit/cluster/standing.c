@@ -72,7 +72,7 @@ static void rule_3_nodes_are_compared_by_log_revision(void **state) {
     other.address = "a:1"; // A lower address does not outweigh missing messages.
     other.revision = 499;
     assert_int_equal(standing_judge(&self, &other, 1, 5000, 5000).move, MOVE_FOUND);
-    other.revision = 0; // An older release reports only its database revision.
+    other.revision = 0; // The log revision is unknown.
     other.clock = 101;
     assert_ptr_equal(standing_judge(&self, &other, 1, 5000, 5000).better, &other);
 }

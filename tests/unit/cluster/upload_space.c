@@ -93,7 +93,7 @@ static void the_online_node_with_the_least_space_counts(void **state) {
     struct presence presence = {0};
     (void)state;
     add_report(&roster, 1, with_spare(0));
-    add_report(&roster, 2, (struct file_space){0}); // an older release
+    add_report(&roster, 2, (struct file_space){0}); // Its space is not known yet.
     add_report(&roster, 3, (struct file_space){.is_known = true});
     add_report(&roster, 4, with_spare(5));
     add_report(&roster, 5, (struct file_space){.is_known = true, .free = 2 * GIB});

@@ -96,17 +96,15 @@ static void only_the_last_used_token_works_again_and_only_for_a_day(void **state
         uint64_t presented;
         enum oauth_refresh expected;
     } cases[] = {
-        {{true, true, 5, 4, 0, 0}, 5, OAUTH_REFRESH_ROTATE},
-        {{true, true, 5, 4, 0, 0}, 3, OAUTH_REFRESH_REUSED},
-        {{true, true, 5, 4, 0, 0}, 6, OAUTH_REFRESH_UNKNOWN},
-        {{true, true, 5, 4, 30000, 30000}, 4, OAUTH_REFRESH_AS_IS},
-        {{true, true, 5, 4, 30001, 30001}, 4, OAUTH_REFRESH_RETRY},
-        {{true, true, 5, 2, 30001, day_ms}, 2, OAUTH_REFRESH_RETRY},
-        {{true, true, 5, 2, 0, day_ms + 1}, 2, OAUTH_REFRESH_REUSED},
-        {{true, true, 5, 2, 0, 90000}, 4, OAUTH_REFRESH_REUSED},
-        {{true, false, 5, 4, 30000, 30000}, 4, OAUTH_REFRESH_AS_IS},
-        {{true, false, 5, 4, 30001, 30001}, 4, OAUTH_REFRESH_REUSED},
-        {{false, true, 5, 4, 30001, 30001}, 4, OAUTH_REFRESH_REUSED},
+        {{true, 5, 4, 0, 0}, 5, OAUTH_REFRESH_ROTATE},
+        {{true, 5, 4, 0, 0}, 3, OAUTH_REFRESH_REUSED},
+        {{true, 5, 4, 0, 0}, 6, OAUTH_REFRESH_UNKNOWN},
+        {{true, 5, 4, 30000, 30000}, 4, OAUTH_REFRESH_AS_IS},
+        {{true, 5, 4, 30001, 30001}, 4, OAUTH_REFRESH_RETRY},
+        {{true, 5, 2, 30001, day_ms}, 2, OAUTH_REFRESH_RETRY},
+        {{true, 5, 2, 0, day_ms + 1}, 2, OAUTH_REFRESH_REUSED},
+        {{true, 5, 2, 0, 90000}, 4, OAUTH_REFRESH_REUSED},
+        {{false, 5, 4, 30001, 30001}, 4, OAUTH_REFRESH_REUSED},
         {{.age_ms = OAUTH_GRANT_EXTEND_MS - 1}, 0, OAUTH_REFRESH_AS_IS},
         {{.age_ms = OAUTH_GRANT_EXTEND_MS}, 0, OAUTH_REFRESH_EXTEND},
     };

@@ -255,7 +255,7 @@ static void the_notices_of_a_deleted_account_have_ids_of_that_time(void **state)
     assert_true(ask(store, "SELECT notice FROM annotations") >= deletion.at_ms * 1000);
     assert_stream(store, "a update:0 ");
 
-    // Older nodes give out no ID for a deletion, so an account without reactions must not use one.
+    // A deletion in an old log gave out no ID, so an account without reactions must not use one.
     uint64_t last_id = history_of(store).last_id;
     deletion = change_of(CHANGE_DELETE, BOB);
     deletion.at_ms = NOW_US / 1000 + 2 * HOUR;

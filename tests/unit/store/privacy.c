@@ -74,7 +74,7 @@ static void turning_the_setting_off_needs_permission(void **state) {
         assert_done(place->store, &allowed, NULL);
         assert_int_equal(store_is_private(place->store, NULL), 0);
         assert_done(place->store, &on, NULL);
-        assert_done(place->store, &older, NULL); // An older node applies its own change in this way.
+        assert_done(place->store, &older, NULL); // A change from an old log applies in this way.
     }
 }
 
