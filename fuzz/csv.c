@@ -91,8 +91,7 @@ static void read_people(struct str text, enum list_format format, const char *co
         assert(++records <= text.len);
         assert(result == LIST_RECORD || result == LIST_DELETED || err.text[0]);
         if (result == LIST_RECORD && !record.setting)
-            assert(value_kind(value_read(other, buf_str(&record.body), &err)) == VALUE_OBJECT &&
-                   record.plain < record.body.len);
+            assert(value_kind(value_read(other, buf_str(&record.body), &err)) == VALUE_OBJECT);
     }
     list_record_fini(&record);
     list_close(&reader);

@@ -43,6 +43,7 @@ void ask_fini(struct ask *ask) {
     buf_wipe(&ask->answer);
     buf_free(&ask->why);
     buf_wipe(&ask->request.answer);
+    buf_free(&ask->about.answer);
 }
 
 // --- one attempt ----------------------------------------------------------------------------------------
@@ -213,7 +214,9 @@ static void ask_next(struct ask *ask) {
     bool in_time = !ask->due_ms || now < ask->due_ms;
     bool may_verify = ask->servers->options.rolled_back && ask->behind && !ask->verifies;
     ask->verifies = false;
-    if (in_time && choose(ask, now, &server)) {
+    if (ask->servers->unsupported) {
+        settle(ask, ask->doubt ? ASK_UNKNOWN : ASK_DISTRUSTED);
+    } else if (in_time && choose(ask, now, &server)) {
         attempt(ask, server, now);
     } else if (in_time && may_verify) {
         ask->verifies = true;
@@ -284,6 +287,51 @@ static void skip_server(struct ask *ask, const char *why) {
     ask_next(ask);
 }
 
+// A server that has failed in the meantime is checked after its next response. A proxy may refuse the route for good.
+static void judge_version(struct ask *ask, unsigned status, struct str about) {
+    struct servers *servers = ask->servers;
+    bool refused = status == 200 && !servers->options.supports(servers->options.context, about);
+    servers->unsupported |= refused;
+    if (!refused && status != 0 && !servers_is_busy(status)) servers->list[ask->server].checked = true;
+    settle(ask, refused && !(ask->changes && ask->status / 100 == 2) ? ASK_DISTRUSTED : ASK_ANSWERED);
+}
+
+// Rule 12. The request for the version uses the connection of the response, if that is still open.
+static void check_version(struct ask *ask) {
+    struct servers *servers = ask->servers;
+    struct server_known *server = &servers->list[ask->server];
+    struct err err;
+    if (servers->options.supports == NULL || server->checked) {
+        settle(ask, ASK_ANSWERED);
+        return;
+    }
+    if (ask->status == 200 && str_starts_with(str_of(ask->path), SERVERS_ABOUT)) {
+        judge_version(ask, ask->status, buf_str(&ask->answer));
+        return;
+    }
+    // A stream also ends when its server stops, and another program may then have the port.
+    if (ask->on_bytes && servers->options.prepare &&
+        !servers->options.prepare(servers->options.context, server, &err)) {
+        settle(ask, ASK_ANSWERED);
+        return;
+    }
+    (void)snprintf(ask->url, sizeof ask->url, "%s" SERVERS_ABOUT, server->url);
+    ask->about = (struct client_request){.method = "GET",
+                                         .url = ask->url,
+                                         .ca = ask->request.ca,
+                                         .key = ask->request.key,
+                                         .proxy_header = ask->request.proxy_header,
+                                         .connect_ms = SERVERS_CONNECT_MS,
+                                         .answer_ms = SERVERS_CONNECT_MS,
+                                         .context = ask};
+    if (http_client_send(servers->client, &ask->about, &err) != 0) settle(ask, ASK_ANSWERED);
+}
+
+static void take_version(struct ask *ask) {
+    judge_version(ask, ask->about.end == HTTP_ANSWERED ? ask->about.status : 0, buf_str(&ask->about.answer));
+    buf_free(&ask->about.answer);
+}
+
 static void take_answer(struct ask *ask) {
     struct client_request *request = &ask->request;
     struct buf before = ask->answer;
@@ -296,7 +344,7 @@ static void take_answer(struct ask *ask) {
     ask->answer = request->answer;
     request->answer = before; // reuse the previous response buffer
     if (!ask->servers->list[ask->server].busy) {
-        settle(ask, ASK_ANSWERED);
+        check_version(ask);
         return;
     }
     if (is_doubtful(ask)) {
@@ -390,6 +438,7 @@ static void take_out(struct ask **list, const struct ask *ask) {
 
 void servers_drop(struct servers *servers, struct ask *ask) {
     http_client_drop(servers->client, &ask->request);
+    http_client_drop(servers->client, &ask->about);
     take_out(&servers->resting, ask);
     take_out(&servers->over, ask);
     servers->asks--;
@@ -432,7 +481,11 @@ struct ask *servers_wait(struct servers *servers, int timeout_ms, int also) {
         if (pause >= 0 && (left < 0 || pause < left)) left = pause;
         // Without a deadline, wait one second at a time.
         struct client_request *request = http_client_wait(servers->client, left < 0 ? 1000 : left, also);
-        if (request) take(request->context);
+        struct ask *ask = request ? request->context : NULL;
+        if (ask && request == &ask->about)
+            take_version(ask);
+        else if (ask)
+            take(ask);
         if (servers->over) return take_over(servers);
         if (request) continue;
         if (also >= 0 || (timeout_ms >= 0 && clock_monotonic_ms() >= until)) {

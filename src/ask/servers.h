@@ -29,6 +29,10 @@
 // 11. With `floating`, the first server's address can move to another machine, which takes a few seconds. A request
 //     without `fails_fast` then starts new rounds for a limited time, unless that server has failed in a way that no
 //     move corrects. Discovered servers are often unusable from outside, so they neither delay nor end a request.
+// 12. With `supports`, a server's first final response is held back until GET /v1/about has returned its version, and a
+//     streaming response is checked at its end. If the version is not supported, this request and all later ones end
+//     as ASK_DISTRUSTED. Only a write that the server has accepted keeps its response. The check comes second, so
+//     that it never changes the outcome at a server that does not respond.
 #pragma once
 
 #include "ask/ranking.h"
@@ -39,6 +43,7 @@
 #define SERVERS_ANSWER_MS  6000u // timeout before failover; a server may take 5 s to catch up
 #define SERVERS_PATH_MAX   2048
 
+#define SERVERS_ABOUT        "/v1/about"                        // See rule 12.
 #define SERVERS_LINEARIZABLE "Herald-Consistency: linearizable" // A node first catches up with its cluster.
 
 enum ask_end { ASK_ANSWERED, ASK_UNREACHED, ASK_DISTRUSTED, ASK_UNKNOWN };
@@ -73,7 +78,7 @@ struct ask {
 
     // Private to servers.c.
     struct servers *servers;
-    struct client_request request;
+    struct client_request request, about;
     char url[RANKING_URL_MAX + SERVERS_PATH_MAX], clock[64];
     struct stamp sent;         // the database revision that the request required, or 0.0 for none
     uint64_t tried, behind;    // server bitmasks: tried in this pass; database was out of date
@@ -93,6 +98,7 @@ struct server_known {
     bool reached, failed;
     bool busy;           // its last response was 502, 503 or 504 (rule 2)
     bool behind;         // the server refused because its database was out of date
+    bool checked;        // See rule 12.
     uint32_t connect_us; // 0 if not measured
     struct stamp clock;
 };
@@ -111,6 +117,8 @@ struct servers_options {
     bool (*prepare)(void *context, struct server_known *server, struct err *err);
     // Called after a rollback (rule 10). If it is NULL, the requests fail instead.
     void (*rolled_back)(void *context, const char *from, const char *to);
+    // Judges the body of GET /v1/about (rule 12). If it is NULL, no version is checked.
+    bool (*supports)(void *context, struct str about);
     void *context;
 };
 
@@ -121,6 +129,7 @@ struct servers {
     struct ask *resting; // requests that wait for their first attempt or for a retry
     struct ask *over;
     struct stamp clock; // the latest database revision seen in a response
+    bool unsupported;   // A server has failed the check of rule 12.
     unsigned asks;      // requests started and not yet returned
 };
 

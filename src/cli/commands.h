@@ -35,6 +35,7 @@ struct cli_row {
     const void *request; // The command's file defines the type.
     bool one_node;       // The command concerns the named node, so it must not fail over.
     bool offline; // The subcommand opens a stopped server's database, so no option for a connection applies.
+    bool local;   // The subcommand works only on a data directory, so it takes no server and no credentials.
 
     const char *more;    // the rest of the help
     const char *example; // the arguments of the help's example, which test_command_table.py runs

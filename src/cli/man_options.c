@@ -7,7 +7,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "server that responds.\n\n"
         "Given a URL, `herald` asks that server for its stream port and connects to that port on the same "
         "host. An `https` URL implies --tls, unless the server is on this machine and its stream has no TLS. "
-        "If the server is offline or too old to report the port, `herald` assumes 3780 for a URL with port "
+        "If the server is offline or does not report the port, `herald` assumes 3780 for a URL with port "
         "3781 or without a port, and skips other URLs. Use HOST:PORT if the stream is reachable only at "
         "another host or through a forwarded port. If the port lacks TLS or cannot be reached, `post`, "
         "`follow` and `login` use HTTP.",
@@ -180,7 +180,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_json] = "A list has an object for each entry, and a change for each thing that it has "
                         "changed. Messages are printed as received. "
                         "Without --json, a terminal gets a table or a line, with local times. A pipe gets "
-                        "the same lines in every release, and nothing for some changes.",
+                        "a line for each entry, and nothing for some changes.",
     [CLI_OPTION_mail] = "The link is then not printed.",
     [CLI_OPTION_unsent] = "The invitation may have been mailed or printed, or may be waiting.",
     [CLI_OPTION_raw] = "This applies to standard input. The command reports the number of that line.",

@@ -29,7 +29,7 @@ struct plan_settings {
     bool once;
     bool registers;
     bool rooms;    // the session requires room support (rule 11)
-    bool one_room; // the session subscribes to one room, which an earlier release does not support
+    bool one_room; // the session subscribes to one room
     uint32_t connect_timeout_ms, give_up_ms, max_redirects;
 };
 

@@ -421,7 +421,7 @@ static enum conn_result send_publications(struct herald *session, struct client_
         if (bytes.len > budget) bytes.len = budget;
         enum conn_result result = conn_send(conn, bytes, &sent);
         outbox_sent(&session->outbox, sent);
-        // An earlier release sends no acknowledgements.
+        // A server without `stores` sends no acknowledgements.
         if (!session->server_stores) (void)receipts_drop(&session->receipts, outbox_begun(&session->outbox));
         if (!session->look_ms) session->look_ms = clock_monotonic_ms() + LIVENESS_LOOK_MS;
         if (result != CONN_DONE) return result;

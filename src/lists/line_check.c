@@ -39,8 +39,7 @@ bool line_drop_verification(struct list_record *record) {
 }
 
 void line_columns(const struct list_record *record, struct parser *parser, char out[LINE_COLUMNS_SIZE]) {
-    // The whole file has passed the check for digests, so a password that looks like one is confirmed. Other passwords
-    // are not, because older servers do not know clear_password.
+    // The whole file has passed the check for digests, so a password that looks like one is confirmed.
     struct err err;
     struct str password = value_member_text(value_read(parser, buf_str(&record->body), &err), "password");
     bool confirms = password_field_may_be_digest(password);

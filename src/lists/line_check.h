@@ -49,14 +49,13 @@ void line_columns(const struct list_record *record, struct parser *parser, char 
 // Builds the login for the previous owner's account. A long login is shortened. Returns -1 if it is invalid.
 int line_former_login(const struct list_record *record, unsigned number, struct login *former);
 
-// `herald import` creates each account with an Idempotency-Key of this prefix and 64 hexadecimal digits, also in
-// earlier releases.
+// `herald import` creates each account with an Idempotency-Key of this prefix and 64 hexadecimal digits.
 #define LINE_KEY_PREFIX "import-"
 #define LINE_KEY_DIGITS 64
 
-// The file name with which `herald import` previews a single line, also in earlier releases.
+// The file name with which `herald import` previews a single line.
 #define LINE_PREVIEW_FILE "line.jsonl"
 
 // Part of the refusal with which a preview reports that another account has verified an address. `herald import` looks
-// for this text, also in earlier releases.
+// for this text.
 #define LINE_ADDRESS_HELD "has this verified e-mail address"

@@ -42,7 +42,7 @@ def rows() -> tuple[Row, ...]:
         overview = page(command)
         for name in re.findall(rf"(?m)^  ({command}(?: [a-z-]+)+)", overview) if "SUBCOMMAND" in overview else [command]:
             text = page(name)
-            (usage,), (example,) = re.findall(r"(?m)^use: herald (.*)", text), re.findall(r"\nExample:\n  herald (.*)", text)
+            (usage,), (example,) = re.findall(r"(?m)^Usage: herald (.*)", text), re.findall(r"\nExample:\n  herald (.*)", text)
             (common,) = re.findall(r"(?m)^Common options, such as (.*): herald help options$", text)
             assert example.startswith(name), text
             found.append(Row(name, usage, tuple(shlex.split(example)), frozenset(re.findall(r"--[a-z]+", common))))

@@ -1,39 +1,58 @@
-"""A stand-in for a server that lacks optional features."""
+"""A stand-in for a server of another release, with an HTTP port and a control socket."""
 
 import http.server
 import json
+import socketserver
 import threading
-import urllib.parse
+from pathlib import Path
+from typing import Any
+
+USER = {"uuid": "6f1c2a4e-8b3d-4c5e-9f70-123456789abc", "login": "ann"}
 
 
 class OlderServer:
-    """Lists `features`, or has no such route if they are None. A subscription gets a cursor and ends."""
+    """Reports `version`, and otherwise answers like a server that ignores every filter and has the user ann.
 
-    def __init__(self, features: list[str] | None) -> None:
-        events: list[str] = []
-        self.events = events  # The parameter `events` of each subscription.
+    Its control socket is in `directory`, and knows only the command `status`, or none if `has_status` is false."""
 
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_GET(self) -> None:
-                path, _, query = self.path.partition("?")
-                if path == "/v1/activities":
-                    events.append(dict(urllib.parse.parse_qsl(query)).get("events", ""))
-                    self.respond("text/event-stream", "id: A1\n\n")
-                elif path == "/v1/features" and features is not None:
-                    self.respond("application/json", json.dumps({"features": features}))
-                else:
-                    self.respond("application/problem+json", json.dumps({"code": "no_such_resource"}), 404)
+    def __init__(self, version: str, directory: Path, has_status: bool = True) -> None:
+        requests: list[str] = []
+        self.requests = requests  # "METHOD PATH" without the query, or the name of a control command
+        self.status = 200  # of every response but that of /v1/about
 
-            def respond(self, media_type: str, body: str, status: int = 200) -> None:
-                self.send_response(status)
-                self.send_header("Content-Type", media_type)
+        stand_in = self
+
+        class Http(http.server.BaseHTTPRequestHandler):
+            def respond(self) -> None:
+                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                path = self.path.partition("?")[0]
+                requests.append(f"{self.command} {path}")
+                is_about = path == "/v1/about"
+                body = {"version": version} if is_about else USER | {"identities": [USER], "title": "Unknown parameter"}
+                self.send_response(200 if is_about else stand_in.status)
                 self.end_headers()
-                self.wfile.write(body.encode())
+                self.wfile.write(json.dumps(body).encode())
 
-        self._server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.address = f"http://127.0.0.1:{self._server.server_port}"
-        threading.Thread(target=self._server.serve_forever, args=(0.05,), daemon=True).start()
+            do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = respond
+
+            def log_message(self, *_: Any) -> None:
+                pass
+
+        class Control(socketserver.StreamRequestHandler):
+            def handle(self) -> None:
+                for line in self.rfile:
+                    requests.append(json.loads(line)["command"])
+                    known = has_status and requests[-1] == "status"
+                    response = {"ok": True, "status": {"version": version}} if known else {"error": "unknown control command"}
+                    self.wfile.write(json.dumps(response).encode() + b"\n")
+
+        web = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Http)
+        self.address = f"http://127.0.0.1:{web.server_port}"
+        self._servers = web, socketserver.ThreadingUnixStreamServer(str(directory / "control.sock"), Control)
+        for server in self._servers:
+            threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
 
     def close(self) -> None:
-        self._server.shutdown()
-        self._server.server_close()
+        for server in self._servers:
+            server.shutdown()
+            server.server_close()

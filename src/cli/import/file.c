@@ -141,13 +141,28 @@ static enum exits import_file(struct import *import) {
     return outcome != EXIT_DONE ? outcome : groups != EXIT_DONE ? groups : missing;
 }
 
+// Many writes would be on their way before the first response reveals a server that is too old. The records' own
+// requests report any other failure.
+static enum exits check_version(struct api *api) {
+    struct ask ask;
+    api_fill(api, &ask, "GET", SERVERS_ABOUT, STR(""));
+    ask.timeout_ms = SERVERS_CONNECT_MS;
+    ask.patient = false;
+    ask.fails_fast = true;
+    enum exits outcome =
+        api_wait(api, &ask) && !api->servers.unsupported ? EXIT_DONE : refusal_say(api, &ask);
+    ask_fini(&ask);
+    return outcome;
+}
+
 // A password is tried by one question, before many go out at a time: a wrong one fails once, and a right one is remembered by the server.
 static enum exits identify(struct api *api) {
     const char *user = api->args->user;
     if (!api_identify(api, user, user != NULL)) return EXIT_USAGE;
     if (!api_authorization(api)) api_warn_plain(api); // the file may hold passwords
     enum exits outcome = api_find_admin(api, user);
-    if (outcome != EXIT_DONE || api->is_admin || !user) return outcome;
+    if (outcome != EXIT_DONE) return outcome;
+    if (api->is_admin || !user) return check_version(api);
     say("%s is not an admin, so nothing was imported; an admin can grant the role: herald user modify %s "
         "--admin yes",
         user, user);

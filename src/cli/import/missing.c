@@ -32,15 +32,13 @@ void missing_note_refusal(struct import *import, const struct slot *slot) {
         import->unread++;
 }
 
-// A server without the route has no applications.
 static enum exits find_app_accounts(struct api *api, struct seen *logins) {
     struct ask ask = {0};
     if (!api->is_admin) return EXIT_DONE;
     api_fill(api, &ask, "GET", "/v1/apps", STR(""));
     ask.patient = true;
-    bool known = api_wait(api, &ask) && ask.end == ASK_ANSWERED && (ask.status == 200 || ask.status == 404);
-    enum exits outcome = known ? EXIT_DONE : refusal_say(api, &ask);
-    if (known && ask.status == 200) {
+    enum exits outcome = api_ask(api, &ask);
+    if (outcome == EXIT_DONE) {
         const struct value *list = api_value(api, &ask), *app;
         struct value_walk walk = value_walk(value_member(list, "apps"));
         if (list == NULL) outcome = EXIT_REFUSED;
@@ -115,11 +113,7 @@ static enum exits disable(struct import *import, struct missing *missing) {
         ask.changes = true;
         ask.patient = true;
         bool gone = api_wait(&import->api, &ask) && ask.status == 404;
-        bool old = ask.end == ASK_ANSWERED && ask.status == 422;
-        if (old) say("this server does not support disabled accounts");
-        if (old)
-            outcome = EXIT_REFUSED;
-        else if (!gone && (ask.end != ASK_ANSWERED || ask.status != 200))
+        if (!gone && (ask.end != ASK_ANSWERED || ask.status != 200))
             outcome = refusal_say(&import->api, &ask);
         ask_fini(&ask);
         at += strlen(at) + 1;

@@ -42,22 +42,15 @@ static void write_password(const struct secret_digest *digest, char *at) {
 
 int handout_make(const struct secret_key *seed, struct slot *slot) {
     struct secret_digest digest;
-    struct buf *body = &slot->record.body, rest = {0};
+    struct buf *body = &slot->record.body;
     struct login login;
     struct str name = buf_str(&slot->record.login);
     if (login_parse(name, &login, NULL) == 0) name = str_of(login.fold);
     secret_digest(seed, name, &digest);
     write_password(&digest, slot->password);
     secret_wipe(&digest, sizeof digest);
-    // Insert the password before the trailing fields that older servers do not support.
-    size_t plain = slot->record.plain;
-    int status = buf_append(&rest, body->data + plain, body->len - plain);
-    buf_truncate(body, plain);
-    if (!status) status = buf_printf(body, ",\"password\":\"%s\"", slot->password);
-    slot->record.plain = body->len;
-    if (!status) status = buf_append_str(body, buf_str(&rest));
-    buf_free(&rest);
-    return status;
+    buf_truncate(body, body->len - strlen("}"));
+    return buf_printf(body, ",\"password\":\"%s\"}", slot->password);
 }
 
 // Returns the CSV separator that spreadsheets expect in the user's locale: a comma, unless the locale uses a

@@ -207,7 +207,8 @@ static enum exits conclude(struct post *post, const struct herald_event *ended) 
         return message_report_post(post->args, 1, post->id);
     }
     if (keyed && outcome == EXIT_DONE)
-        say("the message was posted, but this server ignores --key; upgrade heraldd to prevent duplicates");
+        say("the message was posted, but this server ignores --key, so a repeated command would post it "
+            "again");
     if (keyed && outcome == EXIT_UNKNOWN)
         say("run the same command again; a server that stores messages posts it only once");
     else if (outcome == EXIT_UNKNOWN)

@@ -6,6 +6,7 @@
 #include "cli/local/known.h"
 #include "cli/local/password.h"
 #include "cli/manage/known_nodes.h"
+#include "cli/manage/server_version.h"
 #include "cli/manage/sign_in.h"
 #include "cli/signals.h"
 #include "net/tls.h"
@@ -82,6 +83,17 @@ static bool refresh_local(void *context, struct server_known *server, struct err
     return local_admin_refresh(&api->local, api->args, server, err);
 }
 
+// The command may still use a value of api->parser, so this function has its own parser.
+static bool supports(void *context, struct str about) {
+    struct err err;
+    struct parser *parser = parser_open(about.len + 1, DEPTH);
+    (void)context;
+    bool accepted = parser == NULL ||
+                    server_version_accept(value_member_text(value_read(parser, about, &err), "version"));
+    if (parser != NULL) parser_close(parser);
+    return accepted;
+}
+
 static bool start(struct api *api, struct err *err) {
     struct args *args = api->args;
     // These commands run unattended, and have no --forget. The others must not act on outdated accounts.
@@ -93,6 +105,7 @@ static bool start(struct api *api, struct err *err) {
                                             .prepare = api->local.active ? refresh_local : NULL,
                                             .meet = meet,
                                             .rolled_back = continues ? report_rollback : NULL,
+                                            .supports = supports,
                                             .context = api};
     api->parser = parser_open(HTTP_BODY_MAX, DEPTH);
     if (!api->parser) return err_set(err, ERR_MEMORY, "out of memory") == 0;

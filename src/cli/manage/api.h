@@ -67,7 +67,7 @@ bool api_rest(struct api *api, unsigned ms);
 #define API_PAUSE_MOST 10000u // while a server is looked for
 void api_pause(struct api *api, unsigned *pause_ms, unsigned most_ms);
 
-// Whether the server tells it of groups: it is an admin's question, and older servers know none.
+// Returns true if the credentials may list groups. A token with scopes may lack that right.
 bool api_knows_groups(struct api *api);
 
 // An ask of this command's patience. `tail` is percent-encoded and put behind `path`.

@@ -27,7 +27,7 @@ struct scene {
         char name[SCENE_NAME];
         bool away, ready, votes, catching_up;
         bool unfit, recovering;       // A recovering node was unfit within the last minute.
-        uint64_t rank, clock, number; // `number` is its random number, or 0 if the server sent none.
+        uint64_t rank, clock, number; // `number` is its random number.
         size_t position;              // its place in the chain, from 1, or 0 if it is not listed
         char trouble[SCENE_TROUBLE];  // why it is unfit
     } members[SCENE_MEMBERS];

@@ -5,6 +5,7 @@
 #include "cli/local/access_token.h"
 #include "cli/local/place.h"
 #include "cli/manage/api.h"
+#include "cli/manage/server_version.h"
 #include "cli/output.h"
 
 #include <errno.h>
@@ -195,9 +196,21 @@ int control_try(const struct args *args, const char *line, struct control_respon
     return err_set(err, ERR_BUSY, "%s does not respond; check the server's log", path);
 }
 
-// Released versions accept these options, so they are no error. A command may send several requests.
-static void warn_of_unused_options(const struct args *args) {
-    static bool warned;
+bool control_check_version(const struct args *args, int fd) {
+    static bool checked;
+    struct control_response response = {0};
+    if (checked) return !server_version_was_refused();
+    control_exchange(args, fd, STR("{\"command\":\"status\"}\n"), &response);
+    checked = response.value != NULL;
+    bool has_status = !str_equal_text(value_member_text(response.value, "error"), CONTROL_UNKNOWN_COMMAND);
+    bool accepted = server_version_accept(
+        has_status ? value_member_text(value_member(response.value, "status"), "version") : STR("0"));
+    control_response_fini(&response);
+    return accepted;
+}
+
+// The user may expect that such an option limits the command's rights, or verifies the server.
+static bool check_options(const struct args *args) {
     const struct {
         bool given;
         const char *name;
@@ -205,29 +218,33 @@ static void warn_of_unused_options(const struct args *args) {
                    {args_has_password(&args->password), "the password"},
                    {args_has_password(&args->code), "--code"},
                    {args->token_file != NULL, "--token-file"},
-                   {args->source == SOURCE_OPTION, "the named server"},
                    {args->tls || args->ca != NULL, "the options for TLS"}};
-    for (size_t i = 0; i < sizeof options / sizeof *options && !warned; i++)
-        if (options[i].given)
-            say("warning: this command uses the control socket on this machine, and ignores %s",
-                options[i].name);
-    warned = true;
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        if (!options[i].given) continue;
+        say("this command uses the control socket on this machine; remove %s", options[i].name);
+        return false;
+    }
+    return true;
 }
 
-enum exits control_ask(const struct args *args, struct buf *line, struct control_response *response) {
+// Fills response->text.
+static enum exits exchange_line(const struct args *args, struct buf *line,
+                                struct control_response *response) {
     int fd = -1;
     if (line->len + 2 > CONTROL_LINE_MOST) {
         say("the command exceeds the control socket's limit of %u bytes; shorten it, or use --user",
             CONTROL_LINE_MOST);
         return EXIT_USAGE;
     }
-    warn_of_unused_options(args);
+    if (!check_options(args)) return EXIT_USAGE;
+    if (server_version_was_refused()) return EXIT_REFUSED;
     enum exits outcome = dial(args, &fd);
     if (outcome != EXIT_DONE) return outcome;
     if (buf_append_text(line, "}\n") == 0) (void)send(fd, line->data, line->len, MSG_NOSIGNAL);
     bool answered = await(fd, deadline(args), &response->text);
+    bool is_useless = answered && !control_check_version(args, fd) && response->is_read;
     close(fd);
-    if (answered) return EXIT_DONE;
+    if (answered) return is_useless ? EXIT_REFUSED : EXIT_DONE;
     say("%sthe server did not respond", response->is_read ? "" : "outcome unknown: ");
     return response->is_read ? EXIT_UNREACHABLE : EXIT_UNKNOWN;
 }
@@ -239,20 +256,15 @@ bool control_is_chosen(const struct args *args) {
            (access_token_find_default() == NO_DEFAULT_TOKEN || control_is_reachable(args));
 }
 
-void control_say_refusal(struct str why) {
-    say("refused: %.*s", (int)why.len, why.ptr);
-    if (str_equal_text(why, CONTROL_UNKNOWN_COMMAND)) say(CONTROL_IS_OLDER);
-}
-
 enum exits control_request(const struct args *args, struct buf *line, struct control_response *response) {
     struct err err = {0};
-    enum exits outcome = control_ask(args, line, response);
+    enum exits outcome = exchange_line(args, line, response);
     if (outcome != EXIT_DONE) return outcome;
     response->parser = parser_open(CONTROL_ANSWER_MOST + 65536, 16);
     response->value = response->parser ? value_read(response->parser, buf_str(&response->text), &err) : NULL;
     struct str why = value_member_text(response->value, "error");
     if (!response->value) say("cannot parse the response: %s", response->parser ? err.text : "out of memory");
-    if (why.len > 0) control_say_refusal(why);
+    if (why.len > 0 && !server_version_was_refused()) say("refused: %.*s", (int)why.len, why.ptr);
     return response->value && why.len == 0 ? EXIT_DONE : EXIT_REFUSED;
 }
 

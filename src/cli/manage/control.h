@@ -12,7 +12,6 @@
 #define CONTROL_ANSWER_MOST (20u << 20) // bytes
 
 #define CONTROL_UNKNOWN_COMMAND "unknown control command"
-#define CONTROL_IS_OLDER        "the running server is older than this command; upgrade and restart the server"
 
 // Returns true if this machine has the installed service, whose socket this user cannot open.
 bool control_needs_sudo(void);
@@ -34,9 +33,6 @@ bool control_is_chosen(const struct args *args);
 // "WHY: herald WORDS", for the same server as this command's, and for root if that is who typed this one.
 void control_hint(const struct args *args, const char *why, const char *words);
 
-// Prints the error with which the server refused a command.
-void control_say_refusal(struct str why);
-
 // A parsed response, with the memory that it points into. Start with all zeros.
 struct control_response {
     struct parser *parser;
@@ -44,9 +40,8 @@ struct control_response {
     const struct value *value;
     bool is_read; // The caller sets this if the request has no effect, so that its outcome is never unknown.
 };
-// Sends `line`, a JSON object without its closing brace, and fills response->text. Prints the cause if no response arrives.
-enum exits control_ask(const struct args *args, struct buf *line, struct control_response *response);
-// Like control_ask, but also parses the response. Prints the cause if the server refuses the command.
+// Sends `line`, a JSON object without its closing brace, and parses the response. Prints the cause if no response
+// arrives, if the server refuses the command, or if the server is too old.
 enum exits control_request(const struct args *args, struct buf *line, struct control_response *response);
 // Like control_request, for a command without parameters.
 enum exits control_command(const struct args *args, const char *command, struct control_response *response);
@@ -55,6 +50,10 @@ enum exits control_command(const struct args *args, const char *command, struct 
 int control_try(const struct args *args, const char *line, struct control_response *response,
                 int *unreachable, struct err *err);
 void control_response_fini(struct control_response *response);
+
+// Asks the server on this connection for its version, once in a process. Returns false after it has printed that the
+// server is too old.
+bool control_check_version(const struct args *args, int fd);
 
 // These two are for several commands on one connection, and print nothing. control_connect returns the socket, or -1
 // and sets errno. control_exchange sends a complete line, and leaves response->value NULL if no valid response arrives.

@@ -23,7 +23,7 @@ enum exits exchange_send(struct api *api, struct ask *ask, const struct value **
 enum exits exchange_finish(struct api *api, struct ask *ask, const struct value **response);
 enum exits exchange_get(struct api *api, const char *path, const char *tail, const struct value **response);
 // Like exchange_get, but silently returns EXIT_DONE and a NULL response if the object does not exist, the client may
-// not read it, or an older server does not know the route or a parameter.
+// not read it, or `tail` cannot be the name of such an object.
 enum exits exchange_try(struct api *api, const char *path, const char *tail, const struct value **response);
 // Like exchange_try, for a GET that api_fill has prepared. It releases the request.
 enum exits exchange_try_send(struct api *api, struct ask *ask, const struct value **response);

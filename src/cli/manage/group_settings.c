@@ -248,7 +248,7 @@ static enum exits set_flag(struct applying *applying, const struct group_entry *
 }
 
 // Asks the server whether the line would make a self-registered account a moderator. The preview refuses every line of
-// group settings, so only the code of the refusal matters. An older server has no such code, or refuses the request.
+// group settings, so only the code of the refusal matters.
 static enum exits check_moderator(struct applying *applying, struct str line) {
     struct ask *ask = &applying->ask;
     struct api *api = applying->api;
@@ -257,7 +257,6 @@ static enum exits check_moderator(struct applying *applying, struct str line) {
     ask->type = "Content-Type: application/octet-stream";
     ask->body = line;
     unsigned status = api_wait(api, ask) && ask->end == ASK_ANSWERED ? ask->status : 0;
-    if (status == 400 || status == 404) return EXIT_DONE;
     if (status != 200) return settle(applying, status);
     struct value_walk walk = value_walk(value_member(api_value(api, ask), "lines"));
     const struct value *refusal = value_next(&walk);

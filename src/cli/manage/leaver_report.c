@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 static const char general_advice[] =
-    "The server has not listed what remains, perhaps because it is older than this command. In general:\n"
+    "The server has not listed what remains. In general:\n"
     "  - Applications keep their own sessions, API keys, and phone or desktop apps. "
     "Disable the user in each application.\n"
     "  - Shells and jobs continue on Linux hosts. Run sudo pkill -KILL -U NUMBER there, with the number from "
@@ -111,8 +111,8 @@ static int put_section(struct buf *out, const struct leaver_report *report, bool
 
 void leaver_report_print(const struct leaver_report *report, int fd) {
     struct buf out = {0};
-    // A sentence replaces the item about sessions, except in the standard output that scripts read.
-    const struct leaver_item *sessions = fd == STDOUT_FILENO && !isatty(fd) ? NULL : report->items;
+    // A sentence replaces the item about sessions.
+    const struct leaver_item *sessions = report->items;
     while (sessions != NULL && !str_equal_text(buf_str(&sessions->kind), "sessions"))
         sessions = sessions->next;
     if ((sessions != NULL && buf_printf(&out,

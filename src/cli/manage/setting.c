@@ -145,8 +145,7 @@ static enum exits change(struct api *api, const char *method, struct str value, 
     const struct args *args = api->args;
     const struct known_setting *known = known_setting_find(str_of(args->words[0]));
     char spelling[KNOWN_SPELLING_SIZE];
-    // The command translates the value too, because a server of an earlier release does not. It leaves an
-    // invalid value for the server to refuse.
+    // The question about retention needs the stored spelling. An invalid value is left for the server to refuse.
     bool valid = known && (!value.ptr || known_setting_accept(known, value, spelling, &value));
     bool retains = valid && known->retains;
     const struct setting_change change = {.method = method,

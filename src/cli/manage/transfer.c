@@ -35,14 +35,13 @@ static const struct value *find_member(const struct value *cluster, const char *
     return member;
 }
 
-// Returns why the node cannot become the coordinator now, or NULL. An older server reports no fitness.
+// Returns why the node cannot become the coordinator now, or NULL.
 static const char *find_obstacle(const struct value *member) {
     struct str state = value_member_text(member, "state"), fitness = value_member_text(member, "fitness");
     if (member == NULL) return "is not in the cluster; herald cluster status lists the nodes";
     if (str_equal_text(state, "away")) return "is offline; only an online node can be the coordinator";
     if (str_equal_text(state, "joining")) return "has not caught up yet; try again later";
-    if (str_equal_text(state, "coordinator") || fitness.len == 0 || str_equal_text(fitness, "fit"))
-        return NULL;
+    if (str_equal_text(state, "coordinator") || str_equal_text(fitness, "fit")) return NULL;
     return str_equal_text(fitness, "recovering") ? "was unfit within the last minute; try again later"
                                                  : "is unfit; herald cluster status gives the reason";
 }

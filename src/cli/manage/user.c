@@ -59,7 +59,7 @@ static const struct cli_row subcommands[] = {
      .more = "The accounts and their data stay. Run the command again to see what still remains. If one user "
              "is refused, the others are still disabled.\n" NEEDS_ADMIN,
      .manual = "A UUID can replace a login. Several users get one summary. With --json, each user's line has "
-               "the field `access` instead, unless the server is too old.",
+               "the field `access` instead.",
      .example = "dan"},
     {"enable", "LOGIN...", 1, -1, "let disabled users sign in again", .run = user_enable_run,
      .more = NEEDS_ADMIN, .example = "dan"},

@@ -59,7 +59,7 @@ static enum exits judge_response(struct run *run) {
     if (run->response.value == NULL)
         return meet_obstacle(run, STR("the server does not respond; check herald status"));
     if (has_code(run, "busy conflict")) return meet_obstacle(run, error);
-    control_say_refusal(error);
+    say("refused: %.*s", (int)error.len, error.ptr);
     return EXIT_REFUSED;
 }
 
@@ -148,6 +148,7 @@ static enum exits begin_plan(struct run *run) {
                    run->args->allow_self_registered ? "true" : "false");
     buf_truncate(&run->steps, 0);
     control_exchange(run->args, run->fd, str_of(line), &run->response);
+    if (run->response.value != NULL && !control_check_version(run->args, run->fd)) return EXIT_REFUSED;
     return judge_response(run);
 }
 
@@ -164,7 +165,6 @@ static enum exits plan_file(struct run *run) {
 
 static enum exits plan_leavers(struct run *run) {
     enum exits outcome = EXIT_DONE;
-    const unsigned mistakes = run->file.mistakes;
     bool has_begun = false;
     buf_truncate(&run->steps, 0);
     for (size_t i = 0; outcome == EXIT_DONE && i < run->file.count; i++) {
@@ -172,7 +172,6 @@ static enum exits plan_leavers(struct run *run) {
         if (!has_begun) outcome = begin_plan(run);
         has_begun = true;
         if (outcome == EXIT_DONE) outcome = plan_part(run, &run->file.objects[i], "leaver", NULL);
-        if (run->file.mistakes > mistakes) outcome = EXIT_REFUSED; // The server is older than this command.
     }
     return outcome;
 }

@@ -108,7 +108,7 @@ def test_the_commands_set_show_and_explain_a_date(site, home, tmp_path):
     run(site, home, "user modify ida --expires 1s")
     site.server.wait_log("event=account_expired login=ida .*expires_at=")
     assert "stays disabled" in run(site, home, "user modify ida --expires never").stderr
-    rows = [re.split("  +", line) for line in run(site, home, "user history ida").stdout.splitlines()[1:4]]
+    rows = [re.split("  +", line) for line in run(site, home, "user history ida").stdout.splitlines()[:3]]
     assert [(row[1], row[3].partition(' "')[0]) for row in rows] == [
         ("admin on the server", "removed the expiry date"), ("-", "the account expired and was disabled"),
         ("admin on the server", "set the expiry date to")]

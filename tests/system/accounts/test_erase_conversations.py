@@ -6,11 +6,9 @@ import sqlite3
 from urllib.parse import quote
 
 import pytest
-from herald_harness import binary, eventually
+from herald_harness import eventually
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.cluster_admin import upgrade
 from herald_harness.command import REFUSED
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.files import Files, bytes_on_disk
 from herald_harness.http import Http, encode_request
 from herald_harness.leaver import LEAVER, SchoolWithLeaver
@@ -146,28 +144,14 @@ def test_the_removal_of_100000_received_messages_continues_after_kill_9(start, h
 
 @needs_etcd
 @pytest.mark.long
-def test_the_option_is_refused_until_the_last_upgrade_and_then_completes_an_older_erasure(start, tmp_path, home, monkeypatch):
-    current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
+def test_the_option_completes_an_earlier_erasure_on_every_node(start, tmp_path, home):
     cluster = Cluster.of_three(start, tmp_path)
-    monkeypatch.setenv("HERALDD", str(current))
     school = SchoolWithLeaver(cluster.members[1], home)
     file = send_diagnosis(school)
-    upgrade(cluster, 0)
-    for number, status, preview in (0, 503, COUNTS), (1, 400, "upgrade heraldd to count"):
-        school.server = cluster.members[number]
-        refusal = school.run("user", "erase", LEAVER, "--conversations", "--yes", status=REFUSED).stderr
-        assert "does not support --conversations; upgrade heraldd on every node" in refusal
-        assert ask_as(school, None, "POST", f"/v1/identities/{school.uuid}/erasure?conversations=true").status == status
-        assert "disabled" not in school.ask("GET", f"/v1/identities/{school.uuid}")
-        assert preview in school.run("user", "erase", LEAVER, status=REFUSED).stderr
     school.run("user", "erase", LEAVER, "--yes")
     await_equal_tables(cluster)
 
-    for number in 1, 2:
-        upgrade(cluster, number)
     school.server = cluster.members[0]
-    eventually(lambda: "leavers" in ask_as(school, None, "GET", "/v1/features").json.get("features", []), "the feature is listed")
     erased = json.loads(school.run("user", "erase", school.uuid, "--conversations", "--yes", "--json").stdout)
     assert (erased["account"], erased["received_messages"]) == (False, 2)
     await_equal_tables(cluster)

@@ -5,13 +5,11 @@ import json
 import uuid
 
 import pytest
-from herald_harness import binary, control, eventually, new_name
+from herald_harness import control, eventually, new_name
 from herald_harness.accounts import browser, make, make_admin
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.cluster_admin import upgrade
 from herald_harness.command import REFUSED, Command, url
 from herald_harness.directory import BASE, Directory, Ldap
-from herald_harness.earlier import LEVEL_12, earlier
 from herald_harness.files import bytes_on_disk
 from herald_harness.http import Http, basic, encode_request
 from herald_harness.leaver import LEAVER, MARK, SchoolWithLeaver
@@ -84,7 +82,8 @@ def test_an_erasure_leaves_no_name_or_text_and_keeps_the_events(start, home):
                    for login in ("ann", LEAVER))
 
     done = school.run("user", "erase", LEAVER, "--yes")
-    assert done.stdout == f"erased {school.uuid}\n" and f"herald user erase {school.uuid}" in done.stderr
+    assert done.stdout == f"erased the account and the data of {school.uuid}\n"
+    assert f"herald user erase {school.uuid}" in done.stderr
     assert all(word in done.stderr for word in ("backups", "logs", "quotations", "merge", "federated", "webhook", "Linux hosts"))
     events = []
     while events.count("gone") < 2 or "missed" not in events:
@@ -189,25 +188,15 @@ def test_an_erasure_that_kill_9_interrupts_has_disabled_the_user_and_can_be_repe
 
 @needs_etcd
 @pytest.mark.long
-def test_three_nodes_show_nothing_after_an_erasure_that_waits_for_the_last_upgrade(start, tmp_path, home, monkeypatch):
-    current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_12)))
+def test_three_nodes_show_nothing_after_an_erasure(start, tmp_path, home):
     cluster = Cluster.of_three(lambda **options: start(ldap="127.0.0.1:0", ldap_base=BASE, **options), tmp_path)
-    monkeypatch.setenv("HERALDD", str(current))
     school = SchoolWithLeaver(cluster.members[1], home)
     school.run("user", "export-data", LEAVER, tmp_path / "export")
     assert "quorr wrote to=7b" in (tmp_path / "export/messages.txt").read_text()
-    upgrade(cluster, 0)
     school.server = cluster.members[0]
-    assert "upgrade heraldd on every node" in school.run("user", "erase", LEAVER, "--yes", status=REFUSED).stderr
-    assert ask_as(school, None, "POST", f"/v1/identities/{school.uuid}/erasure").status == 503
-    for number in 1, 2:
-        upgrade(cluster, number)
     application = Directory(school.server).add_app("wiki", everyone=True)
 
     def shown_by(node):
-        eventually(lambda: "erasure" in ask_as(school, None, "GET", "/v1/features", server=node).json.get("features", []),
-                   "the node offers erasure")
         shown = everything_shown(start, school, node)
         ldap = start.keep(Ldap(node))
         assert ldap.bind(*application) == 0

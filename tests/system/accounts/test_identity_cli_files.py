@@ -191,7 +191,7 @@ def test_a_file_is_imported_with_its_names_and_passwords(run, tmp_path, kind):
     write_csv(path, records, ("name", "password", "login")) if kind == "csv" else write_jsonl(path, records)
     done = run("import", path)
     assert done.returncode == DONE, done.stderr
-    assert re.fullmatch(r"created 20, there already 0, refused 0; \d+\.\d s, [\d,]+/s\n", done.stdout)
+    assert re.fullmatch(r"created 20, unchanged 0, refused 0; \d+\.\d s, [\d,]+/s\n", done.stdout)
     for record in records[:3]:
         assert json.loads(run("lookup", record["login"], "--json").stdout)["name"] == record["name"]
     more = {"HERALD_TOKEN": None}
@@ -376,6 +376,8 @@ def test_an_import_that_lost_its_server_over_a_record_does_not_know_the_outcome(
         command = start.keep(Command(home, "import", path, "--timeout", "1s", HERALD_SERVERS=where))
         connection, _ = listener.accept()
         connection.settimeout(Deadline().seconds)
+        assert connection.recv(65536).startswith(b"GET /v1/about ")
+        connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}")
         assert connection.recv(65536).startswith(b"POST /v1/identities ")
     connection.close()
     command.expect_exit(UNKNOWN)
@@ -490,7 +492,7 @@ def test_an_import_into_data_that_were_replaced_begins_with_the_first_line(start
     server = start(http=f"127.0.0.1:{port}")
     done = herald_run(home, "import", path, "--forget", seconds=60, **more | {"HERALD_TOKEN": admin(server)})
     assert done.returncode == DONE and "resuming" not in done.stderr, done.stderr
-    assert done.stdout.startswith("created 6,000, there already 0, refused 0; ")
+    assert done.stdout.startswith("created 6,000, unchanged 0, refused 0; ")
     assert sorted(users(home, server)) == sorted(record["login"] for record in records)
 
 
@@ -647,12 +649,12 @@ def test_settings_are_exported_when_asked_and_imported(start, home, tmp_path):
     assert "setting" not in command(server, "export").stdout
     assert command(server, "export", tmp_path / "roll.csv", "--settings").returncode == USAGE
     assert command(server, "export", path, "--settings").returncode == DONE
-    assert command(other, "import", path).stdout.startswith("created 5, there already 0, refused 0;")
+    assert command(other, "import", path).stdout.startswith("created 5, unchanged 0, refused 0;")
     assert command(other, "export", "--settings").stdout == path.read_text()
     command(other, "settings", "delete", "a/1")
     command(other, "settings", "set", "a/2", "another")
     done = command(other, "import", path)
-    assert done.stdout.startswith("created 1, there already 3, refused 1;") and "with a different value" in done.stderr, done
+    assert done.stdout.startswith("created 1, unchanged 3, refused 1;") and "with a different value" in done.stderr, done
 
 
 def test_an_export_keeps_whose_file_it_is_but_not_who_may_read_secrets(start, home, tmp_path):

@@ -26,15 +26,15 @@ def person(run, *more):
 def test_a_group_is_made_filled_renamed_and_deleted(run):
     group, (carla, password), (carl, _) = new_name("class"), person(run), person(run)
     made = run("group", "add", group, carla, carl)
-    assert made.stdout.splitlines() == [f"{group}: made", f"{group}: {carla} is a member", f"{group}: {carl} is a member"]
+    assert made.stdout.splitlines() == [f"{group}: created", f"{group}: {carla} is a member", f"{group}: {carl} is a member"]
     assert run("group", "add", group.upper(), carla).stdout == f"{group.upper()}: {carla} is a member\n"  # once more
     assert run("group", "list", group).stdout.split() == [carla, carl]
     assert group in run("group", "list").stdout.split()
-    assert run("group", "remove", group, carl).stdout == f"{group}: {carl} is no member any more\n"
+    assert run("group", "remove", group, carl).stdout == f"{group}: {carl} is no longer a member\n"
     for name, cause in (group, f"{carl} is not a member of {group}"), ("@general", "every user is a member"):
         refused = run("group", "remove", name, carl)
         assert refused.returncode == REFUSED and cause in refused.stderr and "not found" not in refused.stderr, refused
-    assert run("group", "rename", group, group + " b").stdout == f"{group}: renamed\n"
+    assert run("group", "rename", group, group + " b").stdout == f"renamed {group} to {group} b\n"
     members = run("group", "list", group + " b", "--json")
     assert [json.loads(line)["login"] for line in members.stdout.splitlines()] == [carla]
     # She sees what she is in, and changes nothing.
@@ -42,7 +42,7 @@ def test_a_group_is_made_filled_renamed_and_deleted(run):
     assert run("group", "list", *herself).stdout == f"{group} b\n"
     refused = run("group", "add", group + " b", carl, *herself)
     assert refused.returncode == REFUSED and "admin" in refused.stderr
-    assert run("group", "delete", group + " b").stdout == f"{group} b: deleted\n"
+    assert run("group", "delete", group + " b").stdout == f"{group} b: deleted the group and all its messages\n"
     gone = run("group", "list", group + " b")
     assert gone.returncode == REFUSED and "herald group list" in gone.stderr
 

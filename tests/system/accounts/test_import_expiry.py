@@ -5,10 +5,7 @@ import json
 
 import pytest
 from herald_harness import Http, control, new_name
-from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.cluster_admin import upgrade
 from herald_harness.command import DONE, herald_run, url
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.importer import Importer
 from herald_harness.workbooks import inline, ods, paragraphs, xlsx
 
@@ -145,31 +142,3 @@ def test_exports_and_the_mirror_have_dates_only_if_there_are_any_and_an_import_k
     for login in logins:
         source.modify(login, expires_at=None)
     assert "expires" not in export()
-
-
-def assert_refuses_only_dates(site):
-    old, dated, plain = site.add(), new_name(), new_name()
-    text = f"login,account_expires_at,email\n{dated},{FUTURE},\n{old},{PAST},\n{plain},never,a@example.org\n"
-    for preview in ["preview"], []:
-        assert site.report(text, "update", *preview).count("the expiry date cannot be stored") == 2
-    assert not site.user(dated) and state(site, old) == ("", True) and site.user(plain)["email"] == "a@example.org"
-
-
-@pytest.mark.long
-def test_an_older_server_gets_no_account_without_its_date(start, home, tmp_path, monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_18)))
-        server = start()
-    assert_refuses_only_dates(Importer("command", server, home, tmp_path))
-
-
-@needs_etcd
-@pytest.mark.long
-def test_a_mixed_cluster_gets_no_account_without_its_date(start, home, tmp_path, monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_18)))
-        cluster = Cluster.of_three(start, tmp_path)
-        cluster.await_ready()
-    upgrade(cluster, 0)
-    for way in "command", "http":
-        assert_refuses_only_dates(Importer(way, cluster.members[0], home, tmp_path))

@@ -5,9 +5,8 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from herald_harness import Http, Server, admin, new_name, new_secret
+from herald_harness import Http, Server, admin, new_name
 from herald_harness.command import herald_run, url
-from herald_harness.earlier import LEVEL_6, earlier
 from herald_harness.importer import manual_recipe, recipe_in
 
 
@@ -140,7 +139,7 @@ def import_two_lines(site, address, password, *flags):
 
 
 @pytest.mark.parametrize("status, text, cause", [
-    (404, b'{"title":"No such route"}', None),  # as from a server without previews, where a dry run can list new users
+    (404, b'{"title":"No such route"}', "No such route"),
     (413, b"Too large", "413"), (404, b"Not found", "404"), (500, b'{"title":"Internal error"}', "Internal error"),
     (200, b"<html>", "200"), (200, b'{"lines":[],"trouble":"out of memory"}', "out of memory")])
 def test_a_failed_preview_refuses_the_line(server, home, status, text, cause):
@@ -149,9 +148,9 @@ def test_a_failed_preview_refuses_the_line(server, home, status, text, cause):
         proxy.site, proxy.preview = site, (status, text)
         threading.Thread(target=proxy.serve_forever, args=(0.01,), daemon=True).start()
         try:
-            for flags, refused in (([], 1), (["--dry-run"], 2 if cause else 1)):
+            for flags, refused in (([], 1), (["--dry-run"], 2)):
                 old, done = import_two_lines(site, f"http://127.0.0.1:{proxy.server_port}", "", *flags)
-                assert json.loads(done.stdout)["refused"] == refused and (cause or "No such route") in done.stderr, done
+                assert json.loads(done.stdout)["refused"] == refused and cause in done.stderr, done
                 assert site.user(old["login"]) == old
         finally:
             proxy.shutdown()
@@ -161,14 +160,4 @@ def test_a_failed_preview_refuses_the_line(server, home, status, text, cause):
                                              ("{PLAIN}" + "0123456789abcdef" * 2, [])])
 def test_a_confirmed_password_that_looks_like_a_digest_passes_the_preview(server, home, password, flags):
     _, done = import_two_lines(Site(server, home, "command"), url(server), password, "--dry-run", *flags)
-    assert done.returncode == 0, done
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("flags", [[], ["--dry-run"]])
-def test_the_previous_release_previews_lines_with_a_password(start, home, monkeypatch, flags):
-    with monkeypatch.context() as patch:  # The command must remain the current one.
-        patch.setenv("HERALDD", str(earlier(LEVEL_6)))
-        server = start()
-    _, done = import_two_lines(Site(server, home, "command"), url(server), new_secret(), "--email-verified", "yes", *flags)
     assert done.returncode == 0, done

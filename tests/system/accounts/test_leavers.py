@@ -8,7 +8,6 @@ import pytest
 from herald_harness import eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, herald_run, url
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.factors import ADDRESS, Site
 from herald_harness.signups import Link
 
@@ -63,10 +62,8 @@ def test_the_commands_name_what_remains_for_this_user(firm):
     assert "graphs" in ended and "without a logout URL: wiki\n" in remains and remains.endswith(" sudo pkill -KILL -U 23456\n")
     for app in "wiki", "cloud", "mail":
         assert re.search(f"phone or desktop apps .*: {app}\n +Disable the user in each application", remains), app
-    assert ended.startswith("Herald has ended:\n  - Signing in, ")
-    advice = ("The user can no longer sign in. Herald's sessions, connections, "
-              "and unused invitation and reset links have ended.\n"
-              "Herald has also ended:\n" + advice.split("\n", 2)[2])
+    assert ended.startswith("The user can no longer sign in. Herald's sessions, connections, "
+                            "and unused invitation and reset links have ended.\nHerald has also ended:\n")
     assert firm.run("user disable ivo").stdout == done.stdout and firm.run("user show ivo").stderr == advice
     assert firm.run("user enable ivo").stdout == "enabled ivo\n" and firm.sign_in(ivo)
     for line, output, error in (("modify ivo --disabled yes", f"modified ivo: {ivo.uuid}\n", advice + REMINDER),
@@ -203,17 +200,3 @@ def test_500_users_get_one_summary(firm, tmp_path):
     firm.run("user import --data", firm.server.directory, tmp_path / "users.csv")
     firm.add_app(name="wiki")
     assert firm.run("user disable", *logins).stdout.count("wiki") == 1 and len(firm.disabled()) == 500
-
-
-@pytest.mark.long
-def test_a_released_server_gets_general_advice(start, home, monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_18)))
-        firm = Firm(start(), home)
-    ann, remote = firm.add_user("ann"), {"HERALD_SERVERS": url(firm.server), "HERALD_TOKEN": firm.admin}
-    advice = firm.run("user disable ann", **remote).stdout.removeprefix("disabled ann\n")
-    assert "pkill -KILL -U NUMBER" in advice and firm.disabled() == ["ann"]
-    assert firm.run("user modify ann --disabled yes", **remote).stderr == advice + REMINDER
-    done = firm.run("user disable ann --json", **remote)
-    assert (json.loads(done.stdout), done.stderr) == ({"disabled": "ann", "uuid": ann.uuid}, advice + REMINDER)
-    assert firm.run("user enable ann", **remote).stdout == "enabled ann\n" and firm.disabled() == []

@@ -9,7 +9,6 @@ import pytest
 from herald_harness import eventually, frozen, new_name
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, herald_run, url
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.http import Http, encode_request
 from herald_harness.mail_requests import add_user, reset, use
 from herald_harness.mail_server import MailServer
@@ -246,9 +245,9 @@ def test_admins_get_one_summary_an_hour_despite_a_crash_a_rejection_and_a_restor
 
 @needs_etcd
 @pytest.mark.long
-def test_a_cluster_with_a_released_node_sends_one_summary_also_after_its_sender_fails(start, smtp, tmp_path):
+def test_a_cluster_sends_one_summary_also_after_its_sender_fails(start, smtp, tmp_path):
     cluster = Cluster(lambda **options: start(address="https://id.example.org", **smtp.options() | options), tmp_path)
-    cluster.found(program=earlier(LEVEL_18))
+    cluster.found()
     cluster.grow(3)
     cluster.await_voters(3)
     site = Provider(cluster.members[2])
@@ -260,8 +259,8 @@ def test_a_cluster_with_a_released_node_sends_one_summary_also_after_its_sender_
     assert verify(site.at(cluster.members[1]), smtp.wait(ann["email"]).token, ann["receipt"]).status == 200
     link.use()
     await_equal_tables(cluster)
-    eventually(lambda: all((node.directory / "signup_summary").exists() for node in cluster.members[1:]), "both nodes know")
-    [sender] = [number for number in (1, 2) if cluster.members[number].count_log("kind=signups")]
+    eventually(lambda: all((node.directory / "signup_summary").exists() for node in cluster.members), "all nodes know")
+    [sender] = [number for number in range(3) if cluster.members[number].count_log("kind=signups")]
     cluster.kill(sender)
     for _ in range(3):
         expect_summaries(smtp, admin, [1], quiet=7)

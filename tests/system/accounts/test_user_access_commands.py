@@ -5,8 +5,8 @@ import re
 
 import pytest
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run, terminal_lines, url
-from herald_harness.earlier import LEVEL_18, LEVEL_23, earlier
 from herald_harness.factors import ADDRESS, Site
+from herald_harness.released import RELEASED, unpack
 from herald_harness.server import Server
 
 DAY = r"\d{4}-\d\d-\d\d"
@@ -130,9 +130,10 @@ def test_the_history_shows_an_intrusion_and_the_reset(start, home):
     for line in ("user modify ida --new-password another-password", "group add staff ida", "user modify ida --email=",
                  "user modify ida eva"):
         office.run(f"{line} {as_user(chief)}")
-    lines = office.run("user history eva").stdout.splitlines()
-    rows, by_chief = cells(lines), f'admin "{chief.login}"'
-    assert rows[:-1] == [["TIME (UTC)", "BY", "ADDRESS", "EVENT"]] + [["DATE", by, "127.0.0.1", event] for by, event in [
+    rows, by_chief = cells(office.on_terminal("user history eva")), f'admin "{chief.login}"'
+    piped = office.run("user history eva").stdout
+    assert cells(re.sub(r"T[\d:.]{12}Z", "", piped).splitlines()) == rows[1:] and re.match(DAY + "T", piped)
+    assert rows[:-1] == [["TIME", "BY", "ADDRESS", "EVENT"]] + [["DATE", by, "127.0.0.1", event] for by, event in [
         (by_chief, 'changed the login from "ida" to "eva"'),
         (by_chief, 'removed the e-mail address "ida@example.org"'),
         (by_chief, 'added the user to the group "staff"'),
@@ -150,40 +151,18 @@ def test_the_history_shows_an_intrusion_and_the_reset(start, home):
     assert "admin (deleted)" in office.run("user history eva").stdout
 
 
-@pytest.mark.long
-def test_a_server_with_only_the_other_filters_refuses_the_status(start, home, tmp_path, monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_23)))
-        office = Office(start(data=tmp_path / "data"), home)
-    office.add_user("ann")
-    done = office.run("user list --status disabled", status=REFUSED)
-    assert "--status; upgrade heraldd" in done.stderr and done.stdout == ""
-
-
-@pytest.mark.long
-def test_a_released_server_ignores_no_filter_and_its_accounts_are_not_called_unused(start, home, tmp_path, monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_18)))
-        office = Office(start(data=tmp_path / "data"), home)
-    office.run("group add staff")
-    office.run("user add ann --group staff")
-    office.run("user modify ann --disabled yes")
-    for line in ("list --app wiki", "list --inactive 9d", "list --without password", "history ann",
-                 "export --format csv --columns last_active"):
-        done = office.run(f"user {line}", status=REFUSED)
-        assert "upgrade heraldd" in done.stderr and done.stdout == ""
-    assert office.on_terminal("user list")[1].split()[-2:] == ["ann", "disabled"]
-    done = office.run("user show ann")
-    assert done.stdout.endswith("password  none\ngroups    staff\nunix      none\n") and "upgrade heraldd" in done.stderr
-    assert "but not the exported user" in office.run("user export-data ann", tmp_path / "ann").stderr
-    assert "Login: ann" in (tmp_path / "ann/account.txt").read_text()
-    office.server.stop()
-
+def test_accounts_from_before_the_history_are_not_called_unused(start, home, tmp_path):
+    unpack(RELEASED / "faf6b301" / "stopped", tmp_path)  # Release 0.3.0 recorded no activity.
     office = Office(start(data=tmp_path / "data"), home)
     office.add_user("new")
     assert "no events are recorded" in office.run("user history ann").stderr
-    assert [row[2] for row in cells(office.on_terminal("user list"))[1:-1]] == ["not since DATE", "never"]
+    active = {row[0]: row[2] for row in cells(office.on_terminal("user list"))[1:-1]}
+    assert (active["ann"], active["new"]) == ("not since DATE", "never")
     assert re.search(f"active    not since {DAY}", office.run("user show ann").stdout)
+    old = list(active.values()).count("not since DATE")
     for filters in "--inactive 90d", "--without activity":
-        assert re.search(f"recorded only since {DAY}, so 1 of these", office.run(f"user list {filters}").stderr)
+        assert re.search(f"recorded only since {DAY}, so {old} of these", office.run(f"user list {filters}").stderr)
     assert office.run("user list --without password").stderr == ""
+    ann, new = (office.manage("GET", f"/v1/identities?login={login}&activity=true") for login in ("ann", "new"))
+    assert ann["last_active"] is None and re.fullmatch(DAY, ann["not_active_since"])
+    assert new["last_active"] is None and "not_active_since" not in new

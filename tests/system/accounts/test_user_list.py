@@ -8,13 +8,10 @@ from urllib.parse import quote, urlencode
 
 import pytest
 from herald_harness import directory, forward
-from herald_harness.cluster import Cluster
-from herald_harness.clock import eventually
 from herald_harness.dice import new_dice
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.factors import ADDRESS, Site, cookie_of
 from herald_harness.http import Http, encode_request
-from herald_harness.server import Server, binary
+from herald_harness.server import Server
 from herald_harness.unix import UNIX, add_unix, unix_dn
 
 EXAMINED = 3000  # ACCOUNT_LIST_EXAMINED_MAX
@@ -113,34 +110,6 @@ def test_activity_shows_sign_ins_and_factors_although_the_etag_stays(site):
     assert get(site, activity="true")["identities"][0] == shown
     for missing in "activity", "second_factor", "password":
         assert logins(site, without=missing) == [bot.login]
-
-
-@pytest.mark.long
-def test_a_mixed_cluster_refuses_questions_about_activity_and_later_reports_not_since(start, tmp_path, monkeypatch):
-    def upgrade(number):
-        cluster.members[number].stop()
-        cluster.back(number)
-        cluster.await_ready()
-
-    current, before = binary(), today()
-    monkeypatch.setenv("HERALDD", str(earlier(LEVEL_18)))
-    cluster = Cluster.of_three(start, tmp_path)
-    cluster.await_ready()
-    monkeypatch.setenv("HERALDD", str(current))
-    upgrade(0)
-    site = Site(cluster.members[0])
-    site.sign_in(site.add_user("old"))
-    site.add_user("invited", password=None)
-    for query in "activity=true", "login=old&activity=true", "inactive=90d", "without=activity":
-        assert site.request("GET", f"/v1/identities?{query}", token=site.admin).status == 503
-    assert logins(site, without="password", order="login") == ["invited"]
-    upgrade(1)
-    upgrade(2)
-    eventually(lambda: "account_history" in site.manage("GET", "/v1/features")["features"], "the feature")
-    site.add_user("new")
-    old, _, new = get(site, activity="true")["identities"]
-    assert old["last_active"] is None and old["not_active_since"] in (str(before), str(today()))
-    assert new["last_active"] is None and "not_active_since" not in new
 
 
 # --- applications -------------------------------------------------------------------------------------------

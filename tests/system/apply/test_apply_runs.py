@@ -11,7 +11,6 @@ import pytest
 from herald_harness.cluster import Cluster
 from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, Command
 from herald_harness.dice import new_dice
-from herald_harness.earlier import LEVEL_23, earlier
 from herald_harness.replicas import await_equal_tables
 from herald_harness.site_files import Site, large_file, secret, signing_secret, text_of
 
@@ -187,15 +186,8 @@ def test_it_works_on_each_node_and_on_all_at_once_and_waits_for_quorum(start, ho
 
 
 @pytest.mark.long
-def test_it_works_during_an_upgrade_and_refuses_newer_features_before_it_writes(start, home, tmp_path):
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("HERALDD", str(earlier(LEVEL_23)))
-        cluster = Cluster.of_three(start, tmp_path)
-    old = Site(cluster.members[0], home)
-    cluster.kill(2)
-    new, file = Site(cluster.back(2), home), large_file(5)
+def test_it_works_on_a_node_of_a_cluster(start, home, tmp_path):
+    cluster = Cluster.of_three(start, tmp_path)
     cluster.await_ready()
-    assert "the running server is older" in old.refusal(file)
-    assert "group quiet: " in new.refusal({"users": {"ida": None}, "groups": {"quiet": {"notify": "none"}}})
-    assert new.converge(file)
+    assert Site(cluster.members[2], home).converge(large_file(5))
     await_equal_tables(cluster)

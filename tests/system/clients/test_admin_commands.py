@@ -10,7 +10,6 @@ import subprocess
 from herald_harness import Deadline, admin
 from herald_harness.accounts import make, make_admin, sign_in
 from herald_harness.command import DONE, REFUSED, command_environment, herald, herald_run, terminal_lines, url
-from herald_harness.earlier import LEVEL_28, earlier
 from herald_harness.http import Http, control
 
 QUESTION = "Continue? [y/N]"
@@ -63,17 +62,6 @@ def test_admin_link_asks_before_it_creates_or_promotes_a_further_admin(start, ho
     assert status == DONE and QUESTION not in shown and "bea was created" in shown, shown
     done = herald_run(home, "admin", "link", "cid", "--json", "--data", server.directory)
     assert list(json.loads(done.stdout)) == ["ok", "login", "address"] and "cid was created as an admin" in done.stderr
-
-
-def test_the_commands_work_with_a_server_of_release_0_6_0(start, home, tmp_path):
-    server = start(program=earlier(LEVEL_28), data=tmp_path / "old")
-    status, shown = link(home, server, "n", "ida")
-    assert status == REFUSED and QUESTION in shown, shown
-    assert link(home, server, "y", "ida")[0] == DONE
-    done = herald_run(home, "admin", "link", "ida", "--data", server.directory)
-    assert done.returncode == DONE and "#link=" in done.stdout and done.stderr.startswith("herald: ida is an admin"), done.stderr
-    assert "upgrade and restart" in herald_run(home, "admin", "list", "--data", server.directory).stderr
-    assert ["herald.files.max", "default", "100MiB"] in cells(terminal_lines(home, "settings", "list", "-s", url(server)))
 
 
 def test_admins_and_tokens_are_listed_without_an_http_port(start, home):

@@ -3,9 +3,7 @@
 import json
 import subprocess
 
-import pytest
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run
-from herald_harness.earlier import LEVEL_28, earlier
 from herald_harness.room_commands import School, said
 from herald_harness.server import binary
 
@@ -16,9 +14,8 @@ def run(school, *words, status=DONE):
     return done
 
 
-@pytest.mark.parametrize("release", [None, pytest.param(LEVEL_28, marks=pytest.mark.long)])
-def test_every_option_takes_the_units_of_the_settings(start, home, tmp_path, release):
-    school = School(start, home, **({"program": earlier(release)} if release else {}))
+def test_every_option_takes_the_units_of_the_settings(start, home, tmp_path):
+    school = School(start, home)
     assert school.group("options", "7b", "--max-age", "1y", "--timeout", "1.5 minutes").endswith("max age 365d\n")
     assert run(school, "user", "list", "--inactive", "2w").stdout == run(school, "user", "list", "--inactive", "14d").stdout
     run(school, "signup", "add", "--expires", "2 weeks")

@@ -13,7 +13,6 @@ import pytest
 from herald_harness import eventually, needs
 from herald_harness.apart import apart
 from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Command, herald_run, url
-from herald_harness.earlier import LEVEL_28, earlier
 from herald_harness.factors import Site
 from herald_harness.freezer import halt
 from herald_harness.http import admin, control
@@ -75,15 +74,6 @@ def test_a_directory_that_gives_no_address_leads_to_the_default_address(start, h
             assert succeeds(home, *words, HERALD_DATA="/mnt/absent").stderr.count("/mnt/absent, which does not exist") == 1
         assert "in its container" in herald_run(home, "login", *ANN, "--data", container.directory).stderr
     container = start()
-    apart(home, check)
-
-
-@pytest.mark.long
-def test_a_running_server_of_the_last_release_is_found_as_before(start, home):
-    def check():
-        named = with_ann(start(listen="127.0.0.1:3780", data=home.parent / "old", program=earlier(LEVEL_28)), home)
-        succeeds(home, "post", *ANN, "--to", "@general", "hello", **named)
-        assert "hello" in succeeds(home, "history", *ANN, "--to", "@general", **named).stdout
     apart(home, check)
 
 
@@ -159,10 +149,10 @@ def test_the_saved_password_of_a_stopped_server_does_not_go_to_the_default_port(
     apart(home, check)
 
 
-def test_cluster_commands_use_the_named_node_if_the_directory_gives_none(start, home):
+def test_cluster_commands_use_no_other_node_if_the_directory_gives_none(start, home):
     server = start()
     done = herald_run(home, "cluster", "status", "--data", home / "absent", HERALD_SERVERS=url(server))
-    assert "ignores --data" in done.stderr and "This server is not part of a cluster" in done.stderr
+    assert done.returncode == UNREACHABLE and "absent/control.sock: the server is not running" in done.stderr
 
 
 # --- the password ---

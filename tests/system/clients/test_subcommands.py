@@ -132,10 +132,21 @@ def test_a_command_without_credentials_names_both_kinds(home, line):
     assert "the password" not in done.stderr
 
 
-def test_options_that_earlier_releases_ignored_are_still_accepted(site):
-    done = site.run("cluster", "status", "--yes", "--data", site.server.directory, "--server", url(site.server))
+@pytest.mark.parametrize("line, message", [
+    ("cluster status --data data --server 127.0.0.1:1", "--data: cannot be combined with an option that names a server"),
+    ("settings delete motd --file text", "--file: is not an option of settings delete; see herald settings delete --help"),
+    ("cluster recover --server 127.0.0.1:1", "--server: is not an option of cluster recover"),
+    ("cluster conflicts --user ann", "--user: is not an option of cluster conflicts"),
+    ("cluster reset --tls", "--tls: is not an option of cluster reset"),
+    ("cluster token --data data --user ann", "this command uses the control socket on this machine; remove --user")])
+def test_an_option_that_would_be_ignored_is_refused(home, line, message):
+    done = herald_run(home, *line.split())
+    assert done.returncode == USAGE and message in done.stderr, done
+
+
+def test_a_command_that_asks_nothing_accepts_yes(site):
+    done = site.run("cluster", "status", "--yes")
     assert done.returncode == REFUSED and "not part of a cluster" in done.stderr
-    assert "herald cluster status ignores --data; name the node with --server" in done.stderr
 
 
 def test_a_command_that_erases_a_message_history_asks_on_a_terminal(site):
@@ -179,15 +190,15 @@ def test_a_group_is_deleted_after_yes_or_without_a_terminal(site):
         assert status == DONE and (QUESTION in shown) == bool(answer) and name not in site.run("group", "list").stdout
     site.run("group", "add", name)
     done = site.run("group", "delete", name)
-    assert (done.stdout, done.stderr) == (f"{name}: deleted\n", "")
+    assert (done.stdout, done.stderr) == (f"{name}: deleted the group and all its messages\n", "")
 
 
-def test_a_terminal_gets_plain_wording_and_a_pipe_the_released_text(site):
+def test_a_terminal_and_a_pipe_get_the_same_words(site):
     name = new_name()
     site.run("create", name, "Ida")
     assert f"{name}: created" in site.on_terminal("", "group", "add", name, name)[1]
     assert "is no longer a member" in site.on_terminal("", "group", "remove", name, name)[1]
-    assert site.run("group", "add", f"{name}2").stdout == f"{name}2: made\n"
+    assert site.run("group", "add", f"{name}2").stdout == f"{name}2: created\n"
 
 
 def test_create_prints_the_name_that_it_chose(site):

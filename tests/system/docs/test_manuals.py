@@ -285,12 +285,12 @@ def described():
 
 
 def test_herald_1_has_every_command_with_its_arguments_and_no_other(helps):
-    usages = [re.search(r"(?m)^use: herald (.*) \[OPTION...\]$", text)[1] for name, text in helps.items() if name != "options"]
+    usages = [re.search(r"(?m)^Usage: herald (.*) \[OPTION...\]$", text)[1] for name, text in helps.items() if name != "options"]
     assert sorted(described()) == sorted(usages)
 
 
 def test_herald_1_has_every_spelling_of_a_command_as_an_option(helps):
-    said = {name: tuple(found) for name, text in helps.items() if (found := re.findall(r"(?m)^     herald (-\S+) ", text))}
+    said = {name: tuple(found) for name, text in helps.items() if (found := re.findall(r"(?m)^       herald (-\S+) ", text))}
     written = {tag.split()[0]: match.groups() for tag, body in described().items()
                if (match := re.search(r"written as (--\S+) or (-\w)", body))}
     assert said and written == said

@@ -109,7 +109,7 @@ def test_a_server_without_rooms_is_told_nothing(start, home):
     visitor.say("HERALD", version=1, id="east", next=1)
     assert visitor.receive() is None
     post.expect_exit(UNREACHABLE)
-    assert "does not support rooms" in post.err[0] and "newer heraldd" in post.err[1]
+    assert "does not support rooms" in post.err[0] and "needs a Herald server" in post.err[1]
 
 
 @pytest.mark.parametrize("words", [("--to", "7b"), ("-u", "tina", "-s", "hush", "--to", "")])
@@ -133,7 +133,7 @@ def test_a_member_is_muted_and_speaks_again(school):
 
 
 def test_only_the_speakers_of_a_group_speak(school):
-    everybody, teachers = "7b: all members speak\n", "7b: only those speak who are also in teachers\n"
+    everybody, teachers = "7b: all members can post\n", "7b: posting is limited to members of teachers\n"
     assert school.group("speakers", "7b") == everybody
     assert "group teacher does not exist;" in school.group("speakers", "7b", "teacher", status=REFUSED)
     assert school.group("speakers", "7b", "Teachers") == school.group("speakers", "7b") == teachers

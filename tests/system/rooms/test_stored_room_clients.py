@@ -262,4 +262,4 @@ def test_a_subscription_to_one_room_needs_a_server_that_supports_it(start):
     server = start.keep(Fake())
     session = start.keep(Library(server, user="ann", secret="hush", to="7b"))
     admit(server)
-    assert "rooms with history" in session.expect("LOST", skip=True)["text"]
+    assert "does not support rooms" in session.expect("LOST", skip=True)["text"]

@@ -60,9 +60,11 @@ class Proxy(http.server.ThreadingHTTPServer):
 
 class Forwarder(http.server.BaseHTTPRequestHandler):
     def forward(self):
-        fault = self.server.faults.pop(0) if self.server.faults else None
+        counts = not self.path.endswith("/v1/about")
+        fault = self.server.faults.pop(0) if self.server.faults and counts else None
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.server.keys.append(self.headers.get("Idempotency-Key"))
+        if counts:
+            self.server.keys.append(self.headers.get("Idempotency-Key"))
         if isinstance(fault, int):
             self.send_error(fault)
             return

@@ -17,7 +17,6 @@ from herald_harness.avatars import png
 from herald_harness.clock import eventually
 from herald_harness.cluster import Cluster
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, herald_run, url
-from herald_harness.earlier import LEVEL_18, earlier
 from herald_harness.factors import Site, credentials_of
 from herald_harness.http import Http, admin, control
 from herald_harness.mail_requests import add_user, use
@@ -405,11 +404,10 @@ def test_the_cluster_commands_need_no_credentials(shell, start, tmp_path):
 
 @pytest.mark.long
 @isolated
-def test_a_node_of_the_last_release_applies_the_writes_equally_and_its_socket_asks_for_an_upgrade(shell, start, tmp_path):
+def test_another_node_applies_the_writes_equally(shell, start, tmp_path):
     cluster = Cluster(start, tmp_path)
-    shell.server = cluster.found(program=earlier(LEVEL_18))
+    cluster.found()
     cluster.await_ready()
-    assert "upgrade and restart the server" in shell("group list", USAGE).stderr
     shell.server = cluster.join(**CLOSED)
     cluster.await_ready()
     administer(shell, Site(shell.server))

@@ -14,11 +14,11 @@ from herald_harness import Http, control, eventually, needs, new_name, reserve_p
 from herald_harness.cluster import Cluster, ask, await_health, needs_etcd
 from herald_harness.command import herald_run, url
 from herald_harness.disk import SlowDisk
-from herald_harness.earlier import LEVEL_6, earlier
 from herald_harness.failing_database import FailingDatabase
 from herald_harness.files import Files, path_on_disk
 from herald_harness.mail_server import SENDER, MailServer
 from herald_harness.places import Tmpfs, Volume, WallClock
+from herald_harness.released import RELEASED, unpack
 from herald_harness.room_requests import request
 from herald_harness.rooms import School
 from herald_harness.server import ROOT
@@ -608,17 +608,12 @@ def test_an_unavailable_mail_server_stays_listed_after_e_mails_were_lost(site, h
     await_problems(server, "history")
 
 
-@pytest.mark.long
-def test_the_admin_is_told_about_an_older_server_and_about_each_migration(start, home, monkeypatch, tmp_path):
-    with monkeypatch.context() as patch:  # The command must remain the current one.
-        patch.setenv("HERALDD", str(earlier(LEVEL_6)))
-        server = start()
-    said = herald_run(home, "status", "--data", server.directory)
-    assert said.returncode == 1 and "is older than this command; upgrade and restart the server" in said.stderr
-    server.stop()
-    said = herald_run(home, "restore", server.directory / "state.db", "--data", tmp_path / "restored")
+def test_the_admin_is_told_about_each_migration(start, home, tmp_path):
+    unpack(RELEASED / "8e699fd5" / "stopped", tmp_path)
+    data = tmp_path / "data"
+    said = herald_run(home, "restore", data / "state.db", "--data", tmp_path / "restored")
     assert "migrated the restored database from schema 7 to " in said.stderr and "level=" not in said.stderr
-    start(data=server.directory, log_level="info").wait_log("migrated the database.* from_schema=7 to_schema=")
+    start(data=data, log_level="info").wait_log("migrated the database.* from_schema=7 to_schema=")
 
 
 # --- a cluster ---------------------------------------------------------------------------------------------------------

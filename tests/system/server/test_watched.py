@@ -77,7 +77,7 @@ def test_a_server_is_told_of_in_a_few_lines(start, home):
     done = herald_run(home, "top", "--server", url(server))
     assert done.returncode == 0 and not done.stderr, done
     assert "\033" not in done.stdout
-    assert re.match(rf"{url(server)}  ready  up 0 min \d+ s\n\nstream    activities 0/s  deliveries 0/s", done.stdout), done
+    assert re.match(rf"{url(server)}  ready  up 0 min \d+ s\n\nstream    messages 0/s  deliveries 0/s", done.stdout), done
     assert re.search(r"(?m)^clients   1 subscribed  .*  0 linked servers$", done.stdout), done
     assert re.search(r"(?m)^accounts  3  changes 0/s", done.stdout), done
     server.stop()

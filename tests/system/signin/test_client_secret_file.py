@@ -122,11 +122,13 @@ def test_an_admins_password_is_not_taken_for_a_client_secret(provider, app, home
     assert works(provider, app.name, app.secret)
 
 
-def test_unused_credentials_get_a_warning(provider, home):
-    assert "ignores the password" in run_here(provider, home, "status", "--secret", SECRET).stderr
-    done = run_here(provider, home, "cluster", "token", "--user", "ann", "--code", "123456", "--token-file", "token", "--tls",
-                    "--server", f"127.0.0.1:{provider.server.http_port}")
-    assert done.stderr.count("and ignores") == 5
+def test_unused_credentials_are_refused_or_get_a_warning(provider, home):
+    for words, name in ((["status", "--secret", SECRET], "the password"), (["cluster", "token", "--user", "ann"], "--user"),
+                        (["cluster", "token", "--code", "123456"], "--code"),
+                        (["cluster", "token", "--tls"], "the options for TLS"),
+                        (["status", "--token-file", "token"], "--token-file")):
+        done = herald_run(home, *words, "--data", provider.server.directory)
+        assert (done.returncode, done.stdout) == (2, "") and f"control socket on this machine; remove {name}" in done.stderr
     done = herald_run(home, "app", "list", "--server", url(provider.server), "--token-file", "token",
                       "--user", provider.chief.login, "--password", provider.chief.password)
     assert done.returncode == 0 and "--token-file is ignored" in done.stderr

@@ -373,7 +373,7 @@ static void assert_help_fits(enum cli_command command, const struct cli_row *sub
     assert_ptr_equal(args.subcommand, sub);
     cli_help(command, sub, &text);
     buf_append(&text, "", 1);
-    (void)snprintf(line, sizeof line, "\n%s herald %s", say_wording("use:", "Usage:"), name);
+    (void)snprintf(line, sizeof line, "\nUsage: herald %s", name);
     assert_non_null(strstr(text.data, line));
     for (const char *at = text.data; *at; at = strchr(at, '\n') + 1) {
         size_t width = plain_width((struct str){at, strcspn(at, "\n")});

@@ -57,7 +57,8 @@ static void each_change_is_a_line(void **state) {
                "\"majority\":true,\"epoch\":1,\"election\":\"bully\",\"coordinator\":\"s2\"");
     assert_told(&now, false,
                 AT "s1 is back online\n" AT "s3 has caught up\n" AT "s3 is now a voter\n" AT
-                   "the election rule is now: bully\n" AT "s2 is now the coordinator\n");
+                   "the election rule is now: bully\n" AT
+                   "s2 is now the coordinator: it has the highest rank (0) among the available nodes\n");
     now = look("s2 coordinator voter, s3 follower standby",
                "\"majority\":true,\"epoch\":2,\"election\":\"bully\",\"coordinator\":\"s2\"");
     assert_told(&now, true,
@@ -158,23 +159,12 @@ static void fitness_is_reported_only_as_text(void **state) {
     assert_told(&fit, true, "");
 }
 
-static void a_status_from_an_older_node_says_nothing_about_fitness(void **state) {
-    (void)state;
-    struct scene unfit = with_details("stable", "s2", FAILING, ""),
-                 older = with_details("stable", "s2", ONLINE, "");
-    for (size_t i = 0; i < older.count; i++) older.members[i].number = 0;
-    scene = unfit;
-    assert_told(&older, false, "");
-    assert_told(&unfit, false, "");
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_is_a_line),
         cmocka_unit_test(a_new_coordinator_has_the_reason_of_its_rule),
         cmocka_unit_test(a_new_coordinator_waits_five_seconds_for_its_reason),
         cmocka_unit_test(fitness_is_reported_only_as_text),
-        cmocka_unit_test(a_status_from_an_older_node_says_nothing_about_fitness),
         cmocka_unit_test(who_reaches_no_majority_knows_nothing_of_the_others),
     };
     setenv("TZ", "UTC", 1);

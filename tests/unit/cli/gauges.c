@@ -52,7 +52,7 @@ static const char now[] = "process_start_time_seconds 1700000000.250\n"
 
 static void assert_shown(const struct gauges *earlier, const struct gauges *later, const char *expected) {
     struct buf out = {0};
-    assert_int_equal(gauges_write(earlier, later, false, &out), 0);
+    assert_int_equal(gauges_write(earlier, later, &out), 0);
     assert_int_equal(buf_append(&out, "", 1), 0);
     assert_string_equal(out.data, expected);
     buf_free(&out);
@@ -64,12 +64,12 @@ static void it_shows_what_happened_in_between(void **state) {
     assert_true(gauges_read(str_of(before), 1000, &earlier));
     assert_true(gauges_read(str_of(now), 5000, &later));
     assert_shown(&earlier, &later,
-                 "stream    activities 2,500/s  deliveries 1.5/s\n"
+                 "stream    messages 2,500/s  deliveries 1.5/s\n"
                  "rooms     messages 5/s\n"
                  "clients   10 subscribed  12 connections  1 linked server\n"
                  "slowest   1.0 MiB behind, 25% of the limit  2 clients stalled  total dropped 3\n"
                  "accounts  1,000,000  changes 5/s  failed 1/s  disk commit 99% within 10 ms\n"
-                 "logins    right 2/s  wrong 0/s  throttled 0/s  waiting 1\n"
+                 "sign-ins  succeeded 2/s  failed 0/s  throttled 0/s  waiting 1\n"
                  "requests  10/s\n"
                  "storage   database 2.0 GiB  free 500 B (50%)\n"
                  "process   CPU 50%  memory 1.5 MiB  files 30 of 1,024\n");
@@ -84,7 +84,7 @@ static void what_is_slower_than_all_bounds_is_told_as_that(void **state) {
                                "herald_http_request_seconds_bucket{le=\"+Inf\"} 9\n";
     assert_true(gauges_read(STR("process_start_time_seconds 1\n"), 0, &earlier));
     assert_true(gauges_read(str_of(slow), 1000, &later));
-    assert_int_equal(gauges_write(&earlier, &later, false, &out), 0);
+    assert_int_equal(gauges_write(&earlier, &later, &out), 0);
     assert_non_null(memmem(out.data, out.len, "99% in more than 2.5 s\n", 23));
     buf_free(&out);
 }
@@ -93,7 +93,7 @@ static void a_restored_database_shows_no_room_messages(void **state) {
     (void)state;
     struct gauges earlier = {.room_messages = 900}, later = {.room_messages = 700, .at_ms = 1000};
     struct buf out = {0};
-    assert_int_equal(gauges_write(&earlier, &later, false, &out), 0);
+    assert_int_equal(gauges_write(&earlier, &later, &out), 0);
     assert_int_equal(buf_append(&out, "", 1), 0);
     assert_non_null(strstr(out.data, "rooms     messages 0/s\n"));
     buf_free(&out);

@@ -18,7 +18,6 @@ enum {
     REASSIGN = 1 << 1,
     ENABLE = 1 << 2,
     VERIFY = 1 << 3,
-    NAMES_ONLY = 1 << 4,
     BY_TOKEN = 1 << 5,
     ANONYMOUS = 1 << 6,
     // The account is Jon Lee with jon@x.example by default.
@@ -69,8 +68,7 @@ static struct line_plan plan(const char *cells, unsigned facts) {
                                                                    : IMPORTER_ADMIN,
                                    .update = facts & (UPDATE | REASSIGN | ENABLE),
                                    .reassign = facts & REASSIGN,
-                                   .enable_listed = facts & ENABLE,
-                                   .names_only = facts & NAMES_ONLY};
+                                   .enable_listed = facts & ENABLE};
     return line_plan(&record, facts & ABSENT ? NULL : &account, facts & TAKEN, &options);
 }
 
@@ -92,7 +90,6 @@ static void an_update_sets_the_cells_that_differ_and_are_not_empty(void **state)
     assert_int_equal(plan(RENAMED, UPDATE | NAMELESS).sets, CHANGE_SETS_NAME);
     assert_int_equal(plan(MOVED, UPDATE).sets, CHANGE_SETS_EMAIL);
     assert_int_equal(plan(JADE, UPDATE | NAMELESS).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan("Jade Lin,jade@x.example,yes,,,", UPDATE | NAMES_ONLY).sets, CHANGE_SETS_NAME);
     struct line_plan same_name = plan("Jon Lee,,,,Jonas,", UPDATE),
                      new_name = plan("Jonas Li,,,,Jonas,", UPDATE);
     assert_string_equal(same_name.attributes, "first_name=Jonas\n");

@@ -1,0 +1,65 @@
+"""The command refuses a server that is older than the previous release, with one general message."""
+
+import re
+
+import pytest
+from herald_harness.command import DONE, REFUSED, herald_run
+from herald_harness.older_server import OlderServer
+from herald_harness.server import ROOT
+
+OLDEST = re.findall(r'SERVER_VERSION_OLDEST "(.*?)"', (ROOT / "src/cli/manage/server_version.h").read_text())[0]
+MESSAGE = (f"herald: the server is older than Herald {OLDEST}; upgrade and restart heraldd, "
+           "or use the herald of the server's release\n")
+
+
+def run(home, server, line):
+    return herald_run(home, *line.split(), HERALD_SERVERS=server.address, HERALD_TOKEN="herald_" + "a" * 43)
+
+
+@pytest.mark.parametrize("status", [200, 400, 404])
+@pytest.mark.parametrize("line", ["user list --status disabled", "user show ann", "settings list", "cluster status", "status",
+                                  "history --to team", "register ann"])
+def test_no_response_of_an_older_server_is_used(start, home, line, status):
+    server = start.keep(OlderServer("0.6.0", home))
+    server.status = status
+    done = run(home, server, line)
+    assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", MESSAGE)
+    assert len(server.requests) <= 2 and server.requests[-1] == "GET /v1/about"
+
+
+@pytest.mark.parametrize("version, is_supported", [("0.1.0", False), (f"{OLDEST}-dev", False), (OLDEST, True),
+                                                   ("0.100.0-dev", True), ("10.0.0", True)])
+def test_the_version_is_requested_once_and_compared_by_its_numbers(start, home, version, is_supported):
+    server = start.keep(OlderServer(version, home))
+    done = run(home, server, "user list --status disabled")
+    assert (done.returncode, done.stderr) == ((DONE, "") if is_supported else (REFUSED, MESSAGE))
+    assert server.requests.count("GET /v1/about") == 1 and ("ann" in done.stdout) == is_supported
+
+
+def test_a_first_write_that_the_server_has_accepted_is_reported_but_the_command_fails(start, home):
+    server = start.keep(OlderServer("0.6.0", home))
+    done = run(home, server, "user add ann --new-password a-long-password")
+    assert (done.returncode, done.stderr) == (REFUSED, MESSAGE) and done.stdout.startswith("created ann")
+    server.status = 422
+    done = run(home, server, "user add ann --expires 30d")
+    assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", MESSAGE)
+
+
+@pytest.mark.parametrize("flags", ["", "--dry-run"])
+def test_an_import_sends_no_record(start, home, flags):
+    server = start.keep(OlderServer("0.6.0", home))
+    (home / "users.csv").write_text("login,account_expires_at\nann,2097-07-31\nbob,\n")
+    done = run(home, server, f"user import {home / 'users.csv'} {flags}")
+    assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", MESSAGE)
+    assert server.requests == ["GET /v1/about"]
+
+
+@pytest.mark.parametrize("has_status", [True, False])
+@pytest.mark.parametrize("line", ["status", "admin list", "admin link ann", "admin token add ci --scope backup",
+                                  "apply site.yaml"])
+def test_the_control_socket_of_an_older_server_gets_the_same_message(start, home, line, has_status):
+    server = start.keep(OlderServer("0.6.0", home, has_status))
+    (home / "site.yaml").write_text("groups:\n  team:\n")
+    done = herald_run(home, *line.replace("site.yaml", str(home / "site.yaml")).split(), "--data", home)
+    assert (done.returncode, done.stdout, done.stderr.removesuffix("herald: nothing was changed\n")) == (REFUSED, "", MESSAGE)
+    assert server.requests[1:] == ["status"]
