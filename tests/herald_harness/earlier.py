@@ -21,13 +21,6 @@ from . import needs
 from .released import RELEASED
 from .server import ROOT
 
-LEVEL_4 = "f3cb9a8c0a0dd9991eda5272387aeca641a15a39"  # Release 0.1.0b knows batch levels up to 4.
-LEVEL_6 = "8e699fd5a4e25d7d784c3d615ba1a049e2e82809"  # Release 0.1.0c knows batch levels up to 6.
-LEVEL_12 = "567429ba524d4a5f1f74479496edee45f69b8fc9"  # Release 0.2.0 knows batch levels up to 12.
-LEVEL_18 = "faf6b301c5caae9a34aba03e53dc9d56eb215954"  # Release 0.3.0 knows batch levels up to 18.
-LEVEL_23 = "bbf802a293650df3e62821c181e62fc064db1c47"  # Release 0.4.0 knows batch levels up to 23.
-LEVEL_27 = "d1793ab45ac2b82c9ad8018ac508adf2ab534eb3"  # Release 0.5.0 knows batch levels up to 27.
-LEVEL_28 = "cfcc811742c66c0508bc1555d59b841e44f39804"  # Release 0.6.0 knows batch levels up to 28.
 PREVIOUS = "7c1c9cca0213fd4d608781a2126f51a4541563b8"  # The previous release, 0.7.0.
 
 

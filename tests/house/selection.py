@@ -53,11 +53,10 @@ def long_folders() -> list[Path]:
     return sorted({file.parent for file in marked_files("long")} - {TESTS / "house"})  # That folder has only samples.
 
 
-def releases_named(path: Path) -> list[str]:
-    """Returns the constants of herald_harness/earlier.py that a file or folder of tests uses."""
+def uses_previous_release(path: Path) -> bool:
+    """Returns whether a file or folder of tests uses the constant PREVIOUS of herald_harness/earlier.py."""
     files = [path] if path.is_file() else path.rglob("*.py")
-    return sorted({name for file in files
-                   for name in re.findall(r"\b(?:LEVEL_\d+|PREVIOUS)\b", file.read_text(encoding="utf-8"))})
+    return any(re.search(r"\bPREVIOUS\b", file.read_text(encoding="utf-8")) for file in files)
 
 
 def system_files() -> tuple[list[Path], list[Path]]:

@@ -279,12 +279,11 @@ def asan_system():
 
 def build_releases(path, *options):
     """Builds the previous release if the tests of a file or folder use it. Returns an Outcome only if that failed."""
-    for name in selection.releases_named(path):
-        status, output = run([sys.executable, "-B", "-m", "herald_harness.earlier", *options, name], f"release-{name}", PATIENCE,
-                             PYTHONPATH="tests:bench", NINJA_STATUS="[%f/%t] ", **HUGE_PAGES)
-        if status != 0:
-            return Outcome(failed=1, output=output)
-    return None
+    if not selection.uses_previous_release(path):
+        return None
+    status, output = run([sys.executable, "-B", "-m", "herald_harness.earlier", *options, "PREVIOUS"], "release-previous",
+                         PATIENCE, PYTHONPATH="tests:bench", NINJA_STATUS="[%f/%t] ", **HUGE_PAGES)
+    return None if status == 0 else Outcome(failed=1, output=output)
 
 
 def releases():

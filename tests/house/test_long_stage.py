@@ -8,6 +8,7 @@ import selection
 import sources
 import stages
 from herald_harness import earlier
+from herald_harness.released import previous_release
 from sources import ROOT
 
 
@@ -51,7 +52,7 @@ def test_long_starts_over_after_a_change_of_the_sources(run_long, tmp_path):
     assert run_long() == "abc"
 
 
-def test_long_builds_every_release_before_its_first_test_and_covers_every_folder(monkeypatch):
+def test_long_builds_the_previous_release_before_its_first_test_and_covers_every_folder(monkeypatch):
     steps = []
     monkeypatch.setenv("HERALD_ETCD", "")
     monkeypatch.setattr(stages, "resumable", lambda parts: parts)
@@ -61,7 +62,7 @@ def test_long_builds_every_release_before_its_first_test_and_covers_every_folder
     monkeypatch.setattr(stages, "pytest", lambda folders, *_, **__: steps.extend(folders))
     first, *parts = stages.choose_stages(["long"])
     first()
-    assert steps and set(steps) <= set(vars(earlier))
+    assert steps == ["PREVIOUS"] and earlier.PREVIOUS.startswith(previous_release().name)
     for part in parts:
         part()
     assert {ROOT / "tests/conformance", *(file.parent for file in selection.TESTS.glob("system/*/test_*.py"))} <= set(steps)
