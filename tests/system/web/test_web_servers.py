@@ -121,7 +121,7 @@ def story():
     then(majority=False, coordinator="")
     then()
     then(majority=True, epoch=2, election="chain", chain=["s3", "s1"], coordinator="s1",
-         s4={"rank": 4, "role": "standby", "state": "joining", "clock": 0, "number": "1"})
+         s4={"rank": 4, "role": "standby", "state": "joining", "clock": 0, "fitness": "fit", "number": "1"})
     del nodes["s3"]
     then(s2={"role": "standby"}, s4={"role": "voter", "state": "follower"})
     return statuses
@@ -165,7 +165,7 @@ def test_the_page_words_events_as_the_command_does_and_keeps_the_latest_hundred(
 
 def test_a_resyncing_node_does_not_win_and_a_server_behind_another_node_has_a_dotted_line(start, open_page):
     """This state of a real node can end between two polls, so the page's modules get this status directly."""
-    members = [{"name": f"s{rank}", "rank": rank, "role": role, "state": state, "clock": 7, "number": "1"}
+    members = [{"name": f"s{rank}", "rank": rank, "role": role, "state": state, "clock": 7, "fitness": "fit", "number": "1"}
                for rank, role, state in [(1, "voter", "follower"), (2, "voter", "coordinator")]]
     members.append(members[0] | {"name": "s4", "rank": 4, "fitness": "catching_up"})
     cluster = {"majority": True, "election": "bully", "coordinator": "s2", "members": members}
@@ -188,8 +188,9 @@ def test_a_resyncing_node_does_not_win_and_a_server_behind_another_node_has_a_do
 
 
 def test_an_offline_node_is_named_before_another_nodes_lasting_problem(start, open_page):
-    members = [{"name": name, "role": "voter", "state": state} for name, state in [("s1", "coordinator"), ("s2", "away")]]
-    members.append({"name": "s3", "role": "voter", "state": "follower", "trouble": "the option smtp is missing"})
+    members = [{"name": name, "role": "voter", "state": state, "fitness": "fit"}
+               for name, state in [("s1", "coordinator"), ("s2", "away")]]
+    members.append({"name": "s3", "role": "voter", "state": "follower", "fitness": "fit", "trouble": "the option smtp is missing"})
     problem = open_page(start()).run("""const [status] = arguments;
         const server = {ask: async () => new Response(JSON.stringify(status))};
         return import("/web/server_status.js").then(({survey}) => survey(server)).then(({wrong}) => wrong[0])""",
