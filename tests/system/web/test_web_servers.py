@@ -190,7 +190,8 @@ def test_a_resyncing_node_does_not_win_and_a_server_behind_another_node_has_a_do
 def test_an_offline_node_is_named_before_another_nodes_lasting_problem(start, open_page):
     members = [{"name": name, "role": "voter", "state": state, "fitness": "fit"}
                for name, state in [("s1", "coordinator"), ("s2", "away")]]
-    members.append({"name": "s3", "role": "voter", "state": "follower", "fitness": "fit", "trouble": "the option smtp is missing"})
+    members.append({"name": "s3", "role": "voter", "state": "follower", "fitness": "fit",
+                    "trouble": "the option smtp is missing"})
     problem = open_page(start()).run("""const [status] = arguments;
         const server = {ask: async () => new Response(JSON.stringify(status))};
         return import("/web/server_status.js").then(({survey}) => survey(server)).then(({wrong}) => wrong[0])""",
