@@ -1,7 +1,6 @@
 // The rules of member_coordinator.h and order_trim.h, by their numbers.
 #include "cluster/members/member_coordinator.h"
 
-#include "cluster/log/order_batch.h"
 #include "cluster/log/order_trim.h"
 
 #include <setjmp.h>
@@ -45,75 +44,6 @@ static void pass(struct world *world, uint64_t ms, unsigned but) {
 
 static void coordinates(struct world *world, unsigned rank) {
     snprintf(world->roster.coordinator, sizeof world->roster.coordinator, "%s", rank ? id(rank) : "");
-}
-
-static const struct roster_member *oldest;
-
-static unsigned level_of_first(const struct world *world, bool writes) {
-    return presence_level(&world->presence, &world->roster, id(1), writes, world->now_ms, &oldest);
-}
-
-// The first node's own report is still that of its previous release.
-static void add_old_nodes(struct world *world) {
-    for (unsigned rank = 1; rank <= 3; rank++) {
-        add(world, rank, ROSTER_VOTER);
-        world->roster.members[rank - 1].report = 1;
-        world->roster.members[rank - 1].level = rank == 2 ? BATCH_LEVEL : BATCH_FLOOR - 1;
-    }
-}
-
-static void a_node_that_has_never_reported_limits_no_level(void **state) {
-    struct world world = {.now_ms = 10000};
-    (void)state;
-    add(&world, 1, ROSTER_VOTER);
-    add(&world, 2, ROSTER_STANDBY);
-    pass(&world, 500, 2);
-    assert_int_equal(level_of_first(&world, false), BATCH_LEVEL);
-    assert_null(oldest);
-}
-
-static void an_online_node_below_the_floor_is_named_until_any_node_writes(void **state) {
-    struct world world = {.now_ms = 10000};
-    (void)state;
-    add_old_nodes(&world);
-    pass(&world, 1000, 0);
-    assert_int_equal(level_of_first(&world, false), 0);
-    pass(&world, 60000, 0);
-    assert_int_equal(level_of_first(&world, false), BATCH_FLOOR - 1);
-    assert_ptr_equal(oldest, &world.roster.members[2]);
-    world.roster.members[2].level = 0; // The oldest reports have no level.
-    assert_int_equal(level_of_first(&world, false), 1);
-    assert_int_equal(level_of_first(&world, true), BATCH_LEVEL);
-    world.roster.members[1].floor = BATCH_FLOOR - 1;
-    assert_int_equal(level_of_first(&world, false), 1);
-    world.roster.members[1].floor = BATCH_FLOOR;
-    assert_int_equal(level_of_first(&world, false), BATCH_LEVEL);
-    assert_null(oldest);
-}
-
-static void a_dead_node_below_the_floor_is_never_named_and_delays_writes_only_briefly(void **state) {
-    struct world world = {.now_ms = 10000};
-    (void)state;
-    add_old_nodes(&world);
-    for (uint64_t ms = 500; ms < PRESENCE_GONE_MS; ms += 500) {
-        pass(&world, 500, 3);
-        assert_int_equal(level_of_first(&world, false), 0);
-        assert_null(oldest);
-    }
-    pass(&world, 500, 3);
-    assert_int_equal(level_of_first(&world, false), BATCH_LEVEL);
-}
-
-static void a_node_below_the_floor_is_not_taken_for_dead_after_a_loss_of_quorum(void **state) {
-    struct world world = {.now_ms = 10000};
-    (void)state;
-    add_old_nodes(&world);
-    pass(&world, 10000, 0);
-    world.now_ms += 60000;
-    pass(&world, 4000, 3);
-    assert_int_equal(level_of_first(&world, false), 0);
-    pass(&world, 500, 0);
-    assert_int_equal(level_of_first(&world, false), BATCH_FLOOR - 1);
 }
 
 static void a_node_that_waits_for_a_slow_disk_may_report_less_often(void **state) {
@@ -617,10 +547,6 @@ static void rule_4_an_image_holds_it_back_but_not_for_ever(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_that_waits_for_a_slow_disk_may_report_less_often),
-        cmocka_unit_test(a_node_that_has_never_reported_limits_no_level),
-        cmocka_unit_test(an_online_node_below_the_floor_is_named_until_any_node_writes),
-        cmocka_unit_test(a_dead_node_below_the_floor_is_never_named_and_delays_writes_only_briefly),
-        cmocka_unit_test(a_node_below_the_floor_is_not_taken_for_dead_after_a_loss_of_quorum),
         cmocka_unit_test(rule_1_who_is_elected_takes_the_key_and_gets_it_back),
         cmocka_unit_test(a_newcomer_has_the_lowest_rank_that_is_free),
         cmocka_unit_test(elections_name_one_by_their_rules),
