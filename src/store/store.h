@@ -124,7 +124,7 @@ struct logged {
     unsigned sets;    // MODIFY, GROUP_MODIFY: CHANGE_SETS_...; USER_ERASE: 1 if it erased conversations
     struct uuid uuid; // of an account or a token
     // change_is_of_group: which one, also when it is no more; MEMBER_...: the account. Whoever serves them decides who may
-    // see them, and gives them neither `uuid` nor `key`: older mirrors know these.
+    // see them, and gives them neither `uuid` nor `key`: `herald mirror` would misread them.
     struct uuid group, member;
     struct str login; // of an account or a member, as it is after the change; a DELETE: as it was
     struct str name;  // real name of an account; key of a setting; label of a token; name of a group

@@ -51,8 +51,7 @@ int links_follow(struct store *store, const struct change *change, const struct 
 }
 
 // Checks that the issuer of a password reset link is still authorized. A revocation normally ends the link at
-// once, but not without the change's `strict` flag, which a cluster omits while it has an older or a joining
-// node.
+// once, but not without the change's `strict` flag, which the data of old clusters can lack.
 int link_issuer_holds(struct store *store, const struct stored_session *link, const struct account *account,
                       struct err *err) {
     struct uuid issuer;
