@@ -16,14 +16,19 @@ void member_look(struct member *member, struct member_view *view) {
     pthread_mutex_unlock(&member->mutex);
 }
 
+// Returns true while a node below BATCH_FLOOR keeps this node from writing. The caller holds the mutex.
+static bool is_blocked(const struct member *member) {
+    unsigned level = member->proposer ? proposer_level(member->proposer) : 0;
+    return level != 0 && level < BATCH_FLOOR;
+}
+
 bool member_say_trouble(struct member *member, char text[ROSTER_TROUBLE]) {
     text[0] = '\0';
     if (!member) return false;
     pthread_mutex_lock(&member->mutex);
     const struct member_view *view = &member->view;
     const struct roster_member *own = roster_find(&view->roster, view->self);
-    unsigned level = member->proposer ? proposer_level(member->proposer) : 0;
-    bool stops = view->trouble[0] || (level != 0 && level < BATCH_FLOOR);
+    bool stops = view->trouble[0] || is_blocked(member);
     (void)str_copy(str_of(view->trouble[0] ? view->trouble : own ? own->trouble : ""), text, ROSTER_TROUBLE);
     pthread_mutex_unlock(&member->mutex);
     return stops;
@@ -34,7 +39,9 @@ bool member_is_starting(struct member *member) {
     pthread_mutex_lock(&member->mutex);
     const struct member_view *view = &member->view;
     bool no_quorum = !view->reached && view->looked && !view->better_reached;
-    bool started = no_quorum || (member->proposer && proposer_is_current(member->proposer));
+    // A blocked node cannot write the batch that would show that it has caught up, so it compares reports.
+    bool follows = view->reached && is_blocked(member) && atomic_load(&member->behind_ms) == 0;
+    bool started = no_quorum || follows || (member->proposer && proposer_is_current(member->proposer));
     pthread_mutex_unlock(&member->mutex);
     if (started) atomic_store(&member->started, true);
     return !started;

@@ -3,7 +3,7 @@
 // etcd, which only one node can hold, is authoritative (member_coordinator.h).
 //
 // Rules:
-//  1. A candidate is online, has caught up and is not leaving the cluster.
+//  1. A candidate is online, has caught up, is not too old to apply the log, and is not leaving the cluster.
 //  2. stable: the coordinator keeps its role; when it is gone, the candidate with the lowest rank wins.
 //  3. bully: the candidate with the highest rank wins.
 //  4. random: the candidate with the highest number wins. Each node draws a random number when it starts.

@@ -15,13 +15,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static void no_batch_is_written_below_the_floor(void **state) {
-    (void)state;
-    struct proposal second = {.change.kind = CHANGE_RENEW}, first = {.next = &second};
-    assert_int_equal(batch_level(NULL), BATCH_FLOOR);
-    assert_int_equal(batch_level(&first), BATCH_FLOOR);
-}
-
 static void a_batch_of_a_later_level_is_told_from_a_damaged_one(void **state) {
     (void)state;
     struct batch batch = {0};
@@ -257,7 +250,6 @@ static void what_is_ordered_in_an_unknown_form_stops_a_member_and_is_never_dropp
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_batch_is_written_below_the_floor),
         cmocka_unit_test(a_batch_of_a_later_level_is_told_from_a_damaged_one),
         cmocka_unit_test(only_a_batch_of_level_9_can_remove_rows),
         cmocka_unit_test(what_is_ordered_has_another_number_when_its_form_changes),

@@ -120,8 +120,19 @@ static void an_unfit_coordinator_hands_over_only_to_an_online_node_that_has_caug
     assert_int_equal(decide(&policy, &election, &roster, &presence, "2", NOW_MS).change, MEMBERSHIP_NONE);
 }
 
+static void a_node_that_is_too_old_for_the_log_is_no_candidate(void **state) {
+    (void)state;
+    begin("rank");
+    for (size_t i = 0; i < roster.count; i++)
+        roster.members[i].level = i == 0 ? BATCH_FLOOR - 1 : BATCH_LEVEL;
+    assert_int_equal(winner(), 1);
+    roster.members[2].floor = BATCH_FLOOR;
+    assert_int_equal(winner(), 2);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_node_that_is_too_old_for_the_log_is_no_candidate),
         cmocka_unit_test(rule_2_a_short_fault_is_not_reported),
         cmocka_unit_test(rule_3_a_node_recovers_for_a_minute_after_its_last_fault),
         cmocka_unit_test(rule_4_catching_up_needs_no_recovery),

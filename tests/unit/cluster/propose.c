@@ -506,6 +506,24 @@ static void a_change_waits_until_the_level_is_known_and_is_judged_then(void **st
     }
 }
 
+static struct asked racing;
+
+static int propose_as_the_level_falls(void *context, struct store *writer, struct err *err) {
+    struct world *world = context;
+    (void)writer, (void)err;
+    proposer_agree(world->proposer, 0, "");
+    ask(world, &racing, "alice", 1);
+    return 0;
+}
+
+static void a_change_is_not_written_if_the_level_becomes_unknown_during_a_turn(void **state) {
+    struct world *world = *state;
+    assert_int_equal(proposer_with_writer(world->proposer, propose_as_the_level_falls, world, NULL), 0);
+    wait_for(world, 1);
+    assert_int_equal(racing.proposal.answer.outcome, OUTCOME_FAILED);
+    assert_non_null(strstr(racing.proposal.err.text, "versions of the other nodes"));
+}
+
 // The account does not exist, so a chunk that reaches the database has OUTCOME_CREDENTIAL.
 static void ask_to_write(struct world *world, struct asked *asked) {
     *asked = (struct asked){.proposal.done = answered};
@@ -556,6 +574,7 @@ int main(void) {
         STORY(what_waits_together_is_committed_together),
         STORY(beside_a_node_below_the_floor_only_barriers_that_read_pass),
         STORY(a_change_waits_until_the_level_is_known_and_is_judged_then),
+        STORY(a_change_is_not_written_if_the_level_becomes_unknown_during_a_turn),
         STORY(who_was_together_may_come_alone_again),
         STORY(news_does_not_part_who_comes_together),
         STORY(news_on_an_empty_queue_keeps_the_expected_batch_size),
