@@ -287,12 +287,13 @@ static void skip_server(struct ask *ask, const char *why) {
     ask_next(ask);
 }
 
-// A server that has failed in the meantime is checked after its next response. A proxy may refuse the route for good.
+// Each server is asked only once, because a proxy may refuse or drop the route for good.
 static void judge_version(struct ask *ask, unsigned status, struct str about) {
     struct servers *servers = ask->servers;
     bool refused = status == 200 && !servers->options.supports(servers->options.context, about);
     servers->unsupported |= refused;
-    if (!refused && status != 0 && !servers_is_busy(status)) servers->list[ask->server].checked = true;
+    servers->list[ask->server].checked = !refused;
+    ask->awaits_version = false;
     settle(ask, refused && !(ask->changes && ask->status / 100 == 2) ? ASK_DISTRUSTED : ASK_ANSWERED);
 }
 
@@ -315,16 +316,19 @@ static void check_version(struct ask *ask) {
         settle(ask, ASK_ANSWERED);
         return;
     }
+    uint64_t now = clock_monotonic_ms(), left = ask->due_ms > now ? ask->due_ms - now : 1;
+    unsigned limit_ms = ask->due_ms && left < SERVERS_CONNECT_MS ? (unsigned)left : SERVERS_CONNECT_MS;
     (void)snprintf(ask->url, sizeof ask->url, "%s" SERVERS_ABOUT, server->url);
     ask->about = (struct client_request){.method = "GET",
                                          .url = ask->url,
                                          .ca = ask->request.ca,
                                          .key = ask->request.key,
                                          .proxy_header = ask->request.proxy_header,
-                                         .connect_ms = SERVERS_CONNECT_MS,
-                                         .answer_ms = SERVERS_CONNECT_MS,
+                                         .connect_ms = limit_ms,
+                                         .answer_ms = limit_ms,
                                          .context = ask};
-    if (http_client_send(servers->client, &ask->about, &err) != 0) settle(ask, ASK_ANSWERED);
+    ask->awaits_version = http_client_send(servers->client, &ask->about, &err) == 0;
+    if (!ask->awaits_version) settle(ask, ASK_ANSWERED);
 }
 
 static void take_version(struct ask *ask) {
@@ -439,6 +443,7 @@ static void take_out(struct ask **list, const struct ask *ask) {
 void servers_drop(struct servers *servers, struct ask *ask) {
     http_client_drop(servers->client, &ask->request);
     http_client_drop(servers->client, &ask->about);
+    if (ask->awaits_version) judge_version(ask, 0, STR(""));
     take_out(&servers->resting, ask);
     take_out(&servers->over, ask);
     servers->asks--;

@@ -19,6 +19,8 @@ class OlderServer:
         requests: list[str] = []
         self.requests = requests  # "METHOD PATH" without the query, or the name of a control command
         self.status = 200  # of every response but that of /v1/about
+        self.answers_about = threading.Event()  # Clear it to make that route hang.
+        self.answers_about.set()
 
         stand_in = self
 
@@ -28,6 +30,8 @@ class OlderServer:
                 path = self.path.partition("?")[0]
                 requests.append(f"{self.command} {path}")
                 is_about = path == "/v1/about"
+                if is_about:
+                    stand_in.answers_about.wait()
                 body = {"version": version} if is_about else USER | {"identities": [USER], "title": "Unknown parameter"}
                 self.send_response(200 if is_about else stand_in.status)
                 self.end_headers()
@@ -53,6 +57,7 @@ class OlderServer:
             threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
 
     def close(self) -> None:
+        self.answers_about.set()
         for server in self._servers:
             server.shutdown()
             server.server_close()

@@ -250,8 +250,9 @@ bool api_wait(struct api *api, struct ask *ask) {
         if (servers_wait(&api->servers, -1, api->signals)) return true;
         if (signals_take(api->signals) == 0) continue;
         api->interrupted = true;
+        bool is_answered = ask->awaits_version;
         servers_drop(&api->servers, ask);
-        ask->end = ask->changes ? ASK_UNKNOWN : ASK_UNREACHED;
+        if (!is_answered) ask->end = ask->changes ? ASK_UNKNOWN : ASK_UNREACHED;
         return false;
     }
 }

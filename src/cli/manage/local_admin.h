@@ -8,8 +8,8 @@
 //
 //  1. Nothing names a server, and the command needs no token from the socket, or cannot open the socket.
 //  2. Nothing names a server, the command may work anonymously, and another server responds at the default address.
-//  3. The server of HERALD_DATA may be running, but gives no usable address. Its socket is closed to this user, it runs in
-//     a container, or it is too old.
+//  3. The server of HERALD_DATA may be running, but gives no usable address. Its socket is closed to this user, or it runs
+//     in a container.
 #pragma once
 
 #include "ask/servers.h"

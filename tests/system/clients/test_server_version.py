@@ -1,9 +1,11 @@
 """The command refuses a server that is older than the previous release, with one general message."""
 
 import re
+import signal
 
 import pytest
-from herald_harness.command import DONE, REFUSED, herald_run
+from herald_harness import eventually
+from herald_harness.command import DONE, REFUSED, Command, herald_run
 from herald_harness.older_server import OlderServer
 from herald_harness.server import ROOT
 
@@ -63,3 +65,19 @@ def test_the_control_socket_of_an_older_server_gets_the_same_message(start, home
     done = herald_run(home, *line.replace("site.yaml", str(home / "site.yaml")).split(), "--data", home)
     assert (done.returncode, done.stdout, done.stderr.removesuffix("herald: nothing was changed\n")) == (REFUSED, "", MESSAGE)
     assert server.requests[1:] == ["status"]
+
+
+def test_an_older_server_in_the_data_variable_does_not_lead_to_the_default_address(start, home):
+    start.keep(OlderServer("0.6.0", home))
+    done = herald_run(home, "post", "--user", "ann", "--password", "a-long-password", "hello", HERALD_DATA=str(home))
+    assert done.returncode == REFUSED and MESSAGE.removeprefix("herald: ") in done.stderr
+
+
+def test_an_interrupt_during_the_request_for_the_version_keeps_the_result_of_a_write(start, home):
+    server = start.keep(OlderServer(OLDEST, home))
+    server.answers_about.clear()
+    command = start.keep(Command(home, "user", "add", "ann", "--new-password", "a-long-password",
+                                 HERALD_SERVERS=server.address, HERALD_TOKEN="herald_" + "a" * 43))
+    eventually(lambda: "GET /v1/about" in server.requests, "the command has the response to its write")
+    command.signal(signal.SIGINT)
+    command.expect_exit(DONE)

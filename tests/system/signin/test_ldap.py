@@ -423,7 +423,7 @@ def test_size_limits_and_paging_errors(app):
     assert (given_up.code, given_up.names, given_up.cookie) == (0, [], b"")
     for cookie in b"short", b"\xff" * 32:
         assert app.ask(request, paging(2, cookie)).code == 53
-    # A forged cookie makes no entry match.
+    # A forged cookie returns only entries that match the filter.
     assert app.ask(search_request("(uid=ann)"), paging(2, (3).to_bytes(8) + (7).to_bytes(8) + bytes(16))).names == ["ann"]
 
 
