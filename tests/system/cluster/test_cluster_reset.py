@@ -91,7 +91,8 @@ def test_a_reset_moves_the_data_and_leaves_the_uploads(start, tmp_path):
     assert "stop the server first" in reset(data, REFUSED)
     assert ask(server, "POST", "/v1/identities", {"login": "ann"})[0] == 201
     server.kill()
-    assert "on this machine" in herald("cluster", "reset", "--server", "http://127.0.0.1:1", status=USAGE, HERALD_DATA=str(data))
+    assert "--server: is not an option" in herald("cluster", "reset", "--server", "http://127.0.0.1:1", status=USAGE,
+                                                  HERALD_DATA=str(data))
     said = herald("cluster", "reset", HERALD_DATA=str(data))
     folder, = data.glob("reset-*")
     assert all(text in said for text in (str(folder), "remove it", "30 days", "herald cluster token", "herald restore FILE"))
