@@ -290,9 +290,10 @@ static void skip_server(struct ask *ask, const char *why) {
 // Each server is asked only once, because a proxy may refuse or drop the route for good.
 static void judge_version(struct ask *ask, unsigned status, struct str about) {
     struct servers *servers = ask->servers;
-    bool refused = status == 200 && !servers->options.supports(servers->options.context, about);
+    struct server_known *server = &servers->list[ask->server];
+    bool refused = status == 200 && !servers->options.supports(servers->options.context, server->url, about);
     servers->unsupported |= refused;
-    servers->list[ask->server].checked = !refused;
+    server->checked = !refused;
     ask->awaits_version = false;
     settle(ask, refused && !(ask->changes && ask->status / 100 == 2) ? ASK_DISTRUSTED : ASK_ANSWERED);
 }

@@ -120,7 +120,7 @@ struct servers_options {
     // Called after a rollback (rule 10). If it is NULL, the requests fail instead.
     void (*rolled_back)(void *context, const char *from, const char *to);
     // Judges the body of GET /v1/about (rule 12). If it is NULL, no version is checked.
-    bool (*supports)(void *context, struct str about);
+    bool (*supports)(void *context, const char *url, struct str about);
     void *context;
 };
 

@@ -5,7 +5,6 @@
 #include "cli/local/place.h"
 #include "cli/manage/discover.h"
 #include "cli/manage/locate.h"
-#include "cli/manage/server_version.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -54,8 +53,7 @@ static enum exits run(struct args *args) {
     if (args->version) return print(&text, buf_append_text(&text, "herald " HERALD_VERSION "\n"));
     if (args->source == SOURCE_DEFAULT && place_data_is_named()) args->source = SOURCE_DATA_VARIABLE;
     enum exits outcome = args->discover ? discover_servers(args) : locate_streams(args);
-    if (outcome == EXIT_DONE) outcome = dispatch(args);
-    return outcome == EXIT_DONE && server_version_was_refused() ? EXIT_REFUSED : outcome;
+    return outcome == EXIT_DONE ? dispatch(args) : outcome;
 }
 
 int main(int argc, char **argv) {

@@ -84,12 +84,12 @@ static bool refresh_local(void *context, struct server_known *server, struct err
 }
 
 // The command may still use a value of api->parser, so this function has its own parser.
-static bool supports(void *context, struct str about) {
+static bool supports(void *context, const char *url, struct str about) {
     struct err err;
     struct parser *parser = parser_open(about.len + 1, DEPTH);
     (void)context;
     bool accepted = parser == NULL ||
-                    server_version_accept(value_member_text(value_read(parser, about, &err), "version"));
+                    server_version_accept(url, value_member_text(value_read(parser, about, &err), "version"));
     if (parser != NULL) parser_close(parser);
     return accepted;
 }

@@ -204,6 +204,7 @@ bool control_check_version(const struct args *args, int fd) {
     checked = response.value != NULL;
     bool has_status = !str_equal_text(value_member_text(response.value, "error"), CONTROL_UNKNOWN_COMMAND);
     bool accepted = server_version_accept(
+        "the server",
         has_status ? value_member_text(value_member(response.value, "status"), "version") : STR("0"));
     control_response_fini(&response);
     return accepted;

@@ -11,10 +11,11 @@
 #define SERVER_VERSION_OLDEST "0.7.0" // The previous release. Each release raises it.
 
 #define SERVER_VERSION_REFUSAL                                                                               \
-    "the server is older than Herald " SERVER_VERSION_OLDEST                                                 \
+    " is older than Herald " SERVER_VERSION_OLDEST                                                           \
     "; upgrade and restart heraldd, or use the herald of the server's release"
 
-// Returns true if the version is supported, or is empty. Otherwise it prints SERVER_VERSION_REFUSAL, once in a process.
-bool server_version_accept(struct str version);
-// Returns true if a version was refused. The command then fails, even if the server has accepted its first request.
+// Returns true if the version is supported, or is empty. Otherwise it prints `server` and SERVER_VERSION_REFUSAL, once in a
+// process.
+bool server_version_accept(const char *server, struct str version);
+// Returns true if a version was refused. The command must then send no further request.
 bool server_version_was_refused(void);

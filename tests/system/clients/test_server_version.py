@@ -10,8 +10,12 @@ from herald_harness.older_server import OlderServer
 from herald_harness.server import ROOT
 
 OLDEST = re.findall(r'SERVER_VERSION_OLDEST "(.*?)"', (ROOT / "src/cli/manage/server_version.h").read_text())[0]
-MESSAGE = (f"herald: the server is older than Herald {OLDEST}; upgrade and restart heraldd, "
-           "or use the herald of the server's release\n")
+REFUSAL = f" is older than Herald {OLDEST}; upgrade and restart heraldd, or use the herald of the server's release\n"
+MESSAGE = f"herald: the server{REFUSAL}"
+
+
+def naming(server):
+    return f"herald: {server.address}{REFUSAL}"
 
 
 def run(home, server, line):
@@ -25,7 +29,7 @@ def test_no_response_of_an_older_server_is_used(start, home, line, status):
     server = start.keep(OlderServer("0.6.0", home))
     server.status = status
     done = run(home, server, line)
-    assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", MESSAGE)
+    assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", naming(server))
     assert len(server.requests) <= 2 and server.requests[-1] == "GET /v1/about"
 
 
@@ -34,17 +38,17 @@ def test_no_response_of_an_older_server_is_used(start, home, line, status):
 def test_the_version_is_requested_once_and_compared_by_its_numbers(start, home, version, is_supported):
     server = start.keep(OlderServer(version, home))
     done = run(home, server, "user list --status disabled")
-    assert (done.returncode, done.stderr) == ((DONE, "") if is_supported else (REFUSED, MESSAGE))
+    assert (done.returncode, done.stderr) == ((DONE, "") if is_supported else (REFUSED, naming(server)))
     assert server.requests.count("GET /v1/about") == 1 and ("ann" in done.stdout) == is_supported
 
 
-def test_a_first_write_that_the_server_has_accepted_is_reported_but_the_command_fails(start, home):
+def test_a_first_write_that_the_server_has_accepted_succeeds_so_that_no_script_repeats_it(start, home):
     server = start.keep(OlderServer("0.6.0", home))
     done = run(home, server, "user add ann --new-password a-long-password")
-    assert (done.returncode, done.stderr) == (REFUSED, MESSAGE) and done.stdout.startswith("created ann")
+    assert (done.returncode, done.stderr) == (DONE, naming(server)) and done.stdout.startswith("created ann")
     server.status = 422
     done = run(home, server, "user add ann --expires 30d")
-    assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", MESSAGE)
+    assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", naming(server))
 
 
 @pytest.mark.parametrize("flags", ["", "--dry-run"])
@@ -52,7 +56,7 @@ def test_an_import_sends_no_record(start, home, flags):
     server = start.keep(OlderServer("0.6.0", home))
     (home / "users.csv").write_text("login,account_expires_at\nann,2097-07-31\nbob,\n")
     done = run(home, server, f"user import {home / 'users.csv'} {flags}")
-    assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", MESSAGE)
+    assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", naming(server))
     assert server.requests == ["GET /v1/about"]
 
 
