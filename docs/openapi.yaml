@@ -8612,6 +8612,9 @@ components:
           items: {type: string}
         unsent_form: {type: boolean, description: Present if a refused form started the sign-in.}
         login: {type: string, description: The user who is signed in.}
+        account:
+          $ref: '#/components/schemas/Uuid'
+          description: With `confirm`, that user. Send it as `Herald-Account` with the confirmation.
         login_hint: {type: string, description: The username that the application suggests.}
         scopes: {type: array, items: {type: string}}
         location:

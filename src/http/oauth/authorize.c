@@ -359,9 +359,11 @@ static enum step_result step_continue(struct call *call) {
     struct json_writer json = begin_response(call, page_steps[decision]);
     oauth_scope_format(oauth_scope_granted(&state->app.settings, state->request.scopes), scope);
     json_put_words(&json, "scopes", scope);
-    if (decision == OAUTH_NEEDS_CONFIRMATION)
+    if (decision == OAUTH_NEEDS_CONFIRMATION) {
+        json_put_uuid(&json, "account", &call->account.uuid);
         (void)app_put_rooms(&json, worker_store(call->worker), &state->app.settings.rooms,
                             &call->account.uuid);
+    }
     if (is_for_site(state)) json_put_bool(&json, "protected_site", true);
     // forward_routes.c asks for a confirmation only after it has refused a form.
     if (is_for_site(state) && state->request.confirms) json_put_bool(&json, "unsent_form", true);

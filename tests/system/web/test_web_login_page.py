@@ -161,3 +161,26 @@ def test_a_user_signs_in_confirms_is_refused_and_signs_out_without_the_web_ui(st
         assert window.log() == []
         window.go(f"{provider.issuer}/signin#nonsense")
         window.reads("return to the application and try again")
+
+
+SIGN_IN = """return fetch('/v1/sessions', { method: 'POST', headers: { 'Content-Type': 'application/json' },
+                                          body: JSON.stringify({ login: arguments[0], password: arguments[1] }) })
+                 .then((response) => response.status)"""
+
+
+def test_a_confirmation_counts_only_for_the_user_that_the_page_has_shown(start, site):
+    provider = Provider(start())
+    gina, hans, wiki = provider.add_user("gina"), provider.add_user("hans"), provider.add_app(f"{site}/callback")
+    query = encode({"response_type": "code", "client_id": wiki.name, "redirect_uri": wiki.redirect, "scope": "openid",
+                    "state": "xyz", "prompt": "consent"})
+    with Driver() as driver:
+        window = driver.open(provider.issuer)
+        assert window.run(SIGN_IN, gina.login, gina.password) == 201
+        window.go(f"{provider.issuer}/oauth/authorize?{query}")
+        window.reads("You are signed in as gina.")
+        assert window.run(SIGN_IN, hans.login, hans.password) == 201  # This is what another tab would do.
+        window.press("Continue")
+        window.reads("You are signed in as hans.")
+        window.press("Continue")
+        arrival = eventually(lambda: (url := window.ask("GET", "/url")).startswith(site) and url, "the application has the code")
+    assert provider.userinfo(provider.redeem(wiki, provider.returned(wiki, arrival)["code"]).json).json["sub"] == hans.uuid
