@@ -165,10 +165,10 @@ export const loadFailure = (why, retry) =>
 // Opens the current view again, which loads its content.
 export const reopen = () => dispatchEvent(new Event("hashchange"));
 
-// Waits for `seconds` while showing a countdown.
+// Waits for `seconds` while showing a countdown, or until the countdown has left the page.
 /** @param {HTMLElement} place @param {number} seconds */
 async function count(place, seconds) {
-  for (let left = Math.ceil(seconds); left > 0; left--) {
+  for (let left = Math.ceil(seconds); left > 0 && place.isConnected; left--) {
     place.textContent = t("Too many attempts from this network. Retrying in {seconds} s.", { seconds: left });
     await pause(1000);
   }
@@ -177,7 +177,7 @@ async function count(place, seconds) {
 /**
  * Creates a form that passes its values to `send`, prevents double submission, and shows an error beside the field
  * that caused it, until that field is edited. `send` reports several errors as an AggregateError. A rate-limited request is
- * retried automatically after a countdown.
+ * retried automatically after a countdown, unless the form has been closed by then.
  * @param {(Field | HTMLElement)[]} fields An element is inserted as it is, and the caller reads its controls.
  * @param {string} button
  * @param {(values: Record<string, any>) => Promise<unknown>} send @param {Content} more Shown after the submit button.
@@ -234,7 +234,7 @@ export function form(fields, button, send, ...more) {
     for (const place of further) place.remove();
     submit.disabled = true;
     const slow = setTimeout(() => (submit.textContent = `${button}…`), 300);
-    for (let again = true; again;) {
+    for (let again = true; again; again &&= whole.isConnected) {
       again = false;
       try {
         await send(values);

@@ -285,7 +285,8 @@ export function gate(page, secret, owner, app, prompt) {
             if (hasPasskeys(about) && (await hasSuspendedPasskey(herald))) reactivate(password);
             else finishReset();
           },
-          link(t("Back to sign-in"), () => (forgetLink("link"), signIn())),
+          // The browser may still be signed in, which only a new start of the page finds out.
+          link(t("Back to sign-in"), () => (forgetLink("link"), location.reload())),
         ),
       );
     const reactivate = (/** @type {string} */ password) =>

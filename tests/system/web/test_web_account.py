@@ -220,3 +220,36 @@ def test_an_admin_requires_a_second_factor_sets_one_up_and_resets_those_of_a_use
     window.press("Reset")
     window.reads("Second factors reset.")
     assert site.manage("GET", credentials_of(user))["credentials"] == []
+
+
+# The first change of a password gets the response of a throttled network.
+THROTTLE_ONCE = """const real = fetch;
+    window.changes = 0;
+    window.fetch = async (url, how) => how?.method === 'PATCH' && ++changes === 1
+        ? Response.json({ code: 'too_many_requests' }, { status: 429, headers: { 'Retry-After': '3' } }) : real(url, how);
+    window.save = document.querySelector('dialog .main');"""
+
+
+def test_closing_a_dialog_ends_its_retries(site, window):
+    user = site.add_user()
+    enter_password(window, user)
+    window.wait(SIGNED_IN)
+    choose(window, "Change password…")
+    window.type("dialog [name=old]", user.password)
+    window.type("dialog [name=password]", new_secret())
+    window.run(THROTTLE_ONCE)
+    window.press("Save")
+    window.reads("Retrying in")
+    window.press("Cancel")
+    window.wait("!save.disabled")
+    assert window.run("return changes") == 1 and site.is_signed_in(site.sign_in(user))
+
+
+def test_leaving_an_invitation_shows_that_the_browser_is_still_signed_in(site, window):
+    user, invited = site.add_user(), site.add_user()
+    enter_password(window, user)
+    window.wait(SIGNED_IN)
+    window.go(site.manage("POST", f"/v1/identities/{invited.uuid}/links")["address"])
+    window.reads("Choose a password")
+    window.press("Back to sign-in")
+    window.wait(SIGNED_IN)
