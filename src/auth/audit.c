@@ -345,7 +345,6 @@ static void audit_keys(const struct change *change, struct audit what) {
 // Only the values of Herald's own settings are logged, because an application's setting may hold a secret.
 static void audit_setting(const struct change *change, struct audit what) {
     bool puts = change->kind == CHANGE_SETTING_PUT;
-    const char *nearest = known_setting_nearest(str_of(change->setting));
     struct str rest = change->value, line = STR("");
     add_detail(&what, L_STR("key", change->setting));
     if (puts && known_setting_find(str_of(change->setting))) {
@@ -353,9 +352,6 @@ static void audit_setting(const struct change *change, struct audit what) {
         add_detail(&what, L_STRN("value", line));
     }
     audit(puts ? AUDIT_setting_changed : AUDIT_setting_deleted, &what);
-    if (puts && nearest)
-        log_warn(L_MSG("Herald does not read this setting; check the spelling of its key"),
-                 L_STR("key", change->setting), L_STR("nearest", nearest));
 }
 
 static void audit_link(const struct change *change, struct audit what) {

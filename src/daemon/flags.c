@@ -1,5 +1,6 @@
 // The command line: `--key VALUE`, `--key=VALUE`, and the few flags that are no options.
 #include "base/boolean.h"
+#include "base/nearest.h"
 #include "base/secret.h"
 #include "daemon/parts.h"
 
@@ -219,21 +220,22 @@ void flags_parse(struct config *config, int argc, char **argv, struct complaints
 
 // --- options from the environment, as containers are told them: HERALD_MAX_MESSAGE is --max-message --------
 
-// Of the client's variables, and of others that are far from any option, nothing is said.
-static void warn_of_typing_mistakes(struct complaints *complaints) {
-    static const char *const others[] = {"SERVERS", "TOKEN"};
+// Other programs set variables with the same prefix, such as Kubernetes's HERALD_PORT and HERALD_LDAP_PORT. Only a name
+// within a few edits of an option is therefore a mistake.
+static void refuse_misspelled_variables(struct complaints *complaints) {
     for (char **each = environ; each && *each; each++) {
         const char *equals = strchr(*each, '='), *word = *each + sizeof OPTION_VARIABLES - 1;
         enum option_id near;
-        char key[OPTION_KEY_SIZE], name[OPTION_KEY_SIZE];
-        if (strncmp(*each, OPTION_VARIABLES, sizeof OPTION_VARIABLES - 1) != 0 || !equals) continue;
+        char key[OPTION_KEY_SIZE], name[OPTION_KEY_SIZE], typed[sizeof OPTION_VARIABLES + OPTION_KEY_SIZE];
+        if (strncmp(*each, OPTION_VARIABLES, sizeof OPTION_VARIABLES - 1) != 0 || !equals || !equals[1])
+            continue;
         if (!str_copy((struct str){word, (size_t)(equals - word)}, key, sizeof key)) continue;
-        if (strcmp(key, others[0]) == 0 || strcmp(key, others[1]) == 0) continue;
+        (void)snprintf(typed, sizeof typed, OPTION_VARIABLES "%s", key);
         for (char *letter = key; *letter; letter++) *letter = (char)tolower((unsigned char)*letter);
-        if (option_find(str_of(key), &near) || !option_nearest(str_of(key), &near)) continue;
+        struct nearest nearest = {.typed = str_of(key), .best = strlen(key) / 5 + 2};
+        if (!option_nearest(str_of(key), &near) || !nearest_offer(&nearest, option_of(near)->key)) continue;
         option_variable(near, name);
-        buf_printf(&complaints->warnings, "%.*s in the environment is not an option; did you mean %s?\n",
-                   (int)(equals - *each), *each, name);
+        if (strcmp(typed, name) != 0) complain(complaints, typed, "unknown option; did you mean %s?", name);
     }
 }
 
@@ -249,5 +251,5 @@ void environment_parse(struct config *config, struct complaints *complaints) {
             config_set(config, id, str_of(value), from_environment, name, complaints);
         if (option_of(id)->type == TYPE_SECRET) secret_wipe(value, strlen(value)); // /proc shows it
     }
-    warn_of_typing_mistakes(complaints);
+    refuse_misspelled_variables(complaints);
 }

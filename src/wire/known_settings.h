@@ -37,6 +37,7 @@ const struct known_setting *known_setting_at(size_t index);
 const struct known_setting *known_setting_find(struct str key);
 // For an unknown key under "herald.", returns the most similar known key. Returns NULL for any other key.
 const char *known_setting_nearest(struct str key);
+#define KNOWN_SETTING_MISSPELLED "Herald does not read this setting; did you mean %s?"
 
 // Sets *stored to the value to store: `typed` if the parsers understand it, or else a translation that may
 // point into `spelling`. Returns false if the value must be refused.

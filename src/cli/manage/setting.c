@@ -159,11 +159,12 @@ static enum exits change(struct api *api, const char *method, struct str value, 
     return outcome;
 }
 
-static void warn_of_unknown_key(const char *key) {
+// Such a key may be an application's own, so the server accepts it.
+static void warn_of_missing_prefix(const char *key) {
     char prefixed[64];
     (void)snprintf(prefixed, sizeof prefixed, "herald.%s", key);
-    const char *meant = known_setting_find(str_of(prefixed)) ? prefixed : known_setting_nearest(str_of(key));
-    if (meant) say("warning: Herald does not read %s; did you mean %s?", key, meant);
+    if (known_setting_find(str_of(prefixed)))
+        say("warning: Herald does not read %s; did you mean %s?", key, prefixed);
 }
 
 // The command has a session only if it got a code, but the server ignores the code of an account without an app.
@@ -204,7 +205,7 @@ static enum exits set(struct api *api) {
                          : plain_append_after(&line, "set ", value_member_text(setting, "key")) ||
                                plain_append_after(&line, ", version ", value_member_text(setting, "version"));
         outcome = output_line(&line, status);
-        warn_of_unknown_key(api->args->words[0]);
+        warn_of_missing_prefix(api->args->words[0]);
         warn_of_lost_rights(api, buf_str(&value));
         if (strcmp(api->args->words[0], PRIVACY_SETTING) == 0) privacy_review(api);
     }

@@ -10,7 +10,7 @@
 
 struct http_server;
 
-// Checks the value of a SETTING_PUT that Herald itself reads, and gives it the spelling that every release understands.
-// The change may then borrow `spelling`. Returns -1 and sets `err` if the value must be refused.
+// Checks the key and value of a SETTING_PUT that Herald itself reads, and gives the value its standard spelling. The change
+// may then borrow `spelling`. Returns -1 and sets `err` if the write must be refused, with ERR_ABSENT for an unknown key.
 int setting_value_accept(const struct http_server *server, struct change *change,
                          char spelling[KNOWN_SPELLING_SIZE], struct err *err);

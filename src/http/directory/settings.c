@@ -155,6 +155,8 @@ int setting_value_accept(const struct http_server *server, struct change *change
         return election_read(change->value, &election, err);
     if (strcmp(change->setting, LANGUAGE_SETTING) == 0 && language_find(change->value) == NULL)
         return err_set(err, ERR_INVALID, LANGUAGE_SETTING " must be one of: %s", language_tags);
+    const char *intended = known_setting_nearest(str_of(change->setting));
+    if (intended != NULL) return err_set(err, ERR_ABSENT, KNOWN_SETTING_MISSPELLED, intended);
     if (!known || known_setting_accept(known, change->value, spelling, &change->value)) return 0;
     return err_set(err, ERR_INVALID, "%s must be %s", known->key, known->values);
 }
@@ -169,7 +171,7 @@ static bool prepare(struct call *call, enum change_kind kind) {
     fingerprint(call);
     return kind != CHANGE_SETTING_PUT ||
            setting_value_accept(call->worker->server, change, call->edit->spelling, &err) == 0 ||
-           call_refuse(call, PROBLEM_FIELD, err.text, "value");
+           call_refuse(call, PROBLEM_FIELD, err.text, err.code == ERR_ABSENT ? "key" : "value");
 }
 
 bool settings_put(struct call *call) {

@@ -66,8 +66,7 @@ bool site_plan_setting(struct site_entry *entry) {
     if (!setting_key_valid(entry->name)) return SITE_REFUSE(entry, "", SETTING_KEY_RULE);
     (void)str_copy(entry->name, change.setting, sizeof change.setting);
     const char *intended = known_setting_find(entry->name) == NULL ? intended_key(entry->name) : NULL;
-    if (intended != NULL)
-        return SITE_REFUSE(entry, "", "Herald does not read this setting; did you mean %s?", intended);
+    if (intended != NULL) return SITE_REFUSE(entry, "", KNOWN_SETTING_MISSPELLED, intended);
     if (!entry->absent) {
         change.kind = CHANGE_SETTING_PUT;
         change.value = value_member_text(entry->body, "value");

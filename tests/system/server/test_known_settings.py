@@ -113,12 +113,13 @@ def test_the_manual_has_the_table_of_the_code(site):
     assert site.put(SIZE, defaults[SIZE]).status == 201 and site.metric("herald_history_limit_bytes") == before
 
 
-def test_the_log_has_known_values_and_warns_of_unknown_keys(site):
+def test_the_log_has_known_values_and_unknown_keys_are_refused(site):
     site.put(SIZE, "4.5GiB")
     assert site.server.wait_log(f"event=setting_changed.*key={SIZE}").fields["value"] == "4608MiB"
     done = site.run("settings", "set", "herald.histroy.age", "90d")
-    assert done.returncode == DONE and f"did you mean {AGE}?" in done.stderr
-    assert site.server.wait_log("nearest=").fields["nearest"] == AGE
+    assert done.returncode == REFUSED and f"did you mean {AGE}?" in done.stderr
+    refused = site.put("Herald.admin_second_facter", "on")
+    assert refused.status == 422 and FACTOR in refused.json["detail"] and site.get("herald.histroy.age") is None
     assert "warning" not in site.run("settings", "set", "app/key", "private").stderr
     assert "value" not in site.server.wait_log("event=setting_changed.*key=app/key").fields
 

@@ -217,9 +217,12 @@ def test_options_come_from_the_environment_too(tmp_path):
 def test_what_is_wrong_in_the_environment_is_named_there():
     _, done = printed(HERALD_SHARDS="many", HERALD_SECRET="x" * 300)
     assert done.returncode == 2 and "HERALD_SHARDS: \"many\" is not valid" in done.stderr and "xxx" not in done.stderr
-    _, done = printed(HERALD_LISTNE="127.0.0.1:1", HERALD_SERVERS="a", HERALD_TOKEN="b", HERALD_OTHER_THINGS="c")
-    assert done.returncode == 0 and done.stderr == \
-        "heraldd: HERALD_LISTNE in the environment is not an option; did you mean HERALD_LISTEN?\n"
+    for typed, meant in ("LISTNE", "LISTEN"), ("PRIVAT", "PRIVATE"), ("tls", "TLS"):
+        _, done = printed(**{f"HERALD_{typed}": "yes"})
+        assert done.returncode == 2 and f"HERALD_{typed}: unknown option; did you mean HERALD_{meant}?" in done.stderr
+    others = "SERVERS TOKEN HOME PORT SERVICE_HOST SERVICE_PORT PORT_3781_TCP LDAP_PORT CLUSTER_PORT HTTP_PORT".split()
+    _, done = printed(HERALD_LISTNE="", **{f"HERALD_{name}": "x" for name in others})
+    assert (done.returncode, done.stderr) == (0, "")
 
 
 def test_what_the_environment_says_outlives_a_reload(start, tmp_path):
