@@ -79,8 +79,8 @@ struct ask {
     // Private to servers.c.
     struct servers *servers;
     struct client_request request, about;
-    bool
-        awaits_version; // The response is held back by rule 12. servers_drop then ends the request as ASK_ANSWERED.
+    // The response is held back by rule 12. servers_drop then ends the request as ASK_ANSWERED, with the version unchecked.
+    bool awaits_version;
     char url[RANKING_URL_MAX + SERVERS_PATH_MAX], clock[64];
     struct stamp sent;         // the database revision that the request required, or 0.0 for none
     uint64_t tried, behind;    // server bitmasks: tried in this pass; database was out of date

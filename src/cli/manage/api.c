@@ -250,7 +250,7 @@ bool api_wait(struct api *api, struct ask *ask) {
         if (servers_wait(&api->servers, -1, api->signals)) return true;
         if (signals_take(api->signals) == 0) continue;
         api->interrupted = true;
-        bool is_answered = ask->awaits_version;
+        bool is_answered = ask->awaits_version && ask->changes; // After a read, the command must not go on.
         servers_drop(&api->servers, ask);
         if (!is_answered) ask->end = ask->changes ? ASK_UNKNOWN : ASK_UNREACHED;
         return false;

@@ -85,3 +85,14 @@ def test_an_interrupt_during_the_request_for_the_version_keeps_the_result_of_a_w
     eventually(lambda: "GET /v1/about" in server.requests, "the command has the response to its write")
     command.signal(signal.SIGINT)
     command.expect_exit(DONE)
+
+
+def test_an_interrupt_during_the_request_for_the_version_stops_a_command_that_has_only_read(start, home):
+    server = start.keep(OlderServer(OLDEST, home))
+    server.answers_about.clear()
+    command = start.keep(Command(home, "credential", "reset", "ann", "--yes",
+                                 HERALD_SERVERS=server.address, HERALD_TOKEN="herald_" + "a" * 43))
+    eventually(lambda: "GET /v1/about" in server.requests, "the command has the response to its read")
+    command.signal(signal.SIGINT)
+    command.expect_exit(REFUSED)
+    assert all(request.startswith("GET ") for request in server.requests)
