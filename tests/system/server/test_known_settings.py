@@ -186,3 +186,11 @@ def test_a_mirror_and_an_import_follow_the_same_rules(site, start, tmp_path):
     file.write_text("perhaps\n")
     mirror.wait_err("must be on or off")
     assert site.get("herald.general") == "off"
+
+
+@pytest.mark.parametrize("flags", [["--dry-run"], []])
+def test_an_import_refuses_a_misspelled_setting_and_takes_the_others(site, tmp_path, flags):
+    (tmp_path / "a.jsonl").write_text('{"setting":"herald.histroy.age","value":"90d"}\n{"setting":"app/theme","value":"dark"}\n')
+    done = site.run("user", "import", tmp_path / "a.jsonl", *flags)
+    assert done.returncode == REFUSED and f"line 1: Herald does not read this setting; did you mean {AGE}?" in done.stderr
+    assert (site.get("app/theme") is None) == bool(flags)
