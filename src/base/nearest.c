@@ -1,4 +1,4 @@
-// The edit distance, row by row: insertions, deletions and replacements that make the one word of the other.
+// The edit distance, row by row: the insertions, deletions, replacements and swaps that turn one word into the other.
 #include "base/nearest.h"
 
 #include <assert.h>
@@ -15,15 +15,20 @@ static char plain(char c) {
 }
 
 static size_t edits(struct str text, struct str word) {
-    size_t row[NEAREST_MAX];
+    size_t row[NEAREST_MAX], earlier[2][NEAREST_MAX]; // earlier[i % 2] is the row before byte i of the text.
     assert(word.len < NEAREST_MAX);
     for (size_t j = 0; j <= word.len; j++) row[j] = j;
     for (size_t i = 0; i < text.len; i++) {
         size_t corner = row[0]; // of the row above, one to the left
+        memcpy(earlier[i % 2], row, (word.len + 1) * sizeof *row);
         row[0] = i + 1;
         for (size_t j = 0; j < word.len; j++) {
             size_t above = row[j + 1];
             row[j + 1] = least_of(above + 1, row[j] + 1, corner + (plain(text.ptr[i]) != plain(word.ptr[j])));
+            bool is_swap = i > 0 && j > 0 && plain(text.ptr[i]) == plain(word.ptr[j - 1]) &&
+                           plain(text.ptr[i - 1]) == plain(word.ptr[j]);
+            if (is_swap && earlier[(i - 1) % 2][j - 1] + 1 < row[j + 1])
+                row[j + 1] = earlier[(i - 1) % 2][j - 1] + 1;
             corner = above;
         }
     }

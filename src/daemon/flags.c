@@ -220,9 +220,9 @@ void flags_parse(struct config *config, int argc, char **argv, struct complaints
 
 // --- options from the environment, as containers are told them: HERALD_MAX_MESSAGE is --max-message --------
 
-// Other programs set variables with the same prefix, such as Kubernetes's HERALD_PORT and HERALD_LDAP_PORT. Only a name
-// within a few edits of an option is therefore a mistake.
-static void refuse_misspelled_variables(struct complaints *complaints) {
+// Other programs set variables with the same prefix, such as Kubernetes's HERALD_LDAP_PORT. Only a name that is one
+// edit away from an option is therefore refused, and a less similar one gets a warning.
+static void check_unknown_variables(struct complaints *complaints) {
     for (char **each = environ; each && *each; each++) {
         const char *equals = strchr(*each, '='), *word = *each + sizeof OPTION_VARIABLES - 1;
         enum option_id near;
@@ -230,12 +230,18 @@ static void refuse_misspelled_variables(struct complaints *complaints) {
         if (strncmp(*each, OPTION_VARIABLES, sizeof OPTION_VARIABLES - 1) != 0 || !equals || !equals[1])
             continue;
         if (!str_copy((struct str){word, (size_t)(equals - word)}, key, sizeof key)) continue;
+        if (strcmp(key, "SERVERS") == 0 || strcmp(key, "TOKEN") == 0) continue; // These are the client's.
         (void)snprintf(typed, sizeof typed, OPTION_VARIABLES "%s", key);
         for (char *letter = key; *letter; letter++) *letter = (char)tolower((unsigned char)*letter);
-        struct nearest nearest = {.typed = str_of(key), .best = strlen(key) / 5 + 2};
-        if (!option_nearest(str_of(key), &near) || !nearest_offer(&nearest, option_of(near)->key)) continue;
+        if (!option_nearest(str_of(key), &near)) continue;
         option_variable(near, name);
-        if (strcmp(typed, name) != 0) complain(complaints, typed, "unknown option; did you mean %s?", name);
+        if (strcmp(typed, name) == 0) continue;
+        struct nearest one_edit = {.typed = str_of(key), .best = 2};
+        if (nearest_offer(&one_edit, option_of(near)->key))
+            complain(complaints, typed, "unknown option; did you mean %s?", name);
+        else
+            buf_printf(&complaints->warnings, "%s in the environment is not an option; did you mean %s?\n",
+                       typed, name);
     }
 }
 
@@ -251,5 +257,5 @@ void environment_parse(struct config *config, struct complaints *complaints) {
             config_set(config, id, str_of(value), from_environment, name, complaints);
         if (option_of(id)->type == TYPE_SECRET) secret_wipe(value, strlen(value)); // /proc shows it
     }
-    refuse_misspelled_variables(complaints);
+    check_unknown_variables(complaints);
 }

@@ -217,10 +217,12 @@ def test_options_come_from_the_environment_too(tmp_path):
 def test_what_is_wrong_in_the_environment_is_named_there():
     _, done = printed(HERALD_SHARDS="many", HERALD_SECRET="x" * 300)
     assert done.returncode == 2 and "HERALD_SHARDS: \"many\" is not valid" in done.stderr and "xxx" not in done.stderr
-    for typed, meant in ("LISTNE", "LISTEN"), ("PRIVAT", "PRIVATE"), ("tls", "TLS"):
+    for typed, meant in ("LISTNE", "LISTEN"), ("PRIVAT", "PRIVATE"), ("tls", "TLS"), ("TSL", "TLS"):
         _, done = printed(**{f"HERALD_{typed}": "yes"})
         assert done.returncode == 2 and f"HERALD_{typed}: unknown option; did you mean HERALD_{meant}?" in done.stderr
-    others = "SERVERS TOKEN HOME PORT SERVICE_HOST SERVICE_PORT PORT_3781_TCP LDAP_PORT CLUSTER_PORT HTTP_PORT".split()
+    _, done = printed(HERALD_TOKEN_FILE="x", HERALD_LDAP_PORT="x", HERALD_CLUSTER_PORT="x", HERALD_CONFIG="x")
+    assert done.returncode == 0 and "HERALD_TOKEN_FILE in the environment is not an option; did you mean" in done.stderr
+    others = "SERVERS", "TOKEN", "SERVICE_HOST", "OTHER_THINGS"
     _, done = printed(HERALD_LISTNE="", **{f"HERALD_{name}": "x" for name in others})
     assert (done.returncode, done.stderr) == (0, "")
 
