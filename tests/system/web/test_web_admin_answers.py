@@ -169,7 +169,7 @@ def test_the_chart_counts_room_direct_and_public_messages_since_the_start(driver
     eventually(lambda: totals(Prefer="room-messages")["room_messages"] >= 3, "the samples have the messages", 30)
     counted = totals(Prefer="room-messages")
     assert (counted["room_messages"], counted["activities"]) == (3, 1)
-    assert list(totals()) == list(counted)[:-1]
+    assert list(totals()) == list(counted)
     window = signed_in(driver, server)
     show(window, "health")
     label = window.wait("document.querySelector('.chart input').ariaLabel")

@@ -430,7 +430,7 @@ def test_a_rule_for_groups_hides_the_other_groups_until_the_admin_turns_that_off
     assert ask(server, "GET", f"/v1/apps/{name}")["groups_from_rules"]
     tick(window, "Groups only from rules")
     save(window)
-    assert "groups_from_rules" not in ask(server, "GET", f"/v1/apps/{name}")
+    assert ask(server, "GET", f"/v1/apps/{name}")["groups_from_rules"] is False
 
 
 def test_deleting_the_only_group_of_an_application_warns(window, server):

@@ -131,7 +131,7 @@ def test_the_login_page_does_not_offer_an_account_page_that_is_turned_off(driver
 @pytest.mark.long
 def test_only_admins_are_offered_changes_that_self_service_forbids(driver, start):
     server = with_admin(start(self_service="password"))
-    assert "self_service" not in ask(server, "GET", "/v1/about")
+    assert ask(server, "GET", "/v1/about")["self_service"] == "password"
     ask(server, "POST", "/v1/identities", {"login": "pupil", "password": ADMIN[1]})
     for login, offered in (("pupil", False), (ADMIN[0], True)):
         window = driver.open(f"http://127.0.0.1:{server.http_port}/#account")

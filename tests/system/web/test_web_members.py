@@ -75,7 +75,7 @@ def test_a_disabled_member_is_marked_and_cannot_be_written_to(team, chat):
     team.post("bob", "General", "Goodbye")
     team.change("bob", disabled=True)
     path = f"/v1/groups/{team.groups['7b']}/members"
-    assert not any("disabled" in one for one in team.ask("GET", path)["members"])
+    assert [one["login"] for one in team.ask("GET", path)["members"] if one.get("disabled")] == ["bob"]
     chat.visit("ann", "7b")
     lists(chat, "Disabled", "Bob Stone")
     chat.click("[data-control='user bob']")
