@@ -30,8 +30,12 @@ def position_of(data):
         return database.execute("SELECT revision FROM journal").fetchone()[0]
 
 
+def file_names_of(data):
+    return {path.name for path in data.glob("files/*-*-*-*-????????????")}
+
+
 def files_of(data):
-    return {path.name: path.read_bytes() for path in data.glob("files/*-*-*-*-????????????")}
+    return {name: (data / "files" / name).read_bytes() for name in file_names_of(data)}
 
 
 def has_converted_old_rows(node):
@@ -48,7 +52,9 @@ def check_replay(cluster, recorded, files, position):
     replayed = tables_of(lagging)
     assert [(table, column) for table in LASTING & set(recorded) for column, cells in recorded[table].items()
             if replayed[table][column] != cells] == []
-    eventually(lambda: files_of(lagging.directory) == files, "the lagging node has the uploaded files")
+    # The replay also deletes files, so they are read only when the right ones remain.
+    eventually(lambda: file_names_of(lagging.directory) == set(files), "the lagging node has the uploaded files")
+    assert files_of(lagging.directory) == files
     await_texts(lagging, ANN, TEXTS, ROOM)
     publish(lagging, ANN, "after the upgrade", ROOM)
     for node in cluster.members:
