@@ -120,7 +120,7 @@ def test_a_removal_is_cancelled_if_the_only_standby_fails_before_its_promotion(s
     headers = {"Authorization": "Bearer " + admin(cluster.members[0])}
     cluster.kill(3)  # It counts as online for some seconds.
     for name in "s2", "s3":
-        assert ask(cluster.members[0], "DELETE", f"/v1/cluster/members/{name}", headers=headers) == (202, None)
+        assert ask(cluster.members[0], "DELETE", f"/v1/cluster/members/{name}", headers=headers) == (202, {})
     cluster.members[0].wait_log(msg="the removal of a node was cancelled", seconds=60)
     (kept,) = eventually(lambda: len(names := {"s2", "s3"} & set(addresses(cluster))) == 1 and names, "one of them has gone")
     gone = 2 if kept == "s2" else 1
