@@ -3,7 +3,7 @@
 
 # Copies the site file, and creates the secret files that it names.
 prepare_site() (
-    umask 077; cp "$RELEASE/stopped/site.yaml" .; echo ida-password >ida.secret
+    umask 077; cp "$RELEASE/../d1793ab4/stopped/site.yaml" .; echo ida-password >ida.secret
     for name in board bot alerts prometheus; do openssl rand -hex 32 >$name.secret; done
 )
 # Saves an access token of the application bot in bot.tokens.
