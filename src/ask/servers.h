@@ -54,10 +54,10 @@ struct ask {
     char path[SERVERS_PATH_MAX];
     struct str body;
     const char *type, *authorization, *fetch_site, *key, *condition;
-    bool changes;
     unsigned timeout_ms; // for all attempts together; 0 means no limit
-    bool patient;        // start over after the last server has failed (rule 5)
-    bool fails_fast;     // See rule 11.
+    bool changes;
+    bool patient;    // start over after the last server has failed (rule 5)
+    bool fails_fast; // See rule 11.
     bool (*on_bytes)(struct ask *ask,
                      struct str bytes); // see struct client_request; restarts after a lost connection
     unsigned silence_s;                 // see struct client_request
@@ -79,13 +79,12 @@ struct ask {
     // Private to servers.c.
     struct servers *servers;
     struct client_request request, about;
-    // The response is held back by rule 12. servers_drop then ends the request as ASK_ANSWERED, with the version unchecked.
-    bool awaits_version;
     char url[RANKING_URL_MAX + SERVERS_PATH_MAX], clock[64];
     struct stamp sent;         // the database revision that the request required, or 0.0 for none
     uint64_t tried, behind;    // server bitmasks: tried in this pass; database was out of date
     bool verifies;             // the attempt is linearizable instead of requiring `sent` (rule 10)
     bool doubt;                // a request was sent and got no response
+    bool awaits_version;       // Rule 12 holds the response; servers_drop keeps it, unchecked.
     uint64_t begin_ms, due_ms; // due_ms is 0 if there is no deadline
     uint64_t move_until_ms;    // Rule 11 starts no round after this time.
     struct ask *next;
