@@ -162,10 +162,10 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_app_scope] = "The scope is granted even if the application does not request it.",
     [CLI_OPTION_scope] = "`backup` downloads backups, which contain all messages and password hashes. "
                          "`metrics` reads the metrics. `act-as` only acts for the users of --act-for or "
-                         "--act-for-everyone. A token without this option has full rights.",
+                         "--act-for-everyone. `all` gives full rights.",
     [CLI_OPTION_act_for] =
         "The token can post as those users, and create access tokens for them. Admins and disabled users are "
-        "always excluded. Add --scope act-as, or the token also has all other rights of an admin token.",
+        "always excluded. The option implies the scope `act-as`, and --scope adds other rights.",
     [CLI_OPTION_act_for_everyone] = "It is otherwise like --act-for.",
     [CLI_OPTION_search] = "Case and accents are ignored. Words in double quotes must occur as a phrase. The "
                           "limit is 256 bytes.",

@@ -166,10 +166,10 @@
     X(unset, "--unset", NULL, "OPTION", ONE, CLI_IN(app), "turn an option off, such as everyone")            \
     X(now, "--now", NULL, NULL, NONE, CLI_IN(app), "withdraw the old keys at once, after a leak")            \
     X(scope, "--scope", NULL, "SCOPE", ONE, CLI_IN(admin),                                                   \
-      "allow only backup, metrics or act-as; repeat it or use commas")                                       \
-    X(act_for, "--act-for", NULL, "GROUP", ONE, CLI_IN(admin), "may act for the members of GROUP")           \
+      "allow backup, metrics, act-as or all; repeat it or use commas")                                       \
+    X(act_for, "--act-for", NULL, "GROUP", ONE, CLI_IN(admin), "only act for the members of GROUP")          \
     X(act_for_everyone, "--act-for-everyone", NULL, NULL, NONE, CLI_IN(admin),                               \
-      "may act for all users except admins")                                                                 \
+      "only act for all users except admins")                                                                \
     X(short_password, "--short", NULL, NULL, NONE, CLI_IN(credential),                                       \
       "16 characters that are easy to type, such as on a television")                                        \
     X(password_app, "--app", NULL, "SITE", ONE, CLI_IN(credential),                                          \

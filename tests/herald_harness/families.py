@@ -93,7 +93,7 @@ def write_settings(site: WritingSite) -> None:
 
 
 def write_admin_tokens(site: WritingSite) -> None:
-    site.control("token_add", label="backend", act_for_everyone=True)
+    site.control("token_add", label="backend", act_for_everyone=True, full_rights=True)
     site.control("token_revoke", id=site.control("token_add", label="lost")["id"])
 
 

@@ -92,7 +92,7 @@ static void advise_token(const struct api *api, const struct ask *ask) {
     say("create an admin token on the server's machine: %s",
         control_token(known_nodes_is_here(api->urls[ask->server])));
     if (command == CLI_backup) say("for this command, add --scope backup");
-    if (command == CLI_token) say("for this command, add --scope act-as --act-for GROUP");
+    if (command == CLI_token) say("for this command, add --act-for GROUP");
 }
 
 static void advise_missing(const struct api *api, const struct ask *ask) {

@@ -30,14 +30,19 @@ bool control_read_rights(struct talk *talk, const struct value *line, struct sig
                   (is_expiring(line) && list != NULL);
     const char *refusal = NULL;
     if (!read_users(talk, line, rights)) return false;
-    rights->scopes = token_scopes_read(list);
+    bool is_full = value_is_true(value_member(line, "full_rights"));
+    unsigned named = token_scopes_read(list);
+    bool acts = rights->act_for_everyone || !uuid_is_nil(&rights->act_for);
+    rights->scopes = (uint8_t)(named | (acts && !is_full ? TOKEN_SCOPE_ACT_AS : 0u));
     if (!scoped && list != NULL)
         refusal = "token_add takes no scopes; use the command scoped_token_add";
-    else if (scoped && rights->scopes == 0)
+    else if (scoped && named == 0)
         refusal = "scopes must be an array with one or more of " TOKEN_SCOPES_CHOICE;
+    else if (scoped && is_full)
+        refusal = "send either scopes or full_rights, but not both";
     else if (scoped && !signin_scopes_are_valid(rights))
-        refusal = "the scope act-as needs act_for or act_for_everyone, and those fields need that scope";
-    else if (scoped && rights->act_for_everyone && !uuid_is_nil(&rights->act_for))
+        refusal = "the scope act-as needs act_for or act_for_everyone";
+    else if (rights->act_for_everyone && !uuid_is_nil(&rights->act_for))
         refusal = "send either act_for or act_for_everyone, but not both";
     if (refusal != NULL) talk_refuse(talk, "invalid", refusal);
     return refusal == NULL;

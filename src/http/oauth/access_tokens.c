@@ -154,7 +154,7 @@ static enum step_result step_acts_for(struct call *call) {
         return step_refuse(
             call, PROBLEM_FORBIDDEN,
             "this route needs an admin token that was created with --act-for; run on the server: "
-            "herald admin token add LABEL --scope act-as --act-for GROUP",
+            "herald admin token add LABEL --act-for GROUP",
             "Authorization");
     int found = store_find_uuid(store, &call->target, &call->account, NULL, &err);
     int allowed = found == 1 ? store_token_acts_for(store, &call->principal.id, &call->account, &err) : found;

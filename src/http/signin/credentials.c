@@ -364,7 +364,7 @@ static const char *cure(const struct call *call) {
                    : "only admins manage groups; " USE_ROOMS;
     if (call->route->scopes == TOKEN_SCOPE_BACKUP) return NEEDS_TOKEN " --scope backup";
     if (call->route->scopes == TOKEN_SCOPE_ACT_AS && call->route->who == WHO_ADMIN)
-        return NEEDS_TOKEN " --scope act-as --act-for GROUP";
+        return NEEDS_TOKEN " --act-for GROUP";
     return cures[call->route->who];
 }
 

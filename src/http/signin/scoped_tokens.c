@@ -38,9 +38,9 @@ bool permit_scopes(struct call *call) {
     if (scopes == 0) return true;
     if ((scopes & needed) != 0) return call->route->handle != identities_list || permit_lookup(call);
     char needed_names[TOKEN_SCOPES_SIZE];
-    (void)snprintf(
-        detail, sizeof detail, "this admin token is limited to %s; use a token that was created %s%s",
-        token_scopes_format(scopes, ", ", names), needed != 0 ? "with --scope " : "without --scope",
-        token_scopes_format(needed, ",", needed_names));
+    (void)snprintf(detail, sizeof detail,
+                   "this admin token is limited to %s; use a token that was created with --scope %s",
+                   token_scopes_format(scopes, ", ", names),
+                   needed != 0 ? token_scopes_format(needed, ",", needed_names) : "all");
     return call_refuse(call, PROBLEM_FORBIDDEN, detail, "Authorization");
 }

@@ -22,20 +22,21 @@ static bool check_label(const struct admin_token *token, void *context) {
 static bool read_rights(struct site_entry *entry, struct signin_fields *rights) {
     const struct value *act_for = value_member(entry->body, "act_for");
     struct group group = {0};
-    rights->scopes = token_scopes_read(value_member(entry->body, "scopes"));
-    if (rights->scopes == 0)
+    const struct value *scopes = value_member(entry->body, "scopes");
+    rights->act_for_everyone = value_is_true(value_member(entry->body, "act_for_everyone"));
+    bool acts = act_for != NULL || rights->act_for_everyone;
+    rights->scopes = token_scopes_read(scopes);
+    if (rights->scopes == 0 && (scopes != NULL || !acts))
         return SITE_REFUSE(entry, "scopes", "a token in a file needs one or more of " TOKEN_SCOPES_CHOICE);
+    if (acts) rights->scopes |= TOKEN_SCOPE_ACT_AS;
     int found = act_for != NULL ? planned_group(&entry->plan->planned, entry->plan->store,
                                                 value_text(act_for), &group, &entry->err)
                                 : 1;
     if (found < 0) return site_refuse_storage(entry);
     if (found == 0) return SITE_REFUSE(entry, "act_for", PLANNED_LACKS_GROUP);
     rights->act_for = group.uuid;
-    rights->act_for_everyone = value_is_true(value_member(entry->body, "act_for_everyone"));
     return (signin_scopes_are_valid(rights) && !(act_for != NULL && rights->act_for_everyone)) ||
-           SITE_REFUSE(
-               entry, "scopes",
-               "the scope act-as needs either act-for or act-for-everyone, and those keys need that scope");
+           SITE_REFUSE(entry, "scopes", "the scope act-as needs either act-for or act-for-everyone");
 }
 
 static bool note_differences(struct site_entry *entry, struct admin_token *before,

@@ -229,7 +229,7 @@ def test_other_writes_continue_while_5000_accounts_expire(boot, clock):
 def test_an_expired_token_is_refused_everywhere_and_only_its_password_links_outlive_it(boot, clock, home):
     site = Site(boot(metrics="admin"), ADDRESS)
     full, scoped = (run(site, home, f"admin token add short --expires 2h {rights}").stdout.strip()
-                    for rights in ("--act-for-everyone", "--scope metrics,backup"))
+                    for rights in ("--act-for-everyone --scope all", "--scope metrics,backup"))
     assert run(site, home, "admin token list").stdout.count("  (expires 2") == 2
     user, signup = site.add_user(), Link(site, by={"token": full})
     done = herald_run(home, "user", "link", user.login, HERALD_SERVERS=url(site.server), HERALD_TOKEN=full)

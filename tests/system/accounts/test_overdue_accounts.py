@@ -96,7 +96,7 @@ def await_blocked(site, user):
 
 def add_guests(start, site):
     """Returns a receiver of logouts, a guest who expires soon, and a guest who stays."""
-    site.admin = site.control("token_add", label="backend", act_for_everyone=True)["token"]
+    site.admin = site.control("token_add", label="backend", act_for_everyone=True, full_rights=True)["token"]
     receiver = start.keep(LogoutReceiver(site, directory=True, unix=True))
     return receiver, *(Guest(start, site, receiver.app, seconds) for seconds in (SOON, DAY))
 

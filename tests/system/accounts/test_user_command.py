@@ -101,7 +101,8 @@ def test_the_subcommands_print_the_same_as_their_short_forms(start, home):
                        ("list lee", "list all lee"), ("export", "export"), ("modify bob --name B", "modify bob --name B")]:
         assert site.run("user", *new.split()).stdout == site.run(*short.split()).stdout != ""
     assert "bob" not in site.run("user", "list", "lee").stdout
-    site.token = site.run("admin", "token", "create", "bot", "--act-for-everyone", "--data", site.server.directory).stdout.strip()
+    site.token = site.run("admin", "token", "create", "bot", "--act-for-everyone", "--scope", "all",
+                          "--data", site.server.directory).stdout.strip()
     assert json.loads(site.run("user", "token", "ann", "--ttl", "5m", "--json").stdout)["expires_in"] == 300
     assert site.run("user", "remove", "bob").stdout == "deleted bob\n"
 

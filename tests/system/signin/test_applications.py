@@ -287,7 +287,7 @@ def test_an_admin_token_is_created_with_the_group_that_it_acts_for(here, http, t
     for label, words, shown in [(new_name(), ["--act-for", group["name"]], f"(acts for the group {group['name']})"),
                                 (new_name(), ["--act-for-everyone"], "(acts for everyone)")]:
         assert here("admin", "token", "add", label, *words).returncode == 0
-        assert f"{label}  {shown}\n" in here("admin", "token", "list").stdout
+        assert f"{label}  (only act-as)  {shown}\n" in here("admin", "token", "list").stdout
     server.wait_log(rf"event=token_made .*act_for={group['uuid']}")
     assert "no such group" in here("admin", "token", "add", "x", "--act-for", "unknown").stderr
     assert here("admin", "token", "add", "x", "--act-for", group["name"], "--act-for-everyone").returncode == 2

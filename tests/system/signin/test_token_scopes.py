@@ -9,6 +9,7 @@ from herald_harness.command import herald_run, url
 from herald_harness.http import openapi
 from herald_harness.openid import Provider
 from herald_harness.server import Server
+from herald_harness.site_files import Site, secret
 
 NOTE = {"type": "Note", "content": "hello"}
 OPERATIONS = {"backup": {"getBackup"}, "metrics": {"metrics", "getStatus"},
@@ -122,33 +123,62 @@ def test_the_list_and_the_audit_log_show_scopes_only_for_tokens_that_have_them(s
     added = token_command(site, home, "add", narrow, "--scope", "act-as,metrics", "--scope", "backup", "--act-for", bots["name"])
     assert added.returncode == 0 and "full admin rights" not in added.stderr
     site.server.wait_log(rf"event=token_made .*label={narrow} scopes=\"?backup,metrics,act-as\"? act_for={bots['uuid']}")
-    added = token_command(site, home, "add", full, "--act-for-everyone")
+    added = token_command(site, home, "add", full, "--act-for-everyone", "--scope", "all")
     assert "full admin rights" in added.stderr and site.request("GET", "/v1/groups", token=added.stdout.strip()).status == 200
     assert f"{narrow}  (only backup, metrics, act-as)  (acts for the group" in token_command(site, home, "list").stdout
+    assert f"{full}  (full rights)  (acts for everyone)" in token_command(site, home, "list").stdout
     listed = {token["label"]: token for token in map(json.loads, token_command(site, home, "list", "--json").stdout.splitlines())}
     assert listed[narrow]["scopes"] == ["backup", "metrics", "act-as"] and "scopes" not in listed[full]
 
 
+def test_a_token_that_acts_for_users_has_full_rights_only_on_request(start, home):
+    site = Provider(start("--private"))
+    user = site.add_user()
+    group = site.add_group(user)["name"]
+
+    def rights(token):
+        requests = {"act": ("POST", f"/v1/identities/{user.uuid}/tokens"), "backup": ("GET", "/v1/backup"),
+                    "metrics": ("GET", "/metrics"), "groups": ("GET", "/v1/groups")}
+        return " ".join(name for name, request in requests.items() if site.request(*request, token=token).status < 300)
+
+    full = "backup metrics groups"
+    for words, expected in [(f"--act-for {group}", "act"), ("--act-for-everyone --expires 1d", "act"),
+                            ("--act-for-everyone --scope metrics", "act metrics"), ("", full), ("--scope all", full),
+                            (f"--act-for {group} --scope all --expires 1d", f"act {full}")]:
+        added = token_command(site, home, "add", "shop", *words.split())
+        assert (rights(added.stdout.strip()), "has full admin rights" in added.stderr) == (expected, full in expected), words
+    refused = site.request("GET", "/v1/groups", token=add_token(site, "metrics"))
+    assert refused.json["detail"].endswith("with --scope all")
+    for command, fields, expected in [("token_add", {}, "act"), ("expiring_token_add", {"expires_at": "2097-07-31"}, "act"),
+                                      ("scoped_token_add", {"scopes": ["metrics"]}, "act metrics"),
+                                      ("token_add", {"full_rights": True}, f"act {full}")]:
+        assert rights(site.control(command, label="shop", act_for=group, **fields)["token"]) == expected, command
+    for keys, expected in ({}, "act"), ({"scope": "metrics"}, "act metrics"):
+        Site(site.server, home).apply({"tokens": {expected: {"act-for": group, "token-secret": secret(expected[-3:])} | keys}})
+        assert rights(secret(expected[-3:])) == expected
+
+
 def test_a_request_without_a_token_is_told_the_narrowest_scope(site, bot, home):
-    for method, path, scope in [("GET", "/v1/backup", "backup"), ("GET", "/metrics", "metrics"),
-                                ("POST", f"/v1/identities/{bot.uuid}/tokens", "act-as --act-for GROUP")]:
+    for method, path, option in [("GET", "/v1/backup", "--scope backup"), ("GET", "/metrics", "--scope metrics"),
+                                 ("POST", f"/v1/identities/{bot.uuid}/tokens", "--act-for GROUP")]:
         response = site.request(method, path)
-        assert response.status == 401 and response.json["detail"].endswith(f"herald admin token add LABEL --scope {scope}")
-    for words, scope in (["backup", home / "backup"], "backup"), (["token", bot.login], "act-as --act-for GROUP"):
+        assert response.status == 401 and response.json["detail"].endswith(f"herald admin token add LABEL {option}")
+    for words, option in (["backup", home / "backup"], "--scope backup"), (["token", bot.login], "--act-for GROUP"):
         refused = herald_run(home, *words, "--server", url(site.server), HERALD_TOKEN="herald_" + "0" * 64)
-        assert f"for this command, add --scope {scope}" in refused.stderr
+        assert f"for this command, add {option}" in refused.stderr
 
 
 def test_unclear_scopes_create_no_token(site, bots, home):
     before = site.control("token_list")
-    for words, advice in [(["--scope", "backups"], "use backup, metrics or act-as"), (["--scope", "backup,"], "not a scope"),
+    for words, advice in [(["--scope", "backups"], "use all, backup, metrics or act-as"), (["--scope", "backup,"], "not a scope"),
                           (["--scope", "act-as"], "needs --act-for"),
-                          (["--scope", "backup", "--act-for-everyone"], "add --scope act-as")]:
+                          (["--scope", "backup,all"], "cannot be combined")]:
         refused = token_command(site, home, "add", "x", *words)
         assert refused.returncode == 2 and advice in refused.stderr
     assert token_command(site, home, "list", "--scope", "backup").returncode == 2
     for fields in [{}, {"scopes": []}, {"scopes": "backup"}, {"scopes": ["backup", 1]}, {"scopes": {"a": "backup"}},
-                   {"scopes": ["act-as"]}, {"scopes": ["backup"], "act_for_everyone": True},
+                   {"scopes": ["act-as"]}, {"scopes": ["backup"], "full_rights": True},
+                   {"scopes": ["all"], "act_for_everyone": True},
                    {"scopes": ["act-as"], "act_for": bots["name"], "act_for_everyone": True}]:
         assert control(site.server, command="scoped_token_add", label="x", **fields)["code"] == "invalid"
     assert control(site.server, command="token_add", label="x", scopes=["backup"])["code"] == "invalid"
