@@ -8724,7 +8724,7 @@ components:
         display_name: {type: [string, 'null'], description: "What users see instead of the name."}
         url: {type: [string, 'null'], description: "Where users open the application. The default is forward."}
         backchannel_logout_uri: {type: [string, 'null'], description: "Receives logout tokens. Needs redirect_uris."}
-        rooms: {type: [array, 'null'], maxItems: 16, items: {type: string}, description: "The only rooms that its tokens can use. An empty array allows none, and null allows all."}
+        rooms: {type: [array, 'null'], maxItems: 16, items: {type: string}, description: "The only rooms that its tokens can use. An empty array allows none, and null allows all. Turning on stream needs this field, unless the application has a limit or is only a bot."}
         scopes: {type: array, items: {type: string}, description: "Granted without a request: profile, email and groups."}
         claims: {type: array, maxItems: 32, items: {$ref: '#/components/schemas/ClaimRule'}}
         client_secret: {type: string, description: "Only for a new application, as in AppSecret."}
@@ -8776,7 +8776,7 @@ components:
         display_name: {type: [string, 'null'], description: "What users see instead of the name."}
         url: {type: [string, 'null'], description: "Where users open the application. The default is forward."}
         backchannel_logout_uri: {type: [string, 'null'], description: "Receives logout tokens. Needs redirect_uris."}
-        rooms: {type: [array, 'null'], maxItems: 16, items: {type: string}, description: "The only rooms that its tokens can use. An empty array allows none, and null allows all."}
+        rooms: {type: [array, 'null'], maxItems: 16, items: {type: string}, description: "The only rooms that its tokens can use. An empty array allows none, and null allows all. Turning on stream needs this field, unless the application has a limit or is only a bot."}
         scopes: {type: array, items: {type: string}, description: "Granted without a request: profile, email and groups."}
         claims: {type: array, items: {$ref: '#/components/schemas/AppClaim'}}
         client_id: {type: string, description: "The same as name."}

@@ -134,7 +134,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_redirect] =
         "The URI must match exactly, and can use https, http on loopback, or the application's own scheme.",
     [CLI_OPTION_app_group] = "A claim rule is removed when its group is deleted.",
-    [CLI_OPTION_app_room] = "Without it, the tokens cover all rooms and direct messages of their user.",
+    [CLI_OPTION_app_room] =
+        "--stream needs this option or --all-rooms, except with --account and without --redirect.",
     [CLI_OPTION_groups_from_rules] =
         "A rule for the claim `groups` turns it on, and only --unset turns it off.",
     [CLI_OPTION_forward] =

@@ -155,6 +155,8 @@
       "a browser or mobile client without a secret")                                                         \
     X(stream, "--stream", NULL, NULL, NONE, CLI_IN(app), "let its access tokens use the messaging API")      \
     X(app_room, "--room", NULL, "ROOM", ONE, CLI_IN(app), "limit --stream to ROOM (repeatable)")             \
+    X(app_all_rooms, "--all-rooms", NULL, NULL, NONE, CLI_IN(app),                                           \
+      "let --stream use all rooms and direct messages")                                                      \
     X(directory, "--directory", NULL, NULL, NONE, CLI_IN(app), "let it bind to the LDAP server")             \
     X(app_unix, "--unix", NULL, NULL, NONE, CLI_IN(app), "let Linux hosts read the Unix accounts")           \
     X(require_pkce, "--require-pkce", NULL, NULL, NONE, CLI_IN(app),                                         \

@@ -146,7 +146,7 @@ def write_many_sessions(site: WritingSite) -> None:
 
 def write_applications(site: WritingSite) -> None:
     app, user, chief = site.add_app(), site.add_user(), site.add_admin()
-    site.change_app(app, stream=True)
+    site.change_app(app, stream=True, rooms=None)
     site.control("app_secret", name=app.name)
     site.control("app_delete", name=site.add_app().name)
     as_user(site, chief, "POST", "/v1/keys", {"now": True})

@@ -140,6 +140,8 @@ class Provider:
     def add_app(self, redirect=REDIRECT, **settings):
         body = {"name": new_name("app"), "redirect_uris": [redirect], "after_logout_uris": [AFTER_LOGOUT],
                 "everyone": "groups" not in settings and "account" not in settings} | settings
+        if settings.get("stream"):
+            body.setdefault("rooms", None)
         return App(body["name"], self.control("app_add", body=body).get("client_secret", ""), redirect)
 
     def change_app(self, app, **settings):

@@ -102,7 +102,7 @@ class Reader:
         self.enter(admin, "Name", from_page("private-room"))
         self.choose(admin, "Browser or mobile app")
         self.enter(admin, "Redirect URIs", address)
-        self.choose(admin, "7b", "Allow messaging", "Only in these rooms")
+        self.choose(admin, "7b", "Allow messaging")
         self.enter(admin, "Rooms", from_page("7b"))
         self.choose(admin, "Add application")
         admin.reads("Discovery URL")

@@ -20,6 +20,7 @@ const struct option_field app_fields[] = {
     {CLI_OPTION_public_client, FIELD_FLAG, "public"},
     {CLI_OPTION_stream, FIELD_FLAG, "stream"},
     {CLI_OPTION_app_room, FIELD_LIST, "rooms"},
+    {CLI_OPTION_app_all_rooms, FIELD_NULL, "rooms"},
     {CLI_OPTION_directory, FIELD_FLAG, "directory"},
     {CLI_OPTION_app_unix, FIELD_FLAG, "unix"},
     {CLI_OPTION_require_pkce, FIELD_FLAG, "require_pkce"},
@@ -44,6 +45,10 @@ bool app_fields_is_unset(const struct args *args, const char *label) {
 }
 
 bool app_fields_check_unset(const struct args *args, const char *label) {
+    if (text_has("room all-rooms", str_of(label))) {
+        say("--unset cannot change the rooms; use --room ROOM or --all-rooms");
+        return false;
+    }
     for (size_t i = 0; i < FIELDS; i++) {
         if (strcmp(label, label_of(&app_fields[i])) != 0) continue;
         if (args_listed(args, app_fields[i].option) == NULL) return true;
@@ -72,10 +77,9 @@ static void put_field(struct json_writer *json, const struct args *args, const s
     const char *value = args_listed(args, field->option);
     if (value == NULL && !app_fields_is_unset(args, label_of(field))) return;
     if (field->type == FIELD_FLAG) json_put_bool(json, field->name, value != NULL);
-    // An empty list would allow no room, and null allows all.
-    bool is_null = field->option == CLI_OPTION_app_room && value == NULL;
-    if (field->type == FIELD_TEXT || is_null) json_put_text(json, field->name, value);
-    if (field->type != FIELD_LIST || is_null) return;
+    if (field->type == FIELD_TEXT) json_put_text(json, field->name, value);
+    if (field->type == FIELD_NULL) json_put_text(json, field->name, NULL);
+    if (field->type != FIELD_LIST) return;
     json_begin_array(json, field->name);
     for (size_t i = 0; i < args->listed_count; i++)
         if (args->listed[i].option == field->option)
@@ -94,6 +98,9 @@ int app_fields_add_row(struct buf *out, const char *label, struct str value) {
 static int add_field(struct buf *out, const struct option_field *field, const struct value *app) {
     const struct value *value = value_member(app, field->name), *item;
     struct value_walk walk = value_walk(value);
+    if (field->option == CLI_OPTION_app_all_rooms)
+        return value == NULL && value_is_true(value_member(app, "stream")) &&
+               app_fields_add_row(out, label_of(field), STR("yes"));
     if (field->option == CLI_OPTION_app_room && value != NULL && value_count(value) == 0)
         return app_fields_add_row(out, label_of(field), STR("(none)"));
     int status =

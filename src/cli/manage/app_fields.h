@@ -5,7 +5,8 @@
 #include "wire/json_writer.h"
 #include "wire/value.h"
 
-enum field_type { FIELD_LIST, FIELD_TEXT, FIELD_FLAG };
+// An option of the type FIELD_NULL takes no value, and sets its field to null.
+enum field_type { FIELD_LIST, FIELD_TEXT, FIELD_FLAG, FIELD_NULL };
 
 struct option_field {
     enum cli_option option;

@@ -167,6 +167,11 @@ static void put_option(struct site_file *file, struct site_object *object, const
         object->disables |= field->option == CLI_OPTION_disabled && on;
         object->loses_rights |= field->option == (on ? CLI_OPTION_disabled : CLI_OPTION_is_admin);
         object->gains_rights |= field->option == (on ? CLI_OPTION_is_admin : CLI_OPTION_disabled);
+    } else if (field->option == CLI_OPTION_app_all_rooms) {
+        if (!read_flag(file, object, pair)) return;
+        if (site_find_pair(&object->keys, "room") != NULL)
+            site_mistake(file, pair->line, object, pair->key, "contradicts the key room; use only one");
+        json_put_text(json, field->name, NULL);
     } else if (field->type == FIELD_TEXT) {
         char spelling[QUANTITY_TEXT_SIZE];
         const char *text = site_read_text(file, object, pair->key, pair->value);

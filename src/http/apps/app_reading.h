@@ -42,7 +42,11 @@ bool app_site_is_on_own_host(const struct app_settings *settings, const char *is
 // --- app_rooms.c -------------------------------------------------------------------------------------------
 
 bool app_read_rooms(const struct app_reading *reading, const struct value *list);
-bool app_check_rooms(const struct app_reading *reading, const struct value *body);
+// Returns whether the application can get all rooms and direct messages of the users who sign in to it.
+bool app_reads_all_user_rooms(const struct app_settings *settings);
+// Refuses a body that newly gives that access without asking for it. `had_all_rooms` is the result of the function
+// above for the previous settings.
+bool app_check_rooms(const struct app_reading *reading, const struct value *body, bool had_all_rooms);
 
 // --- app_secret.c ------------------------------------------------------------------------------------------
 

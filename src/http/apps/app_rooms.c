@@ -30,10 +30,22 @@ bool app_read_rooms(const struct app_reading *reading, const struct value *list)
     return true;
 }
 
+// A bot has an account and no redirect URI, so its tokens reach only the rooms of that account.
+bool app_reads_all_user_rooms(const struct app_settings *settings) {
+    bool is_bot = !uuid_is_nil(&settings->account) && settings->redirects[0] == '\0';
+    return settings->flags & APP_STREAM && !settings->rooms.applies && !is_bot;
+}
+
 // A limit stays while messaging is off, so that turning it on again does not open all rooms.
-bool app_check_rooms(const struct app_reading *reading, const struct value *body) {
-    if (reading->app->settings.flags & APP_STREAM || value_kind(value_member(body, "rooms")) != VALUE_ARRAY)
-        return true;
+bool app_check_rooms(const struct app_reading *reading, const struct value *body, bool had_all_rooms) {
+    const struct app_settings *settings = &reading->app->settings;
+    const struct value *rooms = value_member(body, "rooms");
+    if (rooms == NULL && !had_all_rooms && app_reads_all_user_rooms(settings))
+        return app_refuse(
+            reading->refusal, PROBLEM_FIELD, "rooms",
+            "messaging needs a choice of rooms; use --room ROOM, or --all-rooms for all rooms and "
+            "direct messages of each user (all-rooms: yes in a site file, \"rooms\":null in the API)");
+    if (settings->flags & APP_STREAM || value_kind(rooms) != VALUE_ARRAY) return true;
     return app_refuse(reading->refusal, PROBLEM_FIELD, "rooms",
                       "rooms apply only to messaging; allow messaging in the web UI, or add --stream");
 }

@@ -233,9 +233,6 @@ static void warn_of_settings(struct warnings *out, const struct app_settings *se
 }
 
 static void warn_of_rooms(struct warnings *out, const struct room_limit *limit, unsigned existing) {
-    warn_if(out, !limit->applies,
-            "the application's tokens cover all rooms of their user, including direct messages; limit them "
-            "under \"Only in these rooms\" in the web UI, or with --room ROOM");
     warn_if(out, limit->applies && existing == 0,
             "the application cannot use any room, because its list of rooms is empty or they were deleted; "
             "name a room in the web UI, or with --room ROOM");

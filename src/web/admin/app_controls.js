@@ -45,21 +45,19 @@ export function roomLimit() {
       input,
       make("small", {}, "One on each line: a group, @general, or a user room as @name."),
     ),
-    update = () => (list.hidden = !limited.input.checked),
-    limited = checkbox("Only in these rooms", "Otherwise messaging covers all of the user’s rooms, including direct messages.", {
-      name: "limited",
-    });
+    update = () => (list.hidden = all.input.checked),
+    all = checkbox("All rooms", "Messaging covers all of the user’s rooms, including direct messages.", { name: "all_rooms" });
   return {
-    whole: make("div", { className: "form", onchange: update }, limited.whole, list),
+    whole: make("div", { className: "form", onchange: update }, all.whole, list),
     read: () =>
-      limited.input.checked
-        ? input.value
+      all.input.checked
+        ? null
+        : input.value
             .split("\n")
             .map((line) => line.trim())
-            .filter(Boolean)
-        : null,
+            .filter(Boolean),
     show: (rooms) => {
-      limited.input.checked = !!rooms;
+      all.input.checked = !rooms;
       input.value = rooms?.join("\n") ?? "";
       update();
     },

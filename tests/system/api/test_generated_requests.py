@@ -24,7 +24,7 @@ def test_a_failed_allocation_causes_neither_a_crash_nor_an_incomplete_response(s
     path, chief = f"/v1/apps/{site.add_app().name}", site.add_admin()
 
     allocations.check_read(lambda: site.request("GET", path, token=site.admin))
-    assert allocations.successes(lambda: lambda: site.request("PATCH", path, {"stream": True}, user=chief.basic))
+    assert allocations.successes(lambda: lambda: site.request("PATCH", path, {"stream": True, "rooms": None}, user=chief.basic))
     allocations.check_read(lambda: site.request("GET", "/oauth/jwks"))
     allocations.check_read(lambda: site.request("GET", path))  # This is refused.
     allocations.check_read(lambda: site.request("GET", "/v1/servers", token=site.admin))

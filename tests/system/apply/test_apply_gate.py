@@ -190,7 +190,7 @@ def test_the_warnings_about_an_application_describe_the_server_after_the_run(sit
         assert [line.replace(f"app {name}: ", "") for line in printed if f"app {name}: " in line] == stored
         return "\n".join(stored)
     assert site.server.registers("eve", PASSWORD)
-    assert "registration is open" in check({"apps": {"board": CLIENT | {"everyone": True, "stream": True}}})
+    assert "registration is open" in check({"apps": {"board": CLIENT | {"everyone": True, "stream": True, "room": []}}})
     assert "registration" not in check({"settings": {"herald.private": True}, "apps": {"board": CLIENT | {"everyone": True}}})
     users = {"ann": None, "bob": {"email": "bob@example.org"}, "cat": {"disabled": True}, "dan": None}
     rules = [{"name": "role", "value": 1, "group": "team"}, {"name": "role", "value": 2, "group": "team"}]

@@ -197,9 +197,9 @@ SAMPLES = {
     ("apps", "app add"): {
         **dict.fromkeys(["redirect", "after-logout", "backchannel-logout", "forward", "url"], (OIDC, URLS)),
         **dict.fromkeys(["display-name", "group", "account"], (OIDC, NAMES)),
-        **dict.fromkeys(["groups-from-rules", "stream", "directory", "unix", "require-pkce", "allow-http", "second-factor"],
-                        (OIDC, FLAG)),
+        **dict.fromkeys(["groups-from-rules", "directory", "unix", "require-pkce", "allow-http", "second-factor"], (OIDC, FLAG)),
         "allow-origin": (SITE, URLS), "app-passwords": (SITE, FLAG), "scope": (OIDC, ("email", "groups")),
+        "all-rooms": (OIDC | {"stream": True, "room": []}, FLAG), "stream": (OIDC | {"all-rooms": True}, FLAG),
         "room": (OIDC | {"stream": True}, ([], "two")), "everyone": ({"account": "one", "client-secret": SECRET}, FLAG),
         "public": ({"group": "one"}, FLAG), "client-secret": (OIDC, (SECRET, secret("other")))},
     ("webhooks", "webhook add"): {
@@ -209,7 +209,7 @@ SAMPLES = {
         "scope": (ACTING, ("metrics", "backup,metrics")), "act-for": (ACTING, NAMES),
         "expires": (ACTING | {"act-for": "one"}, DATES), "act-for-everyone": (ACTING | {"act-for": "one"}, FLAG)},
 }
-REPLACES = {"accounts": "to", "act-for-everyone": "act-for"}
+REPLACES = {"accounts": "to", "act-for-everyone": "act-for", "all-rooms": "room"}
 
 
 @pytest.mark.parametrize("section, command", SAMPLES)
@@ -229,6 +229,6 @@ def test_each_option_of_the_commands_is_compared_or_refused_with_a_reason(site, 
         done = site.attempt(file, "--json")
         assert done.returncode == DONE, done
         *changes, total = map(json.loads, done.stdout.splitlines())
-        assert total == {"changed": len(changes)} and key in changes[-1].pop("was"), done
+        assert total == {"changed": len(changes)} and {"all-rooms": "room"}.get(key, key) in changes[-1].pop("was"), done
         assert changes[-1] == {"kind": section[:-1], "name": name, "action": "changed"}
         assert site.apply(file) == []

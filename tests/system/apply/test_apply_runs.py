@@ -40,7 +40,8 @@ def random_file(dice):
         claims = some({"name": "role", "value": version("role"), "group": groups[0]}, {"name": "mail", "from": "email"},
                       {"name": "groups", "value": ["staff"]})
         client = {"redirect": some("https://a.example/1", "https://a.example/2", least=1), "stream": True} | optional(
-            {"claims": claims, "scope": some("email", "groups"), "room": some("@general", *groups), "require-pkce": True})
+            {"claims": claims, "scope": some("email", "groups"), "require-pkce": True})
+        client |= dice.choice([{"room": some("@general", *groups)}, {"all-rooms": True}])
         kinds = [client | {"public": True}, client | {"client-secret": secret(version(name))},
                  {"forward": f"https://{version(name)}.example"} | optional({"app-passwords": True})]
         admitted = dice.choice([{"everyone": True}, {"group": some(*groups, least=1)}])

@@ -213,7 +213,7 @@ def test_a_restored_server_matches_the_file_and_its_outgoing_webhook_stays_pause
 
 
 def test_the_warnings_of_the_commands_are_printed(site):
-    assert "including direct messages" in site.attempt({"apps": {"wiki": WIKI | {"stream": True, "unix": True}}}).stderr
+    assert "cannot use any room" in site.attempt({"apps": {"wiki": WIKI | {"stream": True, "room": [], "unix": True}}}).stderr
     for keys in {"unix": True, "client-secret": secret("new")}, {"absent": True}, {}:
         assert "Linux hosts keep admitting" in site.attempt({"apps": {"wiki": WIKI | keys}}, "--dry-run").stderr
     for login, keys, warning in (("monitoring", {"initial-password": PASSWORD}, "the account has no password"),

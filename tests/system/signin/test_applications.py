@@ -87,10 +87,10 @@ def test_an_application_is_added_shown_modified_and_deleted(app, http, token, se
     assert f"{name}  {group}" in app("list").stdout.splitlines()
     assert re.search(rf"(?m)^redirect +{CALLBACK}$", app("show", name).stdout)
 
-    changed = output(app("modify", name, "--redirect", CALLBACK + "2", "--unset", "require-pkce", "--stream", "--json"))
+    changed = output(app("modify", name, "--redirect", CALLBACK + "2", "--unset", "require-pkce", "--stream", "--all-rooms",
+                         "--json"))
     assert changed == shown | {"redirect_uris": [CALLBACK + "2"], "require_pkce": False, "stream": True,
-                               "modified_at": changed["modified_at"], "warnings": changed["warnings"][:1]}
-    assert "including direct messages" in changed["warnings"][0]
+                               "modified_at": changed["modified_at"], "warnings": []}
     assert output(app("show", name, "--json")) == changed
     secret = output(app("secret", name, "--json"))["client_secret"]
     assert secret != added["client_secret"]
@@ -216,7 +216,7 @@ def test_only_an_admin_who_signed_in_recently_changes_applications(http, server,
     name, user = add_app(server, everyone=True)["name"], make(http)[1]
     old_browser = browser(http, server, chief, 11)
     for method, target, body in [("POST", "", {"name": app_name(), "groups": ["unknown"]}),
-                                 ("PATCH", f"/{name}", {"stream": True}),
+                                 ("PATCH", f"/{name}", {"stream": True, "rooms": None}),
                                  ("POST", f"/{name}/secret", None), ("DELETE", f"/{name}", None)]:
         statuses = [http.request(method, "/v1/apps" + target, body, **who).status
                     for who in ({}, {"user": user}, {"token": token}, {"headers": old_browser})]
@@ -232,7 +232,7 @@ def test_if_match_protects_against_lost_updates(http, server, chief):
     tag = http.get(target, user=chief).header("etag")
     assert http.post(target + "/secret", None, user=chief).status == 422
     assert http.request("PATCH", target, {"name": "other"}, user=chief).status == 422
-    assert http.request("PATCH", target, {"stream": True}, user=chief, If_Match=tag).status == 200
+    assert http.request("PATCH", target, {"stream": True, "rooms": None}, user=chief, If_Match=tag).status == 200
     assert http.request("PATCH", target, {"stream": False}, user=chief, If_Match=tag).status == 412
     assert http.request("DELETE", target, user=chief, If_Match=tag).status == 412
 
@@ -373,7 +373,7 @@ def test_applications_replicate_and_then_join_tokens_need_a_person_or_the_machin
     join_file.write_text(herald_run(home, "cluster", "token", "--data", first.directory).stdout)
     second = cluster.join(join_file)
     cluster.await_ready()
-    eventually(lambda: control(second, command="app_modify", name=added["name"], body={"stream": True})["ok"],
+    eventually(lambda: control(second, command="app_modify", name=added["name"], body={"stream": True, "rooms": None})["ok"],
                "the second node accepts a change")
     eventually(lambda: control(first, command="app_show", name=added["name"])["result"]["stream"], "the first node has it")
 

@@ -326,7 +326,7 @@ def test_an_unknown_application_sends_visitors_to_an_admin_and_logs_the_remedy(s
 # --- the site's cookie --------------------------------------------------------------------------------------
 
 def test_the_cookie_passes_for_nothing_else_and_nothing_else_passes_for_it(provider, session):
-    site = Site(provider, redirect_uris=["https://app.example/callback"], stream=True)
+    site = Site(provider, redirect_uris=["https://app.example/callback"], stream=True, rooms=None)
     twin, client = Site(provider, site.origin), App(site.name, site.secret, "https://app.example/callback")
     cookie, tokens = site.enter(session), provider.tokens(client, session)
     name, value = cookie.split("=")

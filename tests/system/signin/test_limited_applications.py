@@ -6,11 +6,12 @@ from contextlib import closing
 
 import pytest
 from herald_harness import control, new_name
-from herald_harness.command import herald_run
+from herald_harness.command import DONE, REFUSED, USAGE, herald_run
 from herald_harness.http import openapi
 from herald_harness.limited_app import GENERAL, NOTE, Member, Room, Streams, read_status
 from herald_harness.openid import Provider
 from herald_harness.server import Server
+from herald_harness.site_files import Site
 from herald_harness.websocket import WebSocket
 
 # Every other operation that reads credentials must refuse the token, including those that are added later.
@@ -241,14 +242,47 @@ def test_the_command_sets_shows_and_removes_a_limit_and_a_restore_keeps_it(site,
         return done.stdout + done.stderr
 
     rooms, app = [member.add_group() for _ in range(16)], member.add_app()
-    assert "including direct messages" in run("app", "add", new_name("app"), "--everyone", "--stream")
-    assert "direct messages" not in run("app", "modify", app.name, *(word for room in rooms for word in ("--room", room.name)))
+    assert "all-rooms" not in run("app", "modify", app.name, *(word for room in rooms for word in ("--room", room.name)))
     assert re.findall(r"^room +(.*)", run("app", "show", app.name), re.M) == [room.name for room in rooms]
     site.server.wait_log(f"event=app_changed.*app={app.name}.*rooms=\"{rooms[0].uuid} {rooms[1].uuid} ")
     run("backup", home / "backup")
-    assert "including direct messages" in run("app", "modify", app.name, "--unset", "room")
+    assert re.search(r"^all-rooms +yes", run("app", "modify", app.name, "--all-rooms"), re.M)
     assert "rooms" not in site.control("app_show", name=app.name)
 
     assert herald_run(home, "restore", home / "backup", "--data", home / "restored").returncode == 0
     member.site = restored = Provider(start(data=home / "restored"))
     assert [read_status(restored, member.token(app), room) for room in (rooms[15], member.direct)] == [200, 403]
+
+
+def test_an_application_that_signs_users_in_gets_all_rooms_only_on_request(start, home):
+    site = Provider(start("--private"))
+    robot, chief, redirect = site.add_user().login, site.add_admin(), "--redirect https://a.example/"
+    for words, status, text in [
+            (f"add wiki --everyone {redirect} --stream", REFUSED, "--all-rooms"),
+            (f"add wiki --everyone {redirect} --stream --room @general --all-rooms", USAGE, "contradict"),
+            (f"add wiki --everyone {redirect}", DONE, ""), ("modify wiki --stream", REFUSED, "--all-rooms"),
+            ("modify wiki --stream --room @general", DONE, ""), ("modify wiki --unset room", USAGE, "--all-rooms"),
+            ("modify wiki --all-rooms", DONE, ""), ("modify wiki --unset all-rooms", USAGE, "--room ROOM"),
+            (f"modify wiki --stream {redirect}2", DONE, ""),  # The application keeps the rights that it has.
+            ("modify wiki --unset stream", DONE, ""), ("modify wiki --stream", REFUSED, "--all-rooms"),
+            (f"add bot --account {robot} --stream", DONE, ""), (f"modify bot --everyone {redirect}", REFUSED, "--all-rooms")]:
+        done = herald_run(home, "app", *words.split(), "--data", site.server.directory)
+        assert done.returncode == status and text in done.stderr, (words, done)
+        assert status != DONE or "direct messages" not in done.stderr
+
+    body = {"name": "board", "everyone": True, "redirect_uris": ["https://a.example/"], "stream": True}
+    for method, path, fields in ("POST", "/v1/apps", body), ("PATCH", "/v1/apps/wiki", {"stream": True}):
+        refused = site.request(method, path, fields, user=chief.basic)
+        assert (refused.status, refused.json["field"]) == (422, "rooms")
+        assert "rooms" not in site.request(method, path, fields | {"rooms": None}, user=chief.basic).json
+
+
+def test_a_site_file_without_a_choice_of_rooms_neither_gives_nor_takes_rooms(start, home):
+    site = Site(start("--private"), home)
+    board = {"everyone": True, "redirect": "https://a.example/", "public": True, "stream": True}
+    for choice, rooms in ({"room": "@general"}, ["@general"]), ({"all-rooms": True}, None):
+        site.apply({"apps": {"board": board | choice}})
+        for keys in {}, {"all-rooms": False}:
+            assert "all-rooms: yes" in site.refusal({"apps": {"board": board | keys}})
+        assert control(site.server, command="app_show", name="board")["result"].get("rooms") == rooms
+    assert "contradicts" in site.refusal({"apps": {"board": board | {"room": "@general", "all-rooms": True}}}, USAGE)

@@ -247,8 +247,8 @@ def test_revocations_from_both_sides_of_a_partition_hold_after_the_merge(start, 
         for side, gone, changed in zip((alone, other), deleted, replaced):
             side.control("app_delete", name=gone.name)
             renewed.append(replace(changed, secret=side.control("app_secret", name=changed.name)["client_secret"]))
-        other.change_app(deleted[0], stream=True)  # A change on one side does not undo a deletion on the other.
-        alone.change_app(deleted[1], stream=True)
+        other.change_app(deleted[0], require_pkce=True)  # A change on one side does not undo a deletion on the other.
+        alone.change_app(deleted[1], require_pkce=True)
         for side, app in zip((alone, other, alone), restricted):
             side.change_app(app, claims=[{"name": "groups", "value": ["user"]}])
         for side, app in zip((other, alone), restricted):

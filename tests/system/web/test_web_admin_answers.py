@@ -249,6 +249,6 @@ def test_a_new_application_needs_only_a_name_an_address_and_its_users(window, se
     assert list(dict.fromkeys(window.run(f"return {visible}"))) == ["name", "type", "redirect_uris", "admission", "groups"]
     check_screen(window, "app-add")
     tick(window, "Bot")
-    assert list(dict.fromkeys(window.run(f"return {visible}"))) == ["name", "type", "account", "limited"]
+    assert list(dict.fromkeys(window.run(f"return {visible}"))) == ["name", "type", "account", "all_rooms", "rooms"]
     check_screen(window, "app-add-bot")
     window.press("Cancel")

@@ -248,6 +248,7 @@ def test_each_type_of_application_gets_its_flags_and_fits_every_screen(window, s
     begin_adding(window, names["bot"])
     tick(window, "Bot")
     window.type("dialog [name=account]", robot)
+    tick(window, "All rooms")
     submit(window)
     take_secret(window)
     app = ask(server, "GET", f"/v1/apps/{names['bot']}")
@@ -530,9 +531,8 @@ def test_the_form_limits_an_application_to_rooms_and_tells_no_room_from_all_room
     tick(window, "Bot")
     window.type("dialog [name=account]", robot)
     window.reads("including direct messages")
-    tick(window, "Only in these rooms")
     submit(window)
-    window.reads("Enter at least one room.")
+    window.reads("Enter at least one room")
     window.keys("absent")
     submit(window)
     window.reads("There is no such room")
@@ -544,19 +544,24 @@ def test_the_form_limits_an_application_to_rooms_and_tells_no_room_from_all_room
 
     window.click("aside [name=rooms]")
     window.keys("Control+a", "Backspace")
-    for expected, warning in ([], "cannot use any room"), (None, "cover all rooms"), ([], "cannot use any room"):
+    for expected in [], None, []:
         window.click(SAVE)
-        window.reads(warning)
+        window.wait("document.body.innerText.includes('cannot use any room') === a[0]", expected == [])
         assert rooms() == expected
-        tick(window, "Only in these rooms")
+        tick(window, "All rooms")
 
-    Provider(server).control("app_modify", name=name, body={"stream": False})
-    window.ask("POST", "/refresh", {})
-    tick(window, "Allow messaging")
-    tick(window, "Only in these rooms")
-    window.click(SAVE)
-    window.reads("cover all rooms")
-    assert rooms() is None
+    for limit in [], None:
+        Provider(server).control("app_modify", name=name, body={"rooms": limit})
+        Provider(server).control("app_modify", name=name, body={"stream": False})
+        window.ask("POST", "/refresh", {})
+        tick(window, "Allow messaging")
+        if limit is None:
+            window.click(SAVE)
+            window.reads("Enter at least one room")
+        tick(window, "All rooms")
+        window.click(SAVE)
+        window.reads("Saved.")
+        assert rooms() is None and ask(server, "GET", f"/v1/apps/{name}")["stream"]
 
 
 def test_the_consent_page_names_the_rooms_or_includes_direct_messages(window, server):
