@@ -1,4 +1,7 @@
 cbor = dependency('libcbor', version: '>=0.10')
+common_passwords = custom_target('common_passwords.c',
+  output: 'common_passwords.c',
+  command: [import('python').find_installation('python3'), '-B', files('common_passwords.py'), '@OUTPUT@'])
 auth_lib = static_library('herald-auth',
   files(
     'active_users.c',
@@ -25,7 +28,7 @@ auth_lib = static_library('herald-auth',
     'verified.c',
     'verify.c',
     'webauthn.c',
-  ),
+  ) + [common_passwords],
   include_directories: src,
   c_args: quick_compile,
   dependencies: [base_foreign, cbor, cluster, oauth, serve, tree])

@@ -54,6 +54,7 @@ const struct step prepared_write_steps[] = {
     STEP_OR(step_repeat, write_result_steps),         // Jumps if the Idempotency-Key has an earlier result.
     STEP_OR(step_who_or_retry, prepared_write_steps), // Jumps if another node may have such a result.
     STEP(step_may),
+    STEP(step_check_password),
     STEP(step_allowance),
     STEP(step_hash),
     STEP(step_propose),

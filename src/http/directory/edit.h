@@ -22,6 +22,9 @@ void edit_secret(struct edit *edit, struct str secret);
 // Validates the `password` field of a body and calls edit_secret. Returns false after it has sent an error
 // response.
 bool edit_password(struct call *call, struct str secret);
+// On a private server, refuses a guessable password that users choose for themselves. It runs once the account is
+// known, and before a one-time code or an attempt is spent.
+step_function step_check_password;
 void edit_free(struct edit *edit);
 
 // Completes the change from the stored account, before each attempt to propose it. It works like a step.

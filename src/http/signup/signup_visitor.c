@@ -238,6 +238,7 @@ static const struct step use_steps[] = {
     STEP(step_current),
     STEP(step_name_link),
     STEP_OR(step_repeat, result_steps), // A repeat succeeds although it has taken the last use.
+    STEP(step_check_password),
     STEP_OR(step_check_use, result_steps),
     STEP(step_hash),
     STEP(step_propose),

@@ -141,7 +141,7 @@ def test_short_passwords_are_refused_wherever_a_password_is_set(start):
             for query in ("?preview=true", ""):
                 report = http.post("/v1/import" + query, f"login,password\nann,{short}\n".encode(), token=token).json
                 assert report["made"] == 0 and SHORT in report["lines"][0]["why"]
-        assert http.post("/v1/sessions", {"link": link, "password": "12345678"}).status == 201
+        assert http.post("/v1/sessions", {"link": link, "password": "8 kettle"}).status == 201
     assert server.registers(new_name(), "ä" * 8)
 
 

@@ -416,3 +416,12 @@ def test_settings_make_the_server_private_and_open_again(driver, window, start):
     window.keys("Enter")
     window.reads("This server is open.")
     assert register(server, "stranger") == 201
+
+
+@pytest.mark.long
+def test_a_common_password_is_refused_in_the_users_language(window, start):
+    window.prefer_language("de")
+    window.go(control(start("--private"), command="admin_link", login=ADMIN[0])["address"])
+    window.type("[name=password]", "Passwort")
+    window.keys("Enter")
+    window.reads("Das Passwort ist zu verbreitet und leicht zu erraten. Wählen Sie ein anderes Passwort.")
