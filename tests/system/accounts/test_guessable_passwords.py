@@ -2,6 +2,7 @@
 
 import pytest
 from herald_harness import new_name
+from herald_harness.factors import Site
 from herald_harness.openid import Provider
 from herald_harness.server import Server
 from herald_harness.signups import Link
@@ -43,6 +44,12 @@ def test_a_password_link_refuses_them_and_stays_valid(site, password):
     choose = password_link(site, user | password)
     assert_refuses(choose, user)
     assert choose(GOOD).status == 201
+
+
+def test_a_refusal_spends_no_one_time_code(site):
+    factors, user = Site(site.server), site.add_user()
+    fields = {"code": factors.enrol(user).next_code(), "link": factors.link(user)}
+    assert [factors.session(password=password, **fields).status for password in ("password", GOOD)] == [422, 201]
 
 
 def test_a_sign_up_link_refuses_them_and_keeps_its_use(site):
