@@ -415,6 +415,7 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_LAST_ACTIVE:
     case CHANGE_LOGOUTS_FINISH:
     case CHANGE_SESSIONS_MERGE:
+    case CHANGE_SECRET_REVOKE:
     case CHANGE_SEND_PROGRESS:
     case CHANGE_GRANT_REFRESH:
     case CHANGE_RESERVE:

@@ -2,6 +2,9 @@
 //
 //   start ──► (a starting node catches up) ─┬─► user: the authenticator checks the password, as for HTTP Basic
 //                                           └─► application: compare digests ──► (catch up, compare again)
+//
+// SSSD takes a refused bind for an outage, and then admits its cached users without a time limit. A bind with a retired
+// secret of Linux hosts therefore succeeds. It grants nothing, and searches below ou=unix find no entry.
 #include "ldap/ldap_private.h"
 
 #include "auth/audit.h"
@@ -19,12 +22,15 @@
 #define REFUSALS_PER_MINUTE 60     // lines in the log
 #define LOGGED_NAME_MAX     512    // bytes
 
+enum app_access { APP_REFUSED, APP_ADMITTED, APP_FORMER_HOST };
+
 struct bound_app {
-    struct app app;          // as of `commits`
-    uint64_t secret_version; // of the secret that the client presented
-    uint64_t commits;        // proposer_commits at the last check
+    char name[APP_NAME_MAX + 1];
+    struct secret_digest secret; // that the client presented
+    uint64_t commits;            // proposer_commits at the last check
+    enum app_access access;      // as of `commits`
+    struct app app;              // the same, if it is admitted
     uint64_t noted_ms;
-    bool valid;
 };
 
 struct pending_bind {
@@ -80,17 +86,27 @@ static bool may_use_directory(const struct app *app) {
     return (app->settings.flags & (APP_DIRECTORY | APP_UNIX)) != 0 && (app->settings.flags & APP_PUBLIC) == 0;
 }
 
+// Returns an app_access, or -1 on error. *app has an empty name if there is no such application.
+static int find_access(struct store *store, struct str name, const struct secret_digest *secret,
+                       struct app *app, struct err *err) {
+    int found = store_app_named(store, name, app, err);
+    if (found < 0) return -1;
+    if (found == 0) app->name[0] = '\0';
+    if (found == 1 && may_use_directory(app) && secret_equal(secret, &app->secret, sizeof *secret))
+        return APP_ADMITTED;
+    found = store_retired_secret(store, name, secret, err);
+    return found < 0 ? -1 : found == 1 ? APP_FORMER_HOST : APP_REFUSED;
+}
+
 // The application is read again only after the database has changed.
-static bool check_app(struct ldap_conn *conn, struct view *view) {
+static enum app_access check_app(struct ldap_conn *conn, struct view *view) {
     struct bound_app *bound = conn->app;
     if (bound->commits != conn->worker->commits) {
-        struct uuid uuid = bound->app.uuid;
-        bound->valid = view_found(view, store_app(view->store, &uuid, &bound->app, &view->err)) &&
-                       may_use_directory(&bound->app) && bound->app.secret_version == bound->secret_version;
-        bound->app.uuid = uuid; // A failed lookup may have overwritten it.
+        int access = find_access(view->store, str_of(bound->name), &bound->secret, &bound->app, &view->err);
+        bound->access = view_found(view, access) ? (enum app_access)access : APP_REFUSED;
         if (!view->failed) bound->commits = conn->worker->commits;
     }
-    return bound->valid;
+    return bound->access;
 }
 
 static bool check_user(struct ldap_conn *conn, struct view *view) {
@@ -110,7 +126,9 @@ bool bind_is_present(const struct ldap_conn *conn) {
 void bind_check(struct ldap_conn *conn) {
     struct view *view = &conn->worker->view;
     view->failed = false;
-    view->app = conn->app != NULL && check_app(conn, view) ? &conn->app->app : NULL;
+    enum app_access access = conn->app != NULL ? check_app(conn, view) : APP_REFUSED;
+    view->app = access == APP_ADMITTED ? &conn->app->app : NULL;
+    view->is_former_host = access == APP_FORMER_HOST;
     view->user =
         conn->user.method != PRINCIPAL_ANONYMOUS && check_user(conn, view) ? &conn->worker->user : NULL;
     unsigned flags = view->app != NULL ? view->app->settings.flags : 0;
@@ -251,51 +269,53 @@ static void bind_user(struct pending_bind *bind) {
     desk_ask(worker->server->on.desk, request, worker->mailbox, on_verdict, bind);
 }
 
-// Only a client that knows a retired secret is reported, so guessing raises no problem.
-static void note_if_stale_host(const struct pending_bind *bind, const struct secret_digest *digest,
-                               bool app_is_gone) {
-    const struct ldap_conn *conn = bind->conn;
-    struct stale_host host = {.app_is_gone = app_is_gone, .seen_ms = now_ms(conn)};
-    if (store_retired_secret(conn->worker->view.store, str_of(bind->name.data), digest, host.app, NULL) != 1)
+static void accept_app(struct pending_bind *bind, const struct secret_digest *secret,
+                       enum app_access access) {
+    struct ldap_conn *conn = bind->conn;
+    conn->app = malloc(sizeof *conn->app);
+    if (conn->app == NULL) {
+        finish(bind, CODE_BUSY, OVERLOADED);
         return;
-    address_format_host(&conn->transport.peer, host.address);
-    stale_hosts_note(&conn->worker->server->stale_hosts, &host);
+    }
+    // No database has made this many commits, so the first request reads the application again.
+    *conn->app = (struct bound_app){.secret = *secret, .commits = UINT64_MAX};
+    (void)str_copy(str_of(bind->name.data), conn->app->name, sizeof conn->app->name);
+    if (access == APP_ADMITTED) note_app_address(conn);
+    finish(bind, CODE_SUCCESS, NULL);
+}
+
+static void report_app(const struct pending_bind *bind, const struct app *app, enum app_access access) {
+    bool exists = app->name[0] != '\0';
+    const char *why = access == APP_FORMER_HOST ? "a Linux host uses a former secret, so it sees no users"
+                      : !exists                 ? "unknown application"
+                      : may_use_directory(app)
+                          ? "wrong client secret"
+                          : "the application is not registered with --directory or --unix";
+    audit_from(AUDIT_login_failed, &bind->conn->transport.peer,
+               (struct audit){
+                   .details = {L_STR("app", exists ? app->name : bind->name.data), L_STR("reason", why)}});
+    log_refusal(bind, why);
 }
 
 static void catch_up(struct pending_bind *bind);
 
 // A client secret is long and meant to be random, so it needs neither a throttle nor a slow hash.
 static void bind_app(struct pending_bind *bind) {
-    struct ldap_conn *conn = bind->conn;
-    struct ldap_worker *worker = conn->worker;
+    struct ldap_worker *worker = bind->conn->worker;
     struct secret_digest digest;
     struct app app;
     struct err err;
     token_digest(buf_str(&bind->password), &digest);
-    int found = store_app_named(worker->view.store, str_of(bind->name.data), &app, &err);
-    if (found < 0) {
+    int access = find_access(worker->view.store, str_of(bind->name.data), &digest, &app, &err);
+    if (access < 0) {
         finish_unreadable(bind, &err);
-    } else if (found == 1 && may_use_directory(&app) && secret_equal(&digest, &app.secret, sizeof digest)) {
-        conn->app = malloc(sizeof *conn->app);
-        if (conn->app != NULL) {
-            // No database has made this many commits, so the first request reads the application again.
-            *conn->app =
-                (struct bound_app){.app = app, .secret_version = app.secret_version, .commits = UINT64_MAX};
-            note_app_address(conn);
-        }
-        finish(bind, conn->app != NULL ? CODE_SUCCESS : CODE_BUSY, conn->app != NULL ? NULL : OVERLOADED);
+    } else if (access != APP_REFUSED) {
+        if (access == APP_FORMER_HOST) report_app(bind, &app, APP_FORMER_HOST);
+        accept_app(bind, &digest, (enum app_access)access);
     } else if (worker->server->member != NULL && !bind->caught_up) {
         catch_up(bind); // Another node may have just created the application or its secret.
     } else {
-        const char *why = "unknown application";
-        if (found == 1)
-            why = may_use_directory(&app) ? "wrong client secret"
-                                          : "the application is not registered with --directory or --unix";
-        audit_from(AUDIT_login_failed, &conn->transport.peer,
-                   (struct audit){.details = {L_STR("app", found == 1 ? app.name : bind->name.data),
-                                              L_STR("reason", why)}});
-        log_refusal(bind, why);
-        note_if_stale_host(bind, &digest, found == 0 || (app.settings.flags & APP_UNIX) == 0);
+        report_app(bind, &app, APP_REFUSED);
         finish(bind, CODE_INVALID_CREDENTIALS, WRONG);
     }
 }

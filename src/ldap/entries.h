@@ -24,6 +24,8 @@ struct view {
     const struct app *app;       // the application that is bound, or NULL
     const struct account *user;  // the user who is bound, or NULL
     bool sees_people, sees_unix; // the subtrees that are open to the client
+    bool
+        is_former_host; // The client is anonymous, but has bound with a retired secret (store/signin/apps.h).
     bool failed;
     struct err err;
     struct buf value, normal; // scratch space

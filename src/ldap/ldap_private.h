@@ -7,7 +7,6 @@
 #include "ldap/search_log.h"
 #include "ldap/searches.h"
 #include "ldap/server.h"
-#include "ldap/stale_hosts.h"
 #include "serve/conn_limits.h"
 #include "serve/connection.h"
 
@@ -66,8 +65,6 @@ struct ldap_server {
         uint64_t suppressed; // since the last line
     } refusals;
     struct app_address app_addresses[APP_ADDRESSES];
-    struct stale_hosts stale_hosts;
-    struct timer *stale_hosts_timer;
     unsigned worker_count;
     struct ldap_worker workers[];
 };

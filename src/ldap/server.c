@@ -13,8 +13,7 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define TICK_MS             250u // interval between checks of deadlines and binds
-#define STALE_HOSTS_TICK_MS 5000u
+#define TICK_MS 250u // interval between checks of deadlines and binds
 
 // --- on the worker threads --------------------------------------------------------------------------------
 
@@ -170,20 +169,12 @@ static void close_worker(struct ldap_worker *worker) {
     codec_close(worker->codec);
 }
 
-static void expire_stale_hosts(void *context) {
-    struct ldap_server *server = context;
-    stale_hosts_expire(&server->stale_hosts, loop_now(server->on.loop));
-}
-
 static int start(struct ldap_server *server, const struct ldap_settings *settings, struct err *err) {
     struct address address;
     char text[ADDRESS_TEXT_SIZE];
     if (!dn_base_init(&server->base, settings->base)) return err_set(err, ERR_MEMORY, "out of memory");
     server->mailbox = mailbox_open(server->on.loop, server, err);
     if (server->mailbox == NULL) return -1;
-    server->stale_hosts_timer = timer_open(server->on.loop, expire_stale_hosts, server, err);
-    if (server->stale_hosts_timer == NULL) return -1;
-    timer_start(server->stale_hosts_timer, STALE_HOSTS_TICK_MS, STALE_HOSTS_TICK_MS);
     for (unsigned i = 0; i < server->worker_count; i++)
         if (open_worker(server, i, err) != 0) return -1;
     server->listener = listener_open(server->on.loop, &settings->listen, on_accepted, server, err);
@@ -218,7 +209,6 @@ struct ldap_server *ldap_server_open(const struct serving *on, const struct ldap
                                                     .proxied = settings->proxy_from.count > 0};
     ldap_server_reload(server, settings);
     pthread_mutex_init(&server->lock, NULL);
-    stale_hosts_init(&server->stale_hosts);
     if (start(server, settings, err) == 0) return server;
     ldap_server_close(server);
     return NULL;
@@ -248,8 +238,6 @@ void ldap_server_close(struct ldap_server *server) {
     server->listener = NULL;
     for (unsigned i = 0; i < server->worker_count; i++) close_worker(&server->workers[i]);
     mailbox_close(server->mailbox);
-    timer_close(server->stale_hosts_timer);
-    stale_hosts_fini(&server->stale_hosts);
     dn_base_fini(&server->base);
     pthread_mutex_destroy(&server->lock);
     free(server);

@@ -30,6 +30,7 @@ static apply_function *function_of_silent_kind(enum change_kind kind) {
     case CHANGE_SESSION_END: return apply_session_end;
     case CHANGE_SESSION_EXTEND: return apply_session_extend;
     case CHANGE_SESSIONS_MERGE: return apply_sessions_merge;
+    case CHANGE_SECRET_REVOKE: return apply_secret_revoke;
     case CHANGE_PUSH_KEY: return apply_push_key;
     case CHANGE_PUSH_SUBSCRIBE: return apply_push_subscribe;
     case CHANGE_PUSH_REMOVE: return apply_push_remove;

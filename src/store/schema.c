@@ -395,6 +395,8 @@ static const struct {
     {33, HABITS_MIGRATION},
     // The index that finds a user's marked threads among all followed threads.
     {34, "CREATE INDEX follows_marked ON follows (account, last) WHERE marked NOTNULL;"},
+    // The table behind batch level 30.
+    {35, REVOKED_SECRETS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -30,6 +30,7 @@
 #include "store/signin/logouts_sql.h"
 #include "store/signin/push_sql.h"
 #include "store/signin/retired_secrets_sql.h"
+#include "store/signin/revoked_secrets_sql.h"
 #include "store/signin/sessions_sql.h"
 #include "store/signin/signin_sql.h"
 #include "store/signin/signups_sql.h"
@@ -86,6 +87,7 @@ enum {
     MISSED_MAIL_STATEMENTS(X)                                                                                \
     LAST_ACTIVE_STATEMENTS(X)                                                                                \
     RETIRED_SECRET_STATEMENTS(X)                                                                             \
+    REVOKED_SECRET_STATEMENTS(X)                                                                             \
     LOGOUT_STATEMENTS(X)                                                                                     \
     ENDED_SESSION_STATEMENTS(X)                                                                              \
     DUE_LOGOUT_STATEMENTS(X)                                                                                 \

@@ -17,3 +17,8 @@ void batch_choose_rules(struct change *change, bool in_cluster) {
     // A single server cannot split.
     extension->remembers_ends = in_cluster && change_can_end_sessions(change);
 }
+
+void batch_choose_new_rules(struct change *change, uint8_t level) {
+    uint8_t needed = change_extension_level(&(struct change_extension){.tracks_secrets = true});
+    change->extension.tracks_secrets = level >= needed && change_can_track_secrets(change);
+}

@@ -7,7 +7,7 @@
 // A node applies batches of every level up to its own, because the log of a stopped cluster can hold any of them.
 // It writes none below the floor, and therefore writes nothing beside an older node (member_presence.h).
 #define BATCH_FLOOR 29 // the level of the previous release
-#define BATCH_LEVEL 29 // the level of this version
+#define BATCH_LEVEL 30 // the level of this version
 
 // From each of these levels on, a batch has effects besides those of its changes (ticks_apply_removal).
 #define BATCH_REMOVALS      9  // Expired messages are hidden, and batches of their own remove rows.
@@ -17,3 +17,5 @@
 
 // Sets the flags that select today's rules. A change from an old log lacks them, and keeps its earlier effect.
 void batch_choose_rules(struct change *change, bool in_cluster);
+// Sets the flags of the rules above BATCH_FLOOR, as far as `level` has them, so that the change works during an upgrade.
+void batch_choose_new_rules(struct change *change, uint8_t level);

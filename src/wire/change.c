@@ -354,6 +354,7 @@ static void code_silent_kind(struct coder *coder, struct change *change) {
     case CHANGE_SESSION_ADD:
     case CHANGE_SESSION_EXTEND:
     case CHANGE_SESSION_END: code_session(coder, change); break;
+    case CHANGE_SECRET_REVOKE: code_bytes(coder, change->token.bytes, sizeof change->token.bytes); break;
     case CHANGE_SESSIONS_MERGE: sessions_merge_code(coder, &change->value); break;
     case CHANGE_PUSH_KEY:
     case CHANGE_PUSH_SUBSCRIBE:

@@ -61,6 +61,18 @@ bool change_can_free_login(const struct change *change) {
            (change->kind == CHANGE_MODIFY && change->sets & CHANGE_SETS_LOGIN);
 }
 
+bool change_can_track_secrets(const struct change *change) {
+    switch (change->kind) {
+    case CHANGE_TOKEN_ADD:
+    case CHANGE_SCOPED_TOKEN_ADD:
+    case CHANGE_TOKEN_REVOKE:
+    case CHANGE_WEBHOOK_ADD:
+    case CHANGE_WEBHOOK_DELETE:
+    case CHANGE_APP_ADD: return true;
+    default: return change_can_retire_secret(change);
+    }
+}
+
 uint8_t change_extension_level(const struct change_extension *extension) {
     uint8_t needed = 0;
 #define EXTENSION_LEVEL(flag, level)                                                                         \
@@ -133,4 +145,8 @@ void change_extension_code(struct coder *coder, struct change *change) {
     }
     if (extension->sets_expiry || extension->expired) code_expiry(coder, change);
     code_thread(coder, change);
+    if (extension->tracks_secrets) {
+        coder_require(coder, change_can_track_secrets(change));
+        extension->keeps_secret = code_flag(coder, extension->keeps_secret);
+    }
 }

@@ -37,6 +37,8 @@
 //   after_visit  A MISSED_MAIL need not wait for a day if its user has read a message since the previous e-mail.
 //   remembers_login  A rename, DELETE or USER_ERASE records the login without an application too, and a deleted UUID
 //             (store/signin/former_logins.c).
+//   tracks_secrets  The change records the secret that it revokes, and cannot bring a revoked secret back
+//             (store/signin/revoked_secrets.h). Its field is `keeps_secret`.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -55,7 +57,8 @@
     X(reads_timeline, 26)                                                                                    \
     X(reads_thread, 26)                                                                                      \
     X(after_visit, 26)                                                                                       \
-    X(remembers_login, 28)
+    X(remembers_login, 28)                                                                                   \
+    X(tracks_secrets, 30)
 // clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
@@ -77,6 +80,7 @@ struct change_extension {
     CHANGE_EXTENSIONS(EXTENSION_FLAG)
 #undef EXTENSION_FLAG
     bool merged;                          // The change repeats one from the other side of a split.
+    bool keeps_secret;                    // The secret that the change ends is not recorded as revoked.
     char address[CHANGE_ADDRESS_MAX + 1]; // the client's address without a port, or empty
     struct logout_selection logouts;
     int64_t expires_ms; // wall clock time, or 0 for never
@@ -89,12 +93,13 @@ struct coder;
 
 // Returns whether `recorded` can alter the effect of this change.
 bool change_can_be_recorded(const struct change *change);
-// The same for `retires_secret`, `keeps_missed`, `remembers_ends`, `spans_days` and `remembers_login`.
+// The same for `retires_secret`, `keeps_missed`, `remembers_ends`, `spans_days`, `remembers_login` and `tracks_secrets`.
 bool change_can_retire_secret(const struct change *change);
 bool change_can_keep_missed(const struct change *change);
 bool change_can_end_sessions(const struct change *change);
 bool change_can_sign_in(const struct change *change);
 bool change_can_free_login(const struct change *change);
+bool change_can_track_secrets(const struct change *change);
 // Returns the batch level that the flags need, or 0 if no flag is set.
 uint8_t change_extension_level(const struct change_extension *extension);
 // For change.c: encodes or decodes an extension that has at least one flag.

@@ -35,6 +35,8 @@
     X(TOKEN_REVOKE,       7, "token_revoke",      TOKEN,       1, ACCOUNTS, EVERYONE, DELETES)               \
     /* Adds a token that has scopes (signin_change.h). The change feed does not tell it from TOKEN_ADD. */   \
     X(SCOPED_TOKEN_ADD,  24, "token_add",         TOKEN,       7, ACCOUNTS, EVERYONE, PLAIN)                 \
+    /* A merge records the digest `token` as revoked (store/signin/revoked_secrets.h). */                    \
+    X(SECRET_REVOKE,    114, "secret_revoke",     SESSION,    30, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* Replaces an imported password hash with Herald's own hash of the same password. */                    \
     X(RENEW,              8, "renew",             ACCOUNT,     2, ACCOUNTS, NOBODY,   PLAIN)                 \
     /* store/directory/erasure.h describes this kind. */                                                     \

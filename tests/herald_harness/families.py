@@ -30,6 +30,8 @@ from .replicas import reports, tables_of
 from .room_requests import path_of
 from .server import Server
 from .signups import write_signups
+from .site_files import Site as SiteFiles
+from .site_files import secret
 from .ssh_keys import encode_key
 from .unix import add_unix
 from .user_rooms import UserRoom
@@ -470,6 +472,18 @@ def write_habits(site: WritingSite) -> None:
         as_user(site, user, "PUT", path, body)
 
 
+def write_revoked_secrets(site: WritingSite) -> None:
+    """A site file changes a token and a webhook, and then deletes them. From level 30 on, their secrets cannot return."""
+    name, files = new_name(), SiteFiles(site.server, site.services.home)
+    token, hook = {"scope": "metrics", "token-secret": secret(f"token-{name}")}, {"as": name, "webhook-secret": secret(name)}
+    app = {"redirect": "https://wiki.example/cb", "everyone": True, "client-secret": secret(f"app-{name}")}
+    file = {"apps": {name: app}, "webhooks": {name: hook | {"to": "@general"}}, "tokens": {name: token}}
+    files.apply(file)
+    files.apply({"webhooks": {name: hook | {"to": site.add_group()["name"]}}, "tokens": {name: token | {"scope": "backup"}}})
+    files.apply({section: {name: {"absent": True}} for section in file})
+    assert files.attempt(file).stderr.count("was revoked") == (3 if site.level >= 30 else 0)
+
+
 def write_workspace(site: WritingSite) -> None:
     """This has fixed names, so only its first call for a cluster writes."""
     if not tables_of(site.server)["blocks"]["account"]:
@@ -485,7 +499,7 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     18: [write_site_passwords, write_signups, write_unix_accounts, write_session_ends],
     23: [write_logouts, write_ends_of_access, write_notification_choices, write_thread],
     27: [write_follows, write_program_rooms],
-    29: [write_habits],
+    29: [write_habits, write_revoked_secrets],
 }
 
 

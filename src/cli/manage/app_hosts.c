@@ -1,10 +1,9 @@
-// Warns about Linux hosts. See app_hosts.h.
+// Reports that an application has lost its Linux hosts. See app_hosts.h.
 #include "cli/manage/app_hosts.h"
 
 #include "cli/manage/app_fields.h"
 #include "cli/manage/control.h"
 #include "cli/manage/exchange.h"
-#include "wire/host_commands.h"
 
 enum exits app_hosts_check_removal(const struct args *args, struct api *api, bool *removes) {
     struct control_response response = {.is_read = true};
@@ -28,13 +27,7 @@ enum exits app_hosts_check_removal(const struct args *args, struct api *api, boo
     return outcome;
 }
 
-void app_hosts_warn_of_removal(void) {
-    say("the users' app passwords for the Linux machines of this application no longer work");
-    say("warning: Linux hosts keep admitting their cached users, even disabled ones; sign in to every host "
-        "of this application as a local admin, and run as root: " HOST_COMMAND_DISCONNECT);
-}
-
-void app_hosts_warn_of_new_secret(void) {
-    say("warning: Linux hosts with the old secret keep admitting their cached users, even disabled ones; "
-        "on every host, save the new secret in a file, and run as root: " HOST_COMMAND_NEW_SECRET);
+void app_hosts_report_removal(void) {
+    say("the Linux hosts of this application now refuse all users of Herald, and the users' app passwords "
+        "for them no longer work");
 }

@@ -36,6 +36,7 @@ int merge_advise_webhook(const struct merge *merge, const struct logged *logged,
     if (before < 0 || now < 0) return -1;
     *change =
         (struct change){.kind = logged->kind, .uuid = logged->uuid, .at_ms = logged->at_ms, .machine = true};
+    change->extension.keeps_secret = true; // See merge_secrets.h.
     if (logged->kind == CHANGE_WEBHOOK_DELETE)
         advice = now == 1 ? MERGE_PROPOSE : MERGE_NOTHING;
     else if (before == 1 && now == 0)

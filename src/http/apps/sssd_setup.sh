@@ -5,7 +5,8 @@
 #   --sudo GROUP        give sudo to this Unix group of Herald, such as herald-ops (default: no group)
 #   --servers URL,URL   the ldaps:// URLs of a cluster's nodes (default: Herald's public host name)
 #   --ca FILE           trust these CA certificates instead of the system's
-#   --secret FILE       read the application's secret from FILE instead of asking for it
+#   --secret FILE       read the application's secret from FILE instead of asking for it. If Herald does not know
+#                       it yet, the host keeps its old secret, and switches once the new one works.
 #   --min-id NUMBER     ignore Herald's users and groups below this number (default: 20000)
 #   --allow-members NAME,NAME
 #                       admit these users of Herald although local groups list them as members
@@ -36,6 +37,8 @@ read_options() {
     for name in "${!option[@]}"; do
         [ ! -e "$saved/$name" ] || option[$name]=$(<"$saved/$name")
     done
+    old_secret=${option[secret]}
+    [ ! -e "$saved/next-secret" ] || option[secret]=$(<"$saved/next-secret")
     while [ $# -gt 0 ]; do
         case $1 in
             --sudo | --servers | --min-id | --allow-members) option[${1#--}]=${2:-} ;;
@@ -148,6 +151,19 @@ explain_failure() {
     warn "$1 does not work${cause:+; check its certificate and --ca ($cause)}"
 }
 
+# Herald reports invalid credentials (49) only for a secret that it does not know. A former secret finds no entries (32).
+postpone_unknown_secret() {
+    local status=0
+    next_secret=''
+    [[ -n $old_secret && $old_secret != "${option[secret]}" ]] || return 0
+    search "$servers" groups '(cn=root)' cn 2>/dev/null || status=$?
+    [ "$status" -eq 49 ] || return 0
+    [ "${#option[secret]}" -ge 32 ] || die 'a secret has at least 32 characters; create one with: openssl rand -hex 32'
+    next_secret=${option[secret]}
+    option[secret]=$old_secret
+    printf %s "$old_secret" >"$work/secret"
+}
+
 check_servers() {
     local url urls
     IFS=, read -ra urls <<<"$servers"
@@ -256,6 +272,47 @@ EOF
     systemctl start "${units[@]}" || die "SSSD did not start, so Herald's users cannot log in; see journalctl -u 'sssd*'"
 }
 
+# SSSD has only one secret, so a service waits until Herald accepts the next one. It also runs after a reboot.
+configure_next_secret() {
+    local ca=/etc/ssl/certs/ca-certificates.crt unit=herald-next-secret.service
+    [ -z "${option[ca]}" ] || ca=$saved/ca
+    [ ! -e "/etc/systemd/system/$unit" ] || systemctl disable --quiet --now "$unit"
+    rm -f "$saved"/{next-secret,switch-secret} "/etc/systemd/system/$unit"
+    [ -n "$next_secret" ] || return 0
+    (umask 077 && printf %s "$next_secret" >"$saved/next-secret")
+    write_file 600 "$saved/switch-secret" <<EOF
+set -eu
+umask 077
+export LDAPTLS_CACERT=$ca LDAPTLS_REQCERT=demand
+cd $saved
+until timeout 60 ldapsearch -x -o nettimeout=10 -H ${servers@Q} -D cn=$app,ou=apps,${base@Q} -y next-secret \\
+    -b ou=unix,${base@Q} -s base >/dev/null 2>&1; do
+    [ -e next-secret ] || exit 0
+    sleep 10
+done
+grep -v '^ldap_default_authtok = ' /etc/sssd/sssd.conf >/etc/sssd/sssd.conf.new
+printf 'ldap_default_authtok = %s\n' "\$(<next-secret)" >>/etc/sssd/sssd.conf.new
+sync /etc/sssd/sssd.conf.new
+mv /etc/sssd/sssd.conf.new /etc/sssd/sssd.conf
+systemctl restart sssd
+mv next-secret secret
+EOF
+    write_file 644 "/etc/systemd/system/$unit" <<EOF
+[Unit]
+Description=Switch SSSD to the next secret once Herald accepts it
+ConditionPathExists=$saved/next-secret
+
+[Service]
+ExecStart=/bin/bash $saved/switch-secret
+Restart=on-failure
+RestartSec=10
+
+[Install]
+WantedBy=multi-user.target
+EOF
+    systemctl enable --quiet --now "$unit"
+}
+
 # libnss-sss edits this file only when it is first installed.
 check_nsswitch() {
     [ "$(grep -cE '^\s*(passwd|group):[^#]*\bsss\b' /etc/nsswitch.conf)" -ge 2 ] ||
@@ -310,6 +367,8 @@ report() {
         "Herald's SSH keys do not work for the matching logins"
     [ -z "$open_homes" ] || warn "some home directories are open to all users; to close them, run: chmod 700 $open_homes"
     echo "Herald's ${hidden_users:+other }users can now log in. Group with sudo: ${option[sudo]:-none}"
+    [ -z "$next_secret" ] || echo 'Herald does not know the new secret yet, so this host keeps the old one until you run:' \
+        "herald app secret $app --client-secret-file FILE"
 }
 
 main() {
@@ -327,6 +386,7 @@ main() {
 
     install_packages ldap-utils ca-certificates
     list_local_accounts
+    postpone_unknown_secret
     check_servers
     find_sudo_group
     install_packages sssd-ldap libnss-sss libpam-sss openssh-server sudo
@@ -335,6 +395,7 @@ main() {
     compare_accounts
     save_options
     configure_sssd
+    configure_next_secret
     check_nsswitch
     configure_pam
     configure_sshd

@@ -4,13 +4,9 @@
 
 #include "http/apps/app_fields.h"
 #include "http/server_private.h"
-#include "wire/host_commands.h"
 #include "wire/webhook.h"
 
 #define APP_JSON_DEPTH (3 + APP_CLAIM_DEPTH_MAX)
-
-#define HOSTS_KEEP_USERS                                                                                     \
-    "its Linux hosts keep admitting their cached users, even disabled ones; on every host, run as root: "
 
 static bool same_uuids(const struct uuid *a, unsigned a_count, const struct uuid *b, unsigned b_count) {
     return a_count == b_count && memcmp(a, b, a_count * sizeof *a) == 0;
@@ -82,8 +78,6 @@ static bool plan_settings(struct site_entry *entry, const struct app_server *ser
     if (app_settings_encode(&before->settings, &stored) != 0) return site_refuse_memory(entry);
     bool same = str_equal(buf_str(&stored), buf_str(&edit->encoded));
     buf_free(&stored);
-    if (before->settings.flags & ~edit->app.settings.flags & APP_UNIX)
-        site_warn(entry, HOSTS_KEEP_USERS HOST_COMMAND_DISCONNECT);
     struct change change = {.kind = CHANGE_APP_MODIFY,
                             .uuid = before->uuid,
                             .expects = true,
@@ -93,15 +87,13 @@ static bool plan_settings(struct site_entry *entry, const struct app_server *ser
                     site_add_step(entry, &change, "changed", NULL) && warn_of_app(entry, server, &edit->app));
 }
 
-static bool plan_secret(struct site_entry *entry, const struct app *before, const struct app *after,
+static bool plan_secret(struct site_entry *entry, const struct app *before,
                         const struct secret_digest *secret) {
+    struct change change = {.kind = CHANGE_APP_SECRET, .uuid = before->uuid, .token = *secret};
     if (secret_equal(&before->secret, secret, sizeof *secret)) return true;
-    if (before->settings.flags & after->settings.flags & APP_UNIX)
-        site_warn(entry, HOSTS_KEEP_USERS HOST_COMMAND_NEW_SECRET);
     site_note_text(entry, "client_secret", NULL);
-    return site_add_step(entry,
-                         &(struct change){.kind = CHANGE_APP_SECRET, .uuid = before->uuid, .token = *secret},
-                         "changed", NULL);
+    return site_take_secret(entry, "client_secret", secret) &&
+           site_add_step(entry, &change, "changed", NULL) && site_end_secret(entry, &before->secret);
 }
 
 static bool needs_secret(const struct app_settings *settings) {
@@ -141,6 +133,7 @@ static bool plan_present(struct site_entry *entry, const struct app *before, str
         return SITE_REFUSE(entry, "client_secret",
                            "this application needs a secret; supply its current secret, or create one with: "
                            "openssl rand -hex 32");
+    if (before == NULL && !site_take_secret(entry, "client_secret", &change.token)) return false;
     if (before == NULL)
         return plan->apps++ < APPS_MOST
                    ? site_add_step(entry, &change, "created", NULL) && warn_of_app(entry, &server, &edit->app)
@@ -149,15 +142,15 @@ static bool plan_present(struct site_entry *entry, const struct app *before, str
         return SITE_REFUSE(entry, "", "the name is the client ID, so its case cannot change; write %s",
                            before->name);
     return plan_settings(entry, &server, before, edit) &&
-           (!has_secret || plan_secret(entry, before, &edit->app, &change.token));
+           (!has_secret || plan_secret(entry, before, &change.token));
 }
 
 static bool plan_absent(struct site_entry *entry, const struct app *app) {
-    if (app->settings.flags & APP_UNIX) site_warn(entry, HOSTS_KEEP_USERS HOST_COMMAND_DISCONNECT);
     entry->plan->apps--;
     if (planned_add_site(&entry->plan->planned, app->name, "") != 0) return site_refuse_memory(entry);
     return site_add_step(entry, &(struct change){.kind = CHANGE_APP_DELETE, .uuid = app->uuid}, "deleted",
-                         NULL);
+                         NULL) &&
+           site_end_secret(entry, &app->secret);
 }
 
 bool site_plan_app(struct site_entry *entry) {

@@ -65,8 +65,13 @@ static bool note_differences(struct site_entry *entry, struct admin_token *befor
 
 static bool revoke_former(struct site_entry *entry, const struct admin_token *before) {
     struct change change = {.kind = CHANGE_TOKEN_REVOKE, .uuid = before->id};
+    struct secret_digest secret = {0};
+    if (store_token(entry->plan->store, &before->id, &(struct admin_token){0}, &secret, &entry->err) < 0)
+        return site_refuse_storage(entry);
     return site_mark(entry, "deleted", SITE_BYTES(before->id)) &&
-           (entry->absent ? site_add_step(entry, &change, "deleted", NULL) : site_add_write(entry, &change));
+           (entry->absent ? site_add_step(entry, &change, "deleted", NULL)
+                          : site_add_write(entry, &change)) &&
+           site_end_secret(entry, &secret);
 }
 
 static bool claim_secret(struct site_entry *entry, const struct secret_digest *secret) {
@@ -77,7 +82,8 @@ static bool claim_secret(struct site_entry *entry, const struct secret_digest *s
     if (found < 0) return site_refuse_storage(entry);
     if (found == 1 && !site_is_marked(entry, "deleted", SITE_BYTES(other.id)))
         return SITE_REFUSE(entry, "secret", "%s", taken);
-    return site_mark_once(entry, "token secret", SITE_BYTES(*secret), "secret", taken);
+    return site_mark_once(entry, "token secret", SITE_BYTES(*secret), "secret", taken) &&
+           site_take_secret(entry, "secret", secret);
 }
 
 // `before` is NULL for a new token.

@@ -10,6 +10,7 @@ struct hook {
     bool exists;
     struct webhook before;
     struct webhook_settings after;
+    struct secret_digest digest; // of an incoming webhook's secret
     struct webhook_room room;
     struct account bot;
     struct buf value; // The change borrows these bytes.
@@ -36,17 +37,16 @@ static bool read_room(struct site_entry *entry, struct hook *hook) {
 }
 
 static bool read_incoming(struct site_entry *entry, struct hook *hook) {
-    struct secret_digest digest;
     if (!site_find_account(entry, "as", &hook->bot)) return false;
     if (!hook->bot.bot || hook->bot.admin)
         return SITE_REFUSE(entry, "as",
                            "a webhook cannot post as a person or an admin; choose another login");
-    if (!site_read_secret(entry, &digest)) return false;
+    if (!site_read_secret(entry, &hook->digest)) return false;
     if (hook->bot.disabled)
         site_warn(entry, "it cannot post, because its bot is disabled; see the login with herald webhook "
                          "list, and use herald user enable");
     hook->after.bot = hook->bot.uuid;
-    memcpy(hook->after.secret, digest.bytes, sizeof digest.bytes);
+    memcpy(hook->after.secret, hook->digest.bytes, sizeof hook->digest.bytes);
     return true;
 }
 
@@ -103,6 +103,7 @@ static bool add(struct site_entry *entry, struct hook *hook) {
     if (search.found) return SITE_REFUSE(entry, "secret", "%s", taken);
     if (!site_mark_once(entry, "webhook secret", SITE_BYTES(hook->after.secret), "secret", taken))
         return false;
+    if (!hook->after.outgoing && !site_take_secret(entry, "secret", &hook->digest)) return false;
     if (entry->plan->webhooks++ >= WEBHOOKS_MOST) return SITE_REFUSE(entry, "", WEBHOOKS_ARE_FULL);
     if (webhook_settings_encode(&hook->after, &hook->value) != 0) return site_refuse_memory(entry);
     uuid_timed(&change.uuid, clock_wall_ms());
@@ -113,9 +114,13 @@ static bool add(struct site_entry *entry, struct hook *hook) {
 
 static bool delete_former(struct site_entry *entry, const struct webhook *before) {
     struct change change = {.kind = CHANGE_WEBHOOK_DELETE, .uuid = before->uuid};
+    struct secret_digest secret = {0};
+    if (!before->settings.outgoing) memcpy(secret.bytes, before->settings.secret, sizeof secret.bytes);
     entry->plan->webhooks--;
     return site_mark(entry, "deleted", SITE_BYTES(before->uuid)) &&
-           (entry->absent ? site_add_step(entry, &change, "deleted", NULL) : site_add_write(entry, &change));
+           (entry->absent ? site_add_step(entry, &change, "deleted", NULL)
+                          : site_add_write(entry, &change)) &&
+           site_end_secret(entry, &secret);
 }
 
 static bool change_url(struct site_entry *entry, struct hook *hook) {

@@ -109,3 +109,7 @@ bool site_find_account(struct site_entry *entry, const char *field, struct accou
 bool site_read_expiry(struct site_entry *entry, int64_t *expires_ms);
 // Reads the field `secret` of a token or an incoming webhook.
 bool site_read_secret(struct site_entry *entry, struct secret_digest *digest);
+// Call it with each secret that a token, an incoming webhook or an application is to get. It refuses a revoked one.
+bool site_take_secret(struct site_entry *entry, const char *field, const struct secret_digest *secret);
+// Notes that the last write ends this secret. The write revokes it, unless any entry of the plan takes it. Returns true.
+bool site_end_secret(struct site_entry *entry, const struct secret_digest *secret);

@@ -15,6 +15,9 @@
 struct site_write {
     struct buf encoded; // the change
     bool ends_step;
+    struct secret_digest
+        ended_secret;  // the secret of the object that the change deletes or replaces, or zeros
+    bool keeps_secret; // The plan gives `ended_secret` to an object, so it is not revoked.
     bool
         has_password; // The new account needs the hash of `password`, which is a digest under `password_key`.
     struct secret_key password_key;

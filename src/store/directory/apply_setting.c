@@ -57,8 +57,9 @@ enum outcome apply_setting_delete(struct store *store, const struct change *chan
 
 enum outcome apply_token_add(struct store *store, const struct change *change, struct answer *answer,
                              struct err *err) {
-    (void)answer;
     assert(memchr(change->label, '\0', sizeof change->label));
+    enum outcome outcome = revoked_secrets_permit(store, change, &change->token, answer, err);
+    if (outcome != OUTCOME_DONE) return outcome;
     if (STORE_RUN(store, STATEMENT_TOKEN_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_ID(&change->uuid),
                   AS_TEXT(change->label), AS_DIGEST(&change->token), AS_NUMBER(change->at_ms),
                   AS_NUMBER(change->kind == CHANGE_SCOPED_TOKEN_ADD ? change->signin.scopes : 0),
@@ -71,8 +72,12 @@ enum outcome apply_token_add(struct store *store, const struct change *change, s
 
 enum outcome apply_token_revoke(struct store *store, const struct change *change, struct answer *answer,
                                 struct err *err) {
+    struct admin_token token;
+    struct secret_digest secret;
+    int found = store_token(store, &change->uuid, &token, &secret, err);
+    if (found != 1) return outcome_of(found, OUTCOME_ABSENT);
     if (STORE_RUN(store, STATEMENT_TOKEN_REVOKE, err, AS_ID(&change->uuid)) != 0) return OUTCOME_FAILED;
-    if (sqlite3_changes(store->db) == 0) return OUTCOME_ABSENT;
+    if (revoked_secrets_add(store, change, &secret, err) != 0) return OUTCOME_FAILED;
     if (change->strict && links_revoke(store, &change->uuid, err) != 0) return OUTCOME_FAILED;
     if (STORE_RUN(store, STATEMENT_SIGNUPS_REVOKE, err, AS_ID(&change->uuid)) != 0) return OUTCOME_FAILED;
     if (webhooks_revoke(store, &change->uuid, err) != 0) return OUTCOME_FAILED;

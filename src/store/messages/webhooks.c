@@ -117,6 +117,14 @@ static int recheck_room(struct store *store, const struct uuid *uuid, struct err
     return room.private_since != 0 ? webhooks_follow_private_room(store, uuid, err) : 0;
 }
 
+// An incoming webhook stores the digest of its secret.
+static struct secret_digest digest_of(const struct webhook_settings *incoming) {
+    struct secret_digest digest;
+    static_assert(sizeof digest.bytes == sizeof incoming->secret, "the field holds a digest");
+    memcpy(digest.bytes, incoming->secret, sizeof digest.bytes);
+    return digest;
+}
+
 enum outcome apply_webhook_add(struct store *store, const struct change *change, struct answer *answer,
                                struct err *err) {
     struct webhook_settings settings;
@@ -124,6 +132,11 @@ enum outcome apply_webhook_add(struct store *store, const struct change *change,
     if (outcome != OUTCOME_DONE) return outcome;
     int rc = webhook_settings_decode(change->value, &settings);
     assert(rc == 0);
+    if (!settings.outgoing) {
+        const struct secret_digest secret = digest_of(&settings);
+        outcome = revoked_secrets_permit(store, change, &secret, answer, err);
+        if (outcome != OUTCOME_DONE) return outcome;
+    }
     rc = STORE_RUN(store, STATEMENT_WEBHOOK_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_ID(&change->uuid),
                    AS_TEXT(change->label), AS_NUMBER(change->at_ms), AS_ID_OR_NULL(author_of(change)),
                    AS_NUMBER(settings.pause), AS_ID_OR_NULL(&settings.room), AS_ID_OR_NULL(&settings.bot),
@@ -153,6 +166,16 @@ static int modify_webhook(struct store *store, const struct change *change, cons
     return rc == 0 ? recheck_room(store, &before->room, err) : -1;
 }
 
+static int delete_webhook(struct store *store, const struct change *change, const struct webhook *webhook,
+                          struct err *err) {
+    if (!webhook->settings.outgoing) {
+        const struct secret_digest secret = digest_of(&webhook->settings);
+        if (revoked_secrets_add(store, change, &secret, err) != 0) return -1;
+    }
+    if (STORE_RUN(store, STATEMENT_WEBHOOK_DELETE, err, AS_NATURAL(webhook->created)) != 0) return -1;
+    return send_cursor_delete(store, &webhook->uuid, err);
+}
+
 enum outcome apply_webhook_change(struct store *store, const struct change *change, struct answer *answer,
                                   struct err *err) {
     struct webhook webhook = {0};
@@ -162,11 +185,8 @@ enum outcome apply_webhook_change(struct store *store, const struct change *chan
     if (outcome == OUTCOME_DONE && change->expects && change->expected != webhook.version)
         outcome = OUTCOME_VERSION;
     if (outcome == OUTCOME_DONE) {
-        int rc = change->kind == CHANGE_WEBHOOK_DELETE
-                     ? STORE_RUN(store, STATEMENT_WEBHOOK_DELETE, err, AS_NUMBER((int64_t)webhook.created))
-                     : modify_webhook(store, change, &webhook, err);
-        if (rc == 0 && change->kind == CHANGE_WEBHOOK_DELETE)
-            rc = send_cursor_delete(store, &webhook.uuid, err);
+        int rc = change->kind == CHANGE_WEBHOOK_DELETE ? delete_webhook(store, change, &webhook, err)
+                                                       : modify_webhook(store, change, &webhook, err);
         if (rc != 0) outcome = OUTCOME_FAILED;
         note_webhook(answer, webhook.name, &webhook.settings.room);
     }

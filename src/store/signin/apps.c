@@ -76,12 +76,9 @@ int store_has_apps(struct store *store, struct err *err) {
 }
 
 int store_retired_secret(struct store *store, struct str name, const struct secret_digest *secret,
-                         char app[APP_NAME_MAX + 1], struct err *err) {
+                         struct err *err) {
     struct row row = ROW_BEGIN(store, STATEMENT_RETIRED_SECRET, AS_STR(name), AS_DIGEST(secret));
-    int found = row_next(&row, err);
-    if (found == 1 && !row_text(&row, 0, app, APP_NAME_MAX + 1)) found = row_damaged(&row, err);
-    row_end(&row);
-    return found;
+    return row_exists(&row, err);
 }
 
 // --- admission ---------------------------------------------------------------------------------------------
@@ -192,6 +189,7 @@ enum outcome apply_app_add(struct store *store, const struct change *change, str
     enum outcome outcome = permit(change, answer);
     if (outcome == OUTCOME_DONE) outcome = meet_settings(store, change, &flags, answer, err);
     if (outcome == OUTCOME_DONE) outcome = has_room(store, answer, err);
+    if (outcome == OUTCOME_DONE) outcome = revoked_secrets_permit(store, change, &change->token, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     if (STORE_RUN(store, STATEMENT_APP_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_ID(&change->uuid),
                   AS_TEXT(change->label), AS_DIGEST(&change->token), AS_NUMBER(change->at_ms),
@@ -227,10 +225,12 @@ static int delete_app(struct store *store, const struct app *app, struct err *er
     return STORE_RUN(store, STATEMENT_APP_DELETE, err, AS_NATURAL(app->created));
 }
 
-static int retire_secret(struct store *store, const struct app *app, struct err *err) {
+static int retire_secret(struct store *store, const struct change *change, const struct app *app,
+                         struct err *err) {
     if (STORE_RUN(store, STATEMENT_RETIRED_SECRET_ADD, err, AS_NATURAL(store->meta.clock + 1),
                   AS_TEXT(app->name), AS_DIGEST(&app->secret)) != 0)
         return -1;
+    if (change->extension.tracks_secrets) return 0;
     return STORE_RUN(store, STATEMENT_RETIRED_SECRETS_TRIM, err, AS_NUMBER(RETIRED_SECRETS_MOST));
 }
 
@@ -245,11 +245,18 @@ enum outcome apply_app_change(struct store *store, const struct change *change, 
     answer->version = app.version;
     if (change->expects && change->expected != app.version) return OUTCOME_VERSION;
     if (change->kind == CHANGE_APP_MODIFY) outcome = meet_settings(store, change, &flags, answer, err);
+    // A client may repeat its request, so setting the current secret again revokes nothing.
+    bool replaces =
+        change->kind == CHANGE_APP_SECRET && !secret_equal(&change->token, &app.secret, sizeof app.secret);
+    if (replaces) outcome = revoked_secrets_permit(store, change, &change->token, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     note_app(answer, change, app.name);
+    if ((replaces || change->kind == CHANGE_APP_DELETE) &&
+        revoked_secrets_add(store, change, &app.secret, err) != 0)
+        return OUTCOME_FAILED;
     bool locks_hosts_out = (app.settings.flags & APP_UNIX) != 0 &&
                            (change->kind != CHANGE_APP_MODIFY || (flags & APP_UNIX) == 0);
-    if (locks_hosts_out && change->extension.retires_secret && retire_secret(store, &app, err) != 0)
+    if (locks_hosts_out && change->extension.retires_secret && retire_secret(store, change, &app, err) != 0)
         return OUTCOME_FAILED;
     int rc = change->kind == CHANGE_APP_DELETE ? delete_app(store, &app, err)
                                                : update_app(store, change, &app, flags, err);

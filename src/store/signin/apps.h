@@ -35,11 +35,11 @@ int store_apps(struct store *store, uint64_t after, unsigned limit,
 int store_has_apps(struct store *store, struct err *err);
 
 // The secret of an application with APP_UNIX is retired when it is replaced, or when the application is deleted or loses
-// that flag. A retired secret grants nothing. It tells a host with outdated settings from a client that guesses.
-#define RETIRED_SECRETS_MOST 1000 // Beyond this number, the oldest one is forgotten.
-// Looks up a retired secret of the application `name`, ignoring case. Copies the name's own spelling to `app`.
+// that flag. LDAP shows such a secret no Unix accounts, so that the hosts drop their cached users (ldap/bind.c).
+#define RETIRED_SECRETS_MOST 1000 // Below batch level 30, a change forgets the oldest one beyond this number.
+// Looks up a retired secret of the application `name`, ignoring case.
 int store_retired_secret(struct store *store, struct str name, const struct secret_digest *secret,
-                         char app[APP_NAME_MAX + 1], struct err *err);
+                         struct err *err);
 
 // Cheaper forms of store_membership and store_groups_of, for an account that was read from this database.
 int store_is_member(struct store *store, const struct uuid *group, const struct account *account,

@@ -131,3 +131,14 @@ enum outcome link_permit(struct store *store, const struct change *change, const
                          struct answer *answer, struct err *err);
 // Returns whether the change adds a "forgot password" link, which an unauthenticated client requests.
 bool link_is_forgotten_password(const struct change *change);
+
+// --- revoked_secrets.c -------------------------------------------------------------------------------------
+
+apply_function apply_secret_revoke;
+// Call it with the secret that a change brings. Returns OUTCOME_DONE if the change may proceed.
+enum outcome revoked_secrets_permit(struct store *store, const struct change *change,
+                                    const struct secret_digest *secret, struct answer *answer,
+                                    struct err *err);
+// Call it with the secret that a change ends. Returns 0 or -1.
+int revoked_secrets_add(struct store *store, const struct change *change, const struct secret_digest *secret,
+                        struct err *err);

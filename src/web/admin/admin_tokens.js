@@ -22,13 +22,7 @@ function facts({ id, label, scopes, created_at: created, expires_at: expires }) 
 async function revoke(herald, token) {
   const consequence =
     "Programs that use this token lose access at once. Its password links, sign-up links and access tokens end, and the outgoing webhooks that it configured are paused.";
-  const siteFile = make(
-    "p",
-    {},
-    "If this token comes from a site file, the next run of herald apply makes it work again. To prevent that, replace the secret in its token-secret-file.",
-  );
-  if (!(await confirmAction("Revoke this admin token?", [consequence], "Revoke token", true, siteFile, facts(token))))
-    return false;
+  if (!(await confirmAction("Revoke this admin token?", [consequence], "Revoke token", true, facts(token)))) return false;
   await herald.request("DELETE", `/v1/admin-tokens/${token.id}`).catch((why) => {
     // Another admin was faster, or the response to an earlier attempt was lost.
     if (!(why instanceof Refused && why.code === "token_absent")) throw why;

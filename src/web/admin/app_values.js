@@ -166,8 +166,8 @@ const warningsOf = ({ warnings }) =>
   make("ul", "note small form", ...warnings.map((text) => make("li", {}, `${text[0].toUpperCase()}${text.slice(1)}.`)));
 
 // Shows a client secret, which the server does not keep.
-/** @param {App} app @param {HTMLElement[]} nextSteps */
-export function showSecret(app, nextSteps = []) {
+/** @param {App} app */
+export function showSecret(app) {
   const done = closer("Done");
   done.className = "main";
   lockDialog(
@@ -178,7 +178,6 @@ export function showSecret(app, nextSteps = []) {
         ["Client ID", app.client_id],
         ["Client secret", app.client_secret],
       ]),
-      ...nextSteps,
       inRow(done),
     ),
   );

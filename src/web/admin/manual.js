@@ -8,4 +8,4 @@ export const SEE_OPTIONS = seeManual("reference/configuration.md");
 
 // Ends a dialog that deletes something which a site file can list.
 export const SITE_FILE_RESTORES =
-  "If it comes from a site file, the next run of herald apply creates it again. Otherwise this cannot be undone.";
+  "If it comes from a site file, the next run of herald apply creates it again, or refuses its revoked secret. Otherwise this cannot be undone.";

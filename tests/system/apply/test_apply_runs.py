@@ -17,8 +17,10 @@ from herald_harness.site_files import Site, large_file, secret, signing_secret, 
 PIPE_SIZE = 4096
 
 
-def random_file(dice):
-    """Each file is complete, so it also works on a new server. A user's entry always has the keys that Site.state reads."""
+def random_file(dice, previous):
+    """Each file is complete, so it also works on a new server. A user's entry always has the keys that Site.state reads.
+
+    A former secret cannot return, so an entry has either its secret from `previous`, by name, or a new one."""
     def some(*choices, least=0):
         return dice.sample(choices, dice.randint(least, len(choices)))
 
@@ -27,6 +29,9 @@ def random_file(dice):
 
     def version(name):
         return f"{name}-{dice.randrange(2)}"
+
+    def next_secret(name):
+        return previous[name] if name in previous and dice.random() < 0.5 else secret(f"{name}-{dice.getrandbits(48):x}")
 
     def section(names, make):
         return {name: {"absent": True} if dice.random() < 0.2 else make(name) for name in some(*names.split(), least=1)}
@@ -42,21 +47,21 @@ def random_file(dice):
         client = {"redirect": some("https://a.example/1", "https://a.example/2", least=1), "stream": True} | optional(
             {"claims": claims, "scope": some("email", "groups"), "require-pkce": True})
         client |= dice.choice([{"room": some("@general", *groups)}, {"all-rooms": True}])
-        kinds = [client | {"public": True}, client | {"client-secret": secret(version(name))},
+        kinds = [client | {"public": True}, client | {"client-secret": next_secret(name)},
                  {"forward": f"https://{version(name)}.example"} | optional({"app-passwords": True})]
         admitted = dice.choice([{"everyone": True}, {"group": some(*groups, least=1)}])
         return dice.choice(kinds) | admitted | optional({"display-name": version(name)})
 
     def webhook(name):
         outgoing = {"url": f"http://127.0.0.1:9/{version(name)}", "webhook-secret": signing_secret(version(name))}
-        incoming = {"as": version("bot"), "webhook-secret": secret(version(name))}
+        incoming = {"as": version("bot"), "webhook-secret": next_secret(name)}
         room = {"to": dice.choice(["@general", *groups])}
         return dice.choice([incoming | room, outgoing | room, outgoing | {"accounts": True}])
 
     def token(name):
         rights = [{"scope": some("metrics", "backup", least=1)}, {"scope": "act-as", "act-for": groups[0]},
                   {"scope": "act-as", "act-for-everyone": True}]
-        return dice.choice(rights) | {"token-secret": secret(version(name))} | optional({"expires": "2090-01-01"})
+        return dice.choice(rights) | {"token-secret": next_secret(name)} | optional({"expires": "2090-01-01"})
 
     users, groups = some("ann", "bob", "cat", "dan", least=1), some("family", "ops", "guests", least=1)
     file = {"settings": section("herald.name shop/colour", version), "users": {login: user(login) for login in users},
@@ -67,9 +72,12 @@ def random_file(dice):
 
 @pytest.mark.parametrize("files", [10, pytest.param(100, marks=pytest.mark.long)])
 def test_a_sequence_of_random_files_ends_like_the_last_file_on_a_new_server(start, home, files):
-    dice, site = new_dice(), Site(start(), home)
+    dice, site, entries = new_dice(), Site(start(), home), {}
     for _ in range(files):
-        file, before, new = random_file(dice), site.state(), Site(start(), home)
+        secrets = {name: value for name, entry in entries.items() for key, value in entry.items()
+                   if key.endswith("-secret") and "url" not in entry}
+        file, before, new = random_file(dice, secrets), site.state(), Site(start(), home)
+        entries |= file["apps"] | file["webhooks"] | file["tokens"]
         site.converge(file)
         new.apply(file)
         expected = new.state()
@@ -171,7 +179,7 @@ def test_it_works_on_each_node_and_on_all_at_once_and_waits_for_quorum(start, ho
     created = [line for command in commands for line in command.out if line.endswith("created")]
     assert len(created) == len(set(created)) == 75
     for site in sites:
-        file = random_file(dice)
+        file = random_file(dice, {})
         assert site.apply(file)
         assert [other.apply(file) for other in sites] == [[], [], []]
     await_equal_tables(cluster)

@@ -35,21 +35,25 @@ def site(start, home):
     return site
 
 
-def test_each_change_by_hand_is_undone_and_printed(site):
-    state = site.state()
+def test_each_change_by_hand_is_undone_and_printed(site, start, home):
     (token,) = control(site.server, command="token_list")["tokens"]
     for command in ("settings set herald.name Away", f"settings set shop/key {secret('shop')}", "user modify tom --name Tóm",
                     "admin add tom", "group options family --past joined", "group remove family tom", "group add family ida",
                     "app modify wiki --unset group --everyone", "app claim add wiki role 1", "app secret wiki",
                     "webhook delete alerts", f"admin token revoke {token['id']}"):
         site.by_hand(*command.split())
-    assert site.converge(FILE) == [
+    renewed = {"apps": {"wiki": WIKI | {"client-secret": secret("wiki2")}},
+               "webhooks": {"alerts": ALERTS | {"webhook-secret": secret("alerts2")}},
+               "tokens": {"prometheus": PROMETHEUS | {"token-secret": secret("prometheus2")}}}
+    assert site.converge(FILE | renewed) == [
         'setting herald.name: changed (was "Away")', "setting shop/key: changed",
         'user tom: changed name (was "Tóm"), admin (was yes)',
         'group family: changed past (was "joined")', "group family: added tom", "group family: removed ida",
         'app wiki: changed group (was []), claims (was [{"name":"role","value":1}]), everyone (was yes)',
         "app wiki: changed client-secret", "webhook alerts: created", "token prometheus: created"]
-    assert site.state() == state
+    untouched = Site(start(), home)
+    untouched.apply(FILE | renewed)
+    assert site.state() == untouched.state()
     site.server.wait_log(r"event=member_removed .*login=ida .*via=control_socket")
 
 
@@ -103,10 +107,11 @@ def test_the_limit_on_applications_counts_the_existing_and_the_deleted_ones(site
 @pytest.mark.parametrize("command", ["delete tom", "modify tom --login thomas", "delete monitoring"])
 def test_no_account_is_created_with_a_reserved_login(site, command):
     site.by_hand("user", *command.split())
-    advice, *_, error, _ = site.refusal(FILE).splitlines()
+    file = FILE | {"webhooks": {"alerts": ALERTS | {"webhook-secret": secret("new")}}}
+    advice, *_, error, _ = site.refusal(file).splitlines()
     assert "the login is reserved" in advice
     site.by_hand(*error.split(": herald ")[-1].split())
-    assert f"user {command.split()[1]}: created" in site.apply(FILE)
+    assert f"user {command.split()[1]}: created" in site.apply(file)
 
 
 @pytest.mark.parametrize("way", ["registration", "link"])
@@ -214,8 +219,6 @@ def test_a_restored_server_matches_the_file_and_its_outgoing_webhook_stays_pause
 
 def test_the_warnings_of_the_commands_are_printed(site):
     assert "cannot use any room" in site.attempt({"apps": {"wiki": WIKI | {"stream": True, "room": [], "unix": True}}}).stderr
-    for keys in {"unix": True, "client-secret": secret("new")}, {"absent": True}, {}:
-        assert "Linux hosts keep admitting" in site.attempt({"apps": {"wiki": WIKI | keys}}, "--dry-run").stderr
     for login, keys, warning in (("monitoring", {"initial-password": PASSWORD}, "the account has no password"),
                                  ("ida", {"admin": False}, "any outgoing webhook"), ("tom", {"disabled": True}, "some access")):
         assert f"warning: user {login}: {warning}" in site.attempt({"users": {login: keys, "new": ADMIN}}).stderr

@@ -4,14 +4,15 @@ Setting up a host is expensive, so each test of SSSD runs several checks in turn
 
 import re
 import shlex
+import subprocess
 
 import pytest
-from herald_harness import eventually, factors
+from herald_harness import binary, eventually, factors
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import herald_run
 from herald_harness.directory import Directory, ldap_port
 from herald_harness.forward import add_password
-from herald_harness.linux_host import NAME, NEW_SECRET, disconnect_command, documented, host_problem, linux_host
+from herald_harness.linux_host import NAME, disconnect_command, documented, linux_host
 from herald_harness.released import RELEASED
 
 pytestmark = pytest.mark.long
@@ -19,7 +20,6 @@ SUDO = "sudo -kS id -un"
 # This is well above the minute for which a host caches, and below the defaults of SSSD.
 CACHE_DEADLINE = 240
 CACHE = "/var/lib/sss/db/cache_herald.ldb"
-RESOLVED = "problem resolved.* problem=linux_hosts"
 SSSD_PACKAGES = "sssd-ldap", "libnss-sss", "libpam-sss", "sudo", "ldap-utils"
 
 
@@ -193,7 +193,7 @@ def check_replaced_secret(site, host):
     site.change_user(site.users["bob"], disabled=True)
     host.run("systemctl", "restart", "sssd")
     host.run("sss_cache", "--everything")
-    assert host.admits("bob", key="bob"), "the manual warns that the host falls back to its cache"
+    assert not host.admits("bob", key="bob") and not host.admits("alice", key="alice")
     site.run_script("--secret", "/dev/stdin", input=secret + " \r\n")
     assert host.admits("alice", key="alice") and not host.admits("bob", key="bob")
     site.change_user(site.users["bob"], disabled=False)
@@ -424,30 +424,23 @@ def check_demotion_in_an_open_shell(site, host):
     assert "sudoers" in result.read_text()
 
 
-def check_problem_of_an_idle_host(site, host, start):
+def check_former_secret_of_an_idle_host(site, host):
     assert host.admits("bob", key="bob")
     secret = site.control("app_secret", name="servers")["client_secret"]
     site.change_user(site.users["bob"], disabled=True)
-    site.server.wait_log("problem=linux_hosts", seconds=CACHE_DEADLINE)
-    site.restart(start)
-    # Nobody uses the host, so these are SSSD's own retries. They outlast the three minutes for which one refusal counts.
-    site.server.wait_log(msg="LDAP bind refused", count=7, seconds=3 * CACHE_DEADLINE)
-    assert "servers has a new secret, but the old one is used by 127.0.0.1" in host_problem(site.server)["cause"]
-    assert not site.server.count_log(RESOLVED) and host.admits("bob", key="bob")
-    host.run("sh", "-c", NEW_SECRET.replace("FILE", "/dev/stdin"), input=secret)
-    assert not cached(host, "bob", "dn") and site.ways_in("bob") == [] and site.has_sudo("alice")
-    site.server.wait_log(RESOLVED, seconds=CACHE_DEADLINE)
+    eventually(lambda: not cached(host, "bob", "dn"), "the host drops a user whom nobody looks up", CACHE_DEADLINE)
+    site.run_script("--secret", "/dev/stdin", input=secret)
+    assert site.ways_in("bob") == [] and site.has_sudo("alice")
 
 
 def check_disconnection(site, host):
-    site.herald("app", "delete", "servers")
     assert site.has_sudo("alice")
-    assert "servers was deleted" in eventually(lambda: host_problem(site.server), "the host is refused", CACHE_DEADLINE)["cause"]
     host.run("sh", "-c", disconnect_command())
     assert site.ways_in("alice") == [] and not host.path(CACHE).exists()
     host.run("systemctl", "start", "sssd", check=False)  # An upgrade of the package may do this.
     assert site.ways_in("alice") == []
     assert host.ssh("rescue", SUDO, password="a local password").stdout == "root\n"
+    site.herald("app", "delete", "servers")
     secret = site.add_app(name="servers", unix=True).secret
     site.run_script("--ca", "/srv/ca.pem", "--secret", "/dev/stdin", input=secret)
     assert site.ways_in("alice") == ["key", "password"]
@@ -460,8 +453,51 @@ def test_the_printed_advice_removes_access_on_a_host_that_was_first_set_up_by_0_
     check_sudo_group_without_admitted_members(site)
     check_conversion(site, host)
     check_demotion_in_an_open_shell(site, host)
-    check_problem_of_an_idle_host(site, host, start)
+    check_former_secret_of_an_idle_host(site, host)
     check_disconnection(site, host)
+
+
+def give_hosts_the_next_secret(site, host, folder):
+    """Follows the manual as a Herald user with sudo. Returns a function that runs its last block."""
+    def run_on_server(text):
+        block = folder / "block.sh"
+        block.write_text(f'herald() {{ "{binary().with_name("herald")}" "$@" --data "{site.server.directory}"; }}\n{documented(text)}')
+        subprocess.run(["bash", "-e", block], cwd=folder, check=True, stdin=subprocess.DEVNULL)
+
+    run_on_server("openssl rand")
+    (folder / "on-host.sh").write_text(documented("--secret new-secret"))
+    for name in "new-secret", "herald-login.sh", "on-host.sh":
+        host.run("install", "-oalice", "-m600", "/dev/stdin", f"/home/alice/{name}", input=(folder / name).read_text())
+    done = host.ssh("alice", "sudo -kS bash -e on-host.sh", key="alice", password=site.users["alice"].password)
+    assert done.returncode == 0 and "this host keeps the old one" in done.stdout, done
+    return lambda: run_on_server("--client-secret-file")
+
+
+@pytest.mark.timeout(15 * 60)
+def test_the_manual_replaces_the_secret_without_a_local_admin_and_a_former_secret_empties_the_cache(start, tmp_path, home):
+    with linux_host(tmp_path, *SSSD_PACKAGES, "ldb-tools") as host:
+        host.apt("install", "--no-install-recommends", "ldb-tools")
+        site = Site(start(ldap="127.0.0.1:636", **host.server_options), host, home)
+        site.run_script("--ca", "/srv/ca.pem", "--secret", "/srv/secret", "--sudo", "herald-ops")
+        assert site.has_sudo("alice")
+        assert "at least 32 characters" in site.run_script("--secret", "/etc/debian_version", check=False).stderr
+        replace_on_server = give_hosts_the_next_secret(site, host, tmp_path)
+        assert "keeps the old one" in site.run_script().stdout and site.has_sudo("alice")
+        assert host.output("systemctl", "is-enabled", "herald-next-secret") == "enabled"
+        secret = (tmp_path / "new-secret").read_text().strip()
+        assert not host.ssh("bob", "grep -rlsFf - /etc /tmp /var/log", key="bob", password=secret).stdout
+
+        replace_on_server()
+        eventually(lambda: host.path("/etc/herald-login/secret").read_text() == secret, "the host switches", CACHE_DEADLINE)
+        site.add_unix_user("newcomer")
+        assert site.has_sudo("alice") and site.ways_in("newcomer") == ["key", "password"]
+        assert "no server works" in site.run_script("--secret", "/srv/secret", check=False).stderr
+
+        site.herald("app", "delete", "servers")
+        eventually(lambda: not cached(host, "alice", "dn") + cached(host, "newcomer", "dn"), "the idle host drops its users",
+                   CACHE_DEADLINE)
+        site.server.stop()
+        eventually(lambda: site.ways_in("alice") == site.ways_in("newcomer") == [], "an outage restores no access", CACHE_DEADLINE)
 
 
 def test_the_documented_setup_works_with_nslcd(start, tmp_path, home):

@@ -90,14 +90,13 @@ def test_an_admin_revokes_a_token_with_the_keyboard(window, server):
     assert label not in labels(server) and label not in window.run("return document.querySelector('.tokens').innerText")
 
 
-def test_the_revocation_dialog_says_that_a_site_file_restores_the_token(window, server):
+def test_the_revocation_dialog_says_what_ends_with_the_token(window, server):
     label = new_name("backups")
     control(server, command="token_add", label=label)
     show(window, "apps")
     window.press("Admin tokens…")
     window.click(f"[aria-label='Revoke…: {label}']")
-    window.reads("the next run of herald apply makes it work again. To prevent that, replace the secret")
-    assert "cannot be undone" not in window.run("return document.body.innerText")
+    window.reads("Programs that use this token lose access at once.")
     window.press("Revoke token")
     window.reads(f"The token “{label}” was revoked.")
 

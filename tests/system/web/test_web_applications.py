@@ -6,7 +6,6 @@ import pytest
 from herald_harness import Http, control, new_name
 from herald_harness.admin_page import ADMIN, ask, check_screen, fits, look, show, signed_in, tick, with_admin
 from herald_harness.browser import Driver
-from herald_harness.linux_host import NEW_SECRET, disconnect_command
 from herald_harness.openid import Provider
 from herald_harness.server import reserve_port
 
@@ -445,29 +444,28 @@ def test_deleting_the_only_group_of_an_application_warns(window, server):
 
 
 @pytest.mark.long
-def test_the_dialogs_say_what_to_run_on_every_linux_host(window, server):
+def test_the_dialogs_say_that_linux_hosts_will_refuse_all_users(window, server):
     name = register(server, unix=True, redirect_uris=["https://wiki.example.org/cb"])
     show(window, f"apps?open={name}")
     window.press("New secret…")
-    window.reads(NEW_SECRET)
+    window.reads("Linux hosts refuse all users of Herald until a local admin gives them the new secret.")
     window.press("Replace secret")
     window.reads("Copy the secret now.")
     check_screen(window, "app-unix-secret")
-    assert NEW_SECRET in window.text()
     take_secret(window)
     window.press("Delete…")
-    window.reads(disconnect_command())
+    window.reads("The Linux hosts of this application refuse all users")
     check_screen(window, "app-unix-delete")
     window.press("Cancel")
     window.wait("!document.querySelector('dialog')")
     tick(window, "Also allow Linux logins")
     window.press("Save")
-    window.reads(disconnect_command())
+    window.reads("The Linux hosts of this application refuse all users")
     window.press("Done")
     window.wait("!document.querySelector('dialog')")
     window.press("Delete…")
     window.reads("the next run of herald apply creates it again")
-    assert "sssd" not in window.text()
+    assert "The Linux hosts" not in window.text()
     window.press("Cancel")
 
 

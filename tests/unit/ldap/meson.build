@@ -1,4 +1,4 @@
-foreach name : ['candidates', 'stale_hosts']
+foreach name : ['candidates']
   test('ldap ' + name, executable('ldap_' + name, name + '.c', dependencies: [ldap, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 search_cache = executable('ldap_search_cache', 'search_cache.c', dependencies: [ldap, cmocka])

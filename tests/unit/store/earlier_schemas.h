@@ -13,7 +13,12 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_34(struct store *store) {
+    assert_int_equal(store_exec(store, "DROP TABLE revoked_secrets", NULL), 0);
+}
+
 static inline void undo_migrations_after_33(struct store *store) {
+    undo_migrations_after_34(store);
     assert_int_equal(store_exec(store, "DROP INDEX follows_marked", NULL), 0);
 }
 

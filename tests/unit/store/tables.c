@@ -173,6 +173,7 @@ static const char *const other_tables[] = {
     "push_key",
     "reaction_counts",
     "retired_secrets",
+    "revoked_secrets",
     "room_names",
     "send_cursors",
     "settings",
