@@ -633,7 +633,7 @@ paths:
       tags: [sessions]
       summary: Sign out
       description: >-
-        Ends the session that the cookie belongs to.
+        Ends the session that the cookie belongs to. If the server cannot store that yet, it responds with 503 `sign_out_pending` and still deletes the cookie.
       security: [{session: []}]
       parameters:
         - name: Herald-Clock
@@ -9989,6 +9989,7 @@ components:
             - busy
             - clock_not_reached
             - storage_unavailable
+            - sign_out_pending
             - file_missing
             - outcome_unknown
             - stopping

@@ -123,7 +123,10 @@ static const struct route routes[] = {
      .about = "Returns the user that the session cookie belongs to.", .gives = "200 Session"},
     {METHOD_DELETE, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .prepare = sessions_leave,
      .operation = "signOut", .tag = "sessions", .summary = "Sign out",
-     .about = "Ends the session that the cookie belongs to.", .gives = "204"},
+     .about =
+         "Ends the session that the cookie belongs to. If the server cannot store that yet, it responds with "
+         "503 `sign_out_pending` and still deletes the cookie.",
+     .gives = "204"},
 
     {METHOD_POST, IDENTITY "/links", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = sessions_link,
      .operation = "makeLink", .tag = "sessions", .summary = "Create a password reset link",

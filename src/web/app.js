@@ -64,7 +64,7 @@ async function finishSignOut() {
   const heading = make("h1", {}, t("Signing out…")),
     words = make("p", { role: "alert" });
   fill(byId("page"), make("main", "gate delayed", make("form", "form", heading, words)));
-  await herald.persist(() =>
+  const message = await herald.persist(() =>
     herald.finishSignOut().catch((why) => {
       heading.textContent = t("You are not signed out yet");
       words.textContent = t(
@@ -74,6 +74,7 @@ async function finishSignOut() {
       throw why;
     }),
   );
+  if (message) toast(message);
 }
 
 async function signOut() {

@@ -35,15 +35,19 @@ export function recordSignOut(herald, leaving) {
 }
 
 /**
- * Ends the session of a user who has signed out. It throws if the server does not confirm that.
+ * Ends the session of a user who has signed out. It throws if the browser may still have the session's cookie.
  * @param {Herald} herald @param {Herald["request"]} request
+ * @returns {Promise<string | undefined>} a message for the user, if the server has not stored the sign-out yet
  */
 export async function finishSignOut(herald, request) {
   const user = leavingUser(herald);
   if (!user) return;
+  let message;
   await request("DELETE", "/v1/sessions/self", undefined, { "Herald-Account": user }).catch((why) => {
+    if (why.code === "sign_out_pending") message = why.message;
     // Herald's own 401 means that the session had already ended. Any other error must be retried.
-    if (why.status !== 401 || !why.code) throw new Error(why.message);
+    else if (why.status !== 401 || !why.code) throw new Error(why.message);
   });
   localStorage.removeItem(leavingKey(herald));
+  return message;
 }

@@ -1,6 +1,7 @@
 // Browser sessions.
 #pragma once
 
+#include "base/translatable.h"
 #include "http/call.h"
 
 // Looks up the session or reset link in call->credentials.token. If it exists and has the given kind, this
@@ -13,9 +14,19 @@ bool sessions_permit_setting(struct call *call);
 // Returns whether the request signs in or out, which this server can handle locally while the database is not
 // writable.
 bool sessions_may_be_held(const struct call *call);
-// Handles the outcome of a write that ends a session. If the session has ended, it starts a new response that
-// deletes the cookie where necessary, and returns true. It never sends the response.
-bool sessions_ended(struct call *call, enum outcome outcome);
+
+enum session_ending {
+    ENDING_FAILED,
+    ENDING_DONE,
+    ENDING_PENDING, // Only this server's memory has the sign-out, so the response must not acknowledge it.
+};
+#define SIGN_OUT_IS_PENDING                                                                                  \
+    TRANSLATABLE(                                                                                            \
+        "You are signed out in this browser, but the server could not save that yet. You may still be "      \
+        "signed in to applications. To be sure, check your sessions on your account page later.")
+// Handles the outcome of a write that ends a session. Unless that has failed, it starts a new response that
+// deletes the cookie where necessary. It never sends the response.
+enum session_ending sessions_ended(struct call *call, enum outcome outcome);
 // Sends the response after a database write that creates or ends a session. Returns false without responding
 // if the write does not concern a session or was rejected.
 bool sessions_changed(struct call *call, enum outcome outcome);

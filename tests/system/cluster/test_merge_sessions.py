@@ -160,7 +160,7 @@ def test_a_sign_out_without_quorum_is_merged_although_its_side_wrote_nothing_els
         phone = Device(service).sign_in(majority.server, alone.add_user().basic)
         await_equal_tables(cluster)
         cluster.cut_off(0)
-        assert alone.request("DELETE", "/v1/sessions/self", headers=SAME_ORIGIN, Cookie=phone.cookie).status == 204
+        assert alone.request("DELETE", "/v1/sessions/self", headers=SAME_ORIGIN, Cookie=phone.cookie).code == "sign_out_pending"
         cluster.goes_on(0)
         eventually(lambda: tables_of(alone.server)["sessions"]["id"] == [], "the sign-out is written")
         eventually(lambda: cluster.is_ready(majority.server), "the majority has a leader", 30)

@@ -10,7 +10,7 @@ from herald_harness.cluster_admin import recover
 from herald_harness.forward import Site, cookie_of
 from herald_harness.freezer import frozen
 from herald_harness.http import encode_request
-from herald_harness.openid import Provider, query_of
+from herald_harness.openid import SAME_ORIGIN, Provider, query_of
 
 ISSUER = "https://id.example.org"
 
@@ -129,7 +129,7 @@ def test_without_quorum_existing_cookies_work_and_new_sign_ins_do_not(three):
     eventually(lambda: restarted.check(cookie=cookie).status == 200, "the restarted node admits the cookie", 60)
 
     assert restarted.admits_on_every_worker(cookie)
-    restarted.provider.sign_out(session)
+    assert restarted.provider.request("DELETE", "/v1/sessions/self", headers=SAME_ORIGIN, Cookie=session).code == "sign_out_pending"
     assert not restarted.admits_on_every_worker(cookie)
     other = site.at(last.at(cluster.back(1)))
     eventually(lambda: other.check(cookie=cookie).status == 401, "the sign-out reaches another node", 60)

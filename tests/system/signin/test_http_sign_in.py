@@ -330,7 +330,12 @@ def test_a_session_outlives_a_killed_server(start):
         assert own(http, cookie).json["login"] == user[0]
 
 
-def test_with_a_full_disk_people_sign_in_and_out_all_the_same(start):
+def assert_sign_out_is_pending(http, cookie):
+    response = http.request("DELETE", "/v1/sessions/self", headers=HERE, Cookie=cookie)
+    assert (response.status, response.code) == (503, "sign_out_pending") and "Max-Age=0" in response.header("set-cookie")
+
+
+def test_with_a_full_disk_users_can_sign_in_and_a_sign_out_applies_but_is_not_acknowledged(start):
     server = start()
     with Http(server) as http:
         _, user = make(http)
@@ -339,7 +344,7 @@ def test_with_a_full_disk_people_sign_in_and_out_all_the_same(start):
         assert http.post("/v1/identities", {"login": new_name()}).status == 503
         for cookie in (kept, cookie_of(sign_in(http, user))):
             assert own(http, cookie).json["login"] == user[0]
-            assert http.request("DELETE", "/v1/sessions/self", headers=HERE, Cookie=cookie).status == 204
+            assert_sign_out_is_pending(http, cookie)
             assert own(http, cookie).status == 401
 
 
@@ -368,7 +373,7 @@ def test_a_session_holds_at_every_member_and_where_there_is_no_majority_one_is_m
         assert gone.status == 204 and own(there, ended).status == 401
         for cookie in (alone, kept):
             assert own(there, cookie).json["login"] == user[0]
-            assert there.request("DELETE", "/v1/sessions/self", headers=HERE, Cookie=cookie).status == 204
+            assert_sign_out_is_pending(there, cookie)
             assert own(there, cookie).status == 401
 
         def proposed():

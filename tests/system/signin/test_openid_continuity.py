@@ -176,7 +176,8 @@ def test_only_a_live_session_of_the_same_user_passes_on_its_sid(phone, user, coo
 
 def test_a_session_whose_sign_out_is_not_written_yet_passes_nothing_on(phone, user, cookie, first):
     resource.prlimit(phone.server.process.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
-    phone.sign_out(cookie)
+    page = phone.visit("/oauth/logout", cookie, id_token_hint=first["id_token"])
+    assert page.status == 503 and b"could not save that yet" in page.body and "Max-Age=0" in page.header("set-cookie")
     resource.prlimit(phone.server.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
     assert sid_of(phone.tokens(phone.app, phone.sign_in(user, cookie))) != sid_of(first)
     eventually(lambda: not phone.accepts(first), "the sign-out ends the grant")

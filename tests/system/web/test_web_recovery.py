@@ -1,6 +1,7 @@
 """How the web UI recovers from outages and ended sessions, and what it marks as read, behind a failing proxy."""
 
 import os
+import resource
 import sqlite3
 from contextlib import closing
 from pathlib import Path
@@ -325,6 +326,23 @@ def test_the_login_page_completes_a_failed_sign_out(team, chat):
     chat.reads("You are signed in as ann.")
     chat.go(team.address)
     chat.ready()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("on_login_page", [False, True])
+def test_a_sign_out_on_a_full_disk_tells_the_user_and_leaves_no_session(team, chat, on_login_page):
+    connected(team, chat)
+    if on_login_page:
+        open_login_page(team, chat, "oauth/logout")
+    resource.prlimit(team.server.process.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
+    if on_login_page:
+        chat.press("Sign out")
+    else:
+        sign_out(chat)
+    chat.reads("You are signed out in this browser, but the server could not save that yet.")
+    chat.go(team.address)
+    chat.find("[name=login]")
+    assert team.proxy.count("DELETE /v1/sessions/self") == 1
 
 
 @pytest.mark.long
