@@ -103,7 +103,8 @@ static enum app_access check_app(struct ldap_conn *conn, struct view *view) {
     struct bound_app *bound = conn->app;
     if (bound->commits != conn->worker->commits) {
         int access = find_access(view->store, str_of(bound->name), &bound->secret, &bound->app, &view->err);
-        bound->access = view_found(view, access) ? (enum app_access)access : APP_REFUSED;
+        view->failed |= access < 0;
+        bound->access = access < 0 ? APP_REFUSED : (enum app_access)access;
         if (!view->failed) bound->commits = conn->worker->commits;
     }
     return bound->access;

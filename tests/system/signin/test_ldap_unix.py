@@ -93,7 +93,7 @@ def test_a_host_sees_each_change_at_once(site):
     for connection, name, user in (bob, "bob", site.bob), (ann, "alee", site.ann):
         assert (connection.search().code, connection.bind(unix_dn(name), user.password)) == (NO_ACCESS, INVALID_CREDENTIALS)
     site.control("app_modify", name="servers", body={"unix": False})
-    assert site.host.search(base=UNIX).code == NO_ACCESS
+    assert site.host.search(base=UNIX).code == NO_SUCH_OBJECT
 
 
 def test_each_subtree_is_closed_to_the_clients_of_the_other(site):

@@ -46,10 +46,11 @@ static inline struct change replacing_secret(unsigned app, unsigned secret) {
 // Applies the change as a node would that has read it from the replicated log.
 static inline enum outcome write_at_level(struct store *store, struct change change, uint8_t level) {
     struct buf bytes = {0};
-    struct change decoded;
+    struct change decoded = change;
     batch_choose_rules(&change, true);
     batch_choose_new_rules(&change, level);
-    assert_true(change_encode(&change, &bytes) == 0 && change_decode(buf_str(&bytes), &decoded) == 0);
+    assert_int_equal(change_encode(&change, &bytes), 0);
+    assert_int_equal(change_decode(buf_str(&bytes), &decoded), 0);
     enum outcome outcome = apply_to(store, &decoded, &last_answer);
     buf_free(&bytes);
     return outcome;
