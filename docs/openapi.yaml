@@ -218,14 +218,6 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Like `update`, and listed users leave every group that is not on their line."
-        - name: enable_listed
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Like `update`, and disabled users are enabled unless the file marks them as disabled."
-        - name: reassign
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Like `update`, and a line that is clearly about another person, or that would enable a user, gets a new account. The old account is disabled and renamed."
         - name: allow_self_registered
           in: query
           schema: {type: boolean, default: false}
@@ -8151,7 +8143,7 @@ components:
           items:
             type: object
             required: [line, login, why]
-            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: string}, code: {type: string, description: "It is `sub_dropped` if `columns` could keep a `sub` as the UUID, `enabled` if the import enables the account, `disabled` if a refused line disables it, or `status` if the note explains the status of a guest, a leaver or an expired account."}}
+            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: string}, code: {type: string, description: "It is `sub_dropped` if `columns` could keep a `sub` as the UUID, `disabled` if a refused line disables the account, or `status` if the note explains the status of a guest, a leaver or an expired account."}}
         lines:
           type: array
           maxItems: 1000

@@ -49,7 +49,7 @@ struct args {
     const struct cli_row *subcommand; // NULL if the command has none
     bool help, version, save, json, raw, forget, tls, with_key, without_files, yes, with_secrets,
         with_settings, once, both_ways, dry_run, update, disable_missing;
-    bool replace_groups, enable_listed, reassign; // import options; each implies `update`
+    bool replace_groups; // implies `update`
     bool allow_self_registered;
     bool help_options; // `herald help options`
     bool discover;     // find the servers on the local network (discover.h)

@@ -237,9 +237,7 @@ static int apply_import_export(struct walk *walk, enum cli_option option, const 
     case CLI_OPTION_dry_run: args->dry_run = true; return 0;
     case CLI_OPTION_update: args->update = true; return 0;
     case CLI_OPTION_replace_groups: args->update = args->replace_groups = true; return 0;
-    case CLI_OPTION_enable_listed: args->update = args->enable_listed = true; return 0;
     case CLI_OPTION_allow_self_registered: args->allow_self_registered = true; return 0;
-    case CLI_OPTION_reassign: args->update = args->reassign = true; return 0;
     case CLI_OPTION_disable_missing: args->disable_missing = true; return 0;
     case CLI_OPTION_passwords: args->passwords = value; return 0;
     case CLI_OPTION_format: return take_format(walk, value);

@@ -100,23 +100,14 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "An update ends with its moves between groups on standard error, and names the users of each rare "
         "move.",
     [CLI_OPTION_update] =
-        "This needs an admin. Passwords do not change, and an empty cell changes nothing. A new full name "
-        "clears the old first and last name, but one of these alone never replaces a full name. A disabled "
-        "user is "
-        "enabled only if the file says so explicitly. A line that disables a user does so even if it is "
-        "refused, unless it is unreadable, has another UUID, or another line with its login takes "
-        "precedence. A user in "
-        "the file is removed from the groups that the "
-        "file lists only for other users. Groups that the file does not mention are not changed. An exported "
-        "line creates no account, and enables one only with --enable-listed.",
-    [CLI_OPTION_enable_listed] = "Users whom the file marks as disabled or as guests stay disabled.",
-    [CLI_OPTION_reassign] =
-        "The old account is disabled and renamed to LOGIN.former1, and the line gets a new account. This "
-        "happens for every line that would enable a user, so this option never enables an existing account. "
-        "It also happens if a line has another name and a new group, and either has another e-mail address "
-        "or "
-        "matches a disabled account. A bot is replaced by a line with another name or address, and an admin "
-        "never.",
+        "This needs an admin. Passwords do not change, an empty cell changes nothing, and no user is "
+        "enabled. "
+        "Only a line with the account's UUID can replace a name or an address. A line that disables a user "
+        "does so "
+        "even if it is refused, unless it is unreadable, has another UUID, or another line with its login "
+        "takes "
+        "precedence. A user in the file is removed from the groups that the file lists only for other users. "
+        "Groups that the file does not mention are not changed. An exported line creates no account.",
     [CLI_OPTION_allow_self_registered] =
         "This accepts lines that give a self-registered account access to "
         "an application, or make it a moderator. `apply` needs it in each run "

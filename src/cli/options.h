@@ -94,10 +94,6 @@
       "also update existing users: full name, e-mail, groups and status")                                    \
     X(replace_groups, "--replace-groups", NULL, NULL, NONE, CLI_IN(import),                                  \
       "--update, and remove listed users from groups not on their line")                                     \
-    X(enable_listed, "--enable-listed", NULL, NULL, NONE, CLI_IN(import),                                    \
-      "--update, and enable disabled users who are in the file")                                             \
-    X(reassign, "--reassign", NULL, NULL, NONE, CLI_IN(import),                                              \
-      "--update, and a login with a new owner gets a new account")                                           \
     X(allow_self_registered, "--allow-self-registered", NULL, NULL, NONE, CLI_IN(import) | CLI_IN(apply),    \
       "let self-registered accounts gain access")                                                            \
     X(disable_missing, "--disable-missing", NULL, NULL, NONE, CLI_IN(import),                                \

@@ -34,12 +34,6 @@ const struct openapi_parameter core_parameters[] = {
      "--update`."},
     {"replace_groups", "query", "{type: boolean, default: false}",
      "Like `update`, and listed users leave every group that is not on their line."},
-    {"enable_listed", "query", "{type: boolean, default: false}",
-     "Like `update`, and disabled users are enabled unless the file marks them as disabled."},
-    {"reassign", "query", "{type: boolean, default: false}",
-     "Like `update`, and a line that is clearly about another person, or that would enable a user, gets a "
-     "new "
-     "account. The old account is disabled and renamed."},
     {"allow_self_registered", "query", "{type: boolean, default: false}",
      "Accept lines that give a self-registered account access to an application."},
     {"moves", "query", "{type: boolean, default: false}",

@@ -76,9 +76,8 @@ static const struct route routes[] = {
      .gives = "200 IdentityOrPage,304,404"},
     {METHOD_POST, "/v1/import", WHO_ADMIN, TAKES_BYTES, LIST_MOST, .prepare = import_next,
      .steps = import_steps,
-     .query =
-         "file columns encoding update replace_groups enable_listed reassign allow_self_registered verified "
-         "preview moves after",
+     .query = "file columns encoding update replace_groups allow_self_registered verified "
+              "preview moves after",
      .ignored = "codes", .operation = "importPeople", .tag = "identities",
      .summary = "Import users from a file",
      .about =

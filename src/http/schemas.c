@@ -153,8 +153,8 @@ const char *const core_schemas[] = {
     "            required: [line, login, why]",
     ("            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: "
      "string}, code: {type: string, description: \"It is `sub_dropped` if `columns` could keep a "
-     "`sub` as the UUID, `enabled` if the import enables the account, `disabled` if a refused line disables "
-     "it, or `status` if the note explains the "
+     "`sub` as the UUID, `disabled` if a refused line disables "
+     "the account, or `status` if the note explains the "
      "status of a guest, a leaver or an expired account.\"}}"),
     "        lines:",
     "          type: array",

@@ -116,16 +116,3 @@ bool line_changes_username(const struct list *reader, const struct list_record *
     return moves && login_parse(buf_str(&record->login), login, NULL) == 0 &&
            !str_equal_text(buf_str(&record->login), login->fold);
 }
-
-int line_former_login(const struct list_record *record, unsigned number, struct login *former) {
-    struct login login;
-    char text[LOGIN_MAX_BYTES + 32];
-    size_t len = 0, room = LOGIN_MAX_CHARS - strlen(".former99");
-    if (login_parse(buf_str(&record->login), &login, NULL) != 0) return -1;
-    for (; login.name[len]; len++) {
-        bool begins_character = ((unsigned char)login.name[len] & 0xc0) != 0x80;
-        if (begins_character && room-- == 0) break;
-    }
-    (void)snprintf(text, sizeof text, "%.*s.former%u", (int)len, login.name, number);
-    return login_parse(str_of(text), former, NULL);
-}

@@ -15,10 +15,6 @@ int line_check(const struct list_record *record, enum importer importer, struct 
     "an admin's account cannot expire; remove the date from this line, or remove the admin role first"
 
 bool line_uuid(const struct list_record *record, struct uuid *uuid); // Returns false if it has no valid UUID.
-#define LINE_OTHER_UUID_REMEDY                                                                               \
-    "a UUID cannot change, so to use the one in the file, delete the account, run herald app release "       \
-    "LOGIN, "                                                                                                \
-    "and import again"
 
 #define LINE_NEW_LOGIN_REMEDY                                                                                \
     "if a user only has a new login, run herald user modify OLD --login NEW; do that before an import "      \
@@ -43,18 +39,9 @@ bool line_drop_verification(struct list_record *record);
 // parser's values.
 void line_columns(const struct list_record *record, struct parser *parser, char out[LINE_COLUMNS_SIZE]);
 
-// Reassigning a login renames the previous owner's account to LOGIN.former1. If that login is taken, the next
-// number is tried, up to this limit.
-#define LINE_FORMER_MOST 99u
-// Builds the login for the previous owner's account. A long login is shortened. Returns -1 if it is invalid.
-int line_former_login(const struct list_record *record, unsigned number, struct login *former);
-
 // `herald import` creates each account with an Idempotency-Key of this prefix and 64 hexadecimal digits.
 #define LINE_KEY_PREFIX "import-"
 #define LINE_KEY_DIGITS 64
-
-// The file name with which `herald import` previews a single line.
-#define LINE_PREVIEW_FILE "line.jsonl"
 
 // Part of the refusal with which a preview reports that another account has verified an address. `herald import` looks
 // for this text.

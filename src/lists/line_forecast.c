@@ -43,9 +43,9 @@ bool line_forecast_is_freed(const struct line_forecast *forecast, struct str add
 int line_forecast_add(struct line_forecast *forecast, const struct line_user *user, uint64_t line,
                       const struct line_account *account, const struct line_plan *plan, struct err *err) {
     int64_t before = 0;
-    if (line_plan_creates(plan) && find(&forecast->claimed, user->login) && !user->moved)
+    if (plan->action == LINE_CREATE && find(&forecast->claimed, user->login) && !user->moved)
         return err_set(err, ERR_EXISTS, "the login is the verified e-mail address of an earlier line");
-    if (line_plan_creates(plan) && !uuid_is_nil(&user->uuid))
+    if (plan->action == LINE_CREATE && !uuid_is_nil(&user->uuid))
         before = seen_put(&forecast->claimed,
                           (struct str){(const char *)user->uuid.bytes, sizeof user->uuid.bytes}, line);
     if (before > 0) return err_set(err, ERR_EXISTS, "line %lld has the same uuid", (long long)before);

@@ -1,6 +1,9 @@
 // Judges everything that a list does to one account. The import command, the import route and site files all pass their
-// finished plans through it. A table names what each effect on an account needs, and an effect that the table lacks is
-// refused. A new column or key therefore cannot give access or hand an account over unnoticed.
+// finished plans through it.
+//
+// Without the account's UUID, a list may fill an empty name or address, or correct its spelling, and never replaces either.
+// Another UUID is another person. No list enables an account, or extends one that has expired. A table names what each
+// effect on an account needs, and an effect that the table lacks is refused.
 //
 // The checks that need the database follow on the server, in http/directory/import_guard.h.
 #pragma once
@@ -10,10 +13,6 @@
 // Returns `plan`, or the refusal of the whole line. `account` is NULL if the login is free.
 struct line_plan line_gate(const struct line_plan *plan, const struct line_user *user,
                            const struct line_account *account, const struct line_options *options);
-
-// Returns true if the plan lets a disabled or expired account sign in again.
-bool line_enables(const struct line_plan *plan, const struct line_user *user,
-                  const struct line_account *account);
 
 // These return true for a name or an address that is not empty, and is more than another spelling of the account's.
 // Siblings share a last name, so one part of the account's name is another name.

@@ -2,7 +2,6 @@
 #include "lists/line_remedy.h"
 
 #include "base/shell_word.h"
-#include "lists/line_gate.h"
 
 #define SAME_PERSON "\nfor the same person, run the command below and try again"
 #define FULL_NAME   "\nfor the same person, give the full name in the file, or both the first and the last name"
@@ -47,22 +46,20 @@ static int add_name_options(struct buf *options, const struct line_user *user) {
            add_option(options, "last-name", last.len > 0 ? last : STR(""));
 }
 
-static int add_difference(struct buf *out, struct str from, struct str to, const struct line_plan *plan) {
-    return buf_printf(out, ", \"%.*s\" to \"%.*s\" %s", (int)from.len, from.len > 0 ? from.ptr : "",
-                      (int)to.len, to.len > 0 ? to.ptr : "", plan->why);
+static int add_difference(struct buf *out, struct str from, struct str to) {
+    return buf_printf(out, ", \"%.*s\" to \"%.*s\"", (int)from.len, from.len > 0 ? from.ptr : "", (int)to.len,
+                      to.len > 0 ? to.ptr : "");
 }
 
 // The command makes the change by hand that the list may not make. The gate then sees no difference.
 static int add_same_person(struct buf *out, const struct line_plan *plan, const struct line_user *user,
                            const struct line_account *account) {
-    bool sets_name = !user->one_part && user->name.len > 0 && !str_equal(user->name, account->name);
-    bool sets_address =
-        (!sets_name || account->bot) && user->email.len > 0 && !str_equal(user->email, account->email);
-    struct str from = sets_name ? account->name : account->email, to = sets_name ? user->name : user->email;
     struct buf options = {0};
-    int status = (sets_name && add_name_options(&options, user)) ||
-                 (sets_address && add_option(&options, "email", user->email)) ||
-                 add_difference(out, from, to, plan) ||
+    int status = (plan->renames && add_name_options(&options, user)) ||
+                 (plan->changes_address && add_option(&options, "email", user->email)) ||
+                 (plan->renames && add_difference(out, account->name, user->name)) ||
+                 (plan->changes_address && add_difference(out, account->email, user->email)) ||
+                 buf_append_text(out, plan->why) ||
                  add_command(out, "user modify", user->login, buf_str(&options));
     buf_free(&options);
     return status;
@@ -70,12 +67,12 @@ static int add_same_person(struct buf *out, const struct line_plan *plan, const 
 
 const char *line_remedy(const struct line_plan *plan, const struct line_user *user,
                         const struct line_account *account, struct buf *out) {
-    if (plan->refusal == LINE_OLD_EXPORT) return finish(out, begin(out, plan->why, user->login));
+    if (plan->refusal == LINE_OTHER_ACCOUNT) return finish(out, begin(out, plan->why, user->login));
     if (plan->refusal != LINE_UNCLEAR_OWNER) return NULL;
     // No command helps, because one part differs from every full name.
-    if (user->one_part && line_is_other_name(user->name, account))
+    if (user->one_part && plan->renames && account->name.len > 0)
         return finish(out, begin(out, OTHER_PERSON FULL_NAME, user->login) ||
-                               add_difference(out, account->name, user->name, plan));
+                               add_difference(out, account->name, user->name));
     return finish(out, begin(out, advice_on_owner(user), user->login) ||
                            add_same_person(out, plan, user, account));
 }
@@ -98,12 +95,12 @@ const char *line_remedy_address(const char *cause, const struct line_plan *plan,
                            (is_new && holder[0] != '\0' && add_new_login(out, login, holder)));
 }
 
-const char *line_remedy_uuid(struct str login, const char *holder, bool is_new, struct buf *out) {
+const char *line_remedy_uuid(struct str login, const char *holder, struct buf *out) {
     buf_truncate(out, 0);
-    return finish(out, buf_printf(out, "the account %s has this uuid; %s", holder,
-                                  is_new ? "if it was renamed, correct the login in the file"
-                                         : "leave the uuid empty for a new owner") ||
-                           (is_new && add_new_login(out, login, holder)));
+    return finish(
+        out, buf_printf(out, "the account %s has this uuid; if it was renamed, correct the login in the file",
+                        holder) ||
+                 add_new_login(out, login, holder));
 }
 
 #define FORMER "\nremove that user from the file, or correct the login\nto create a new account, "

@@ -20,14 +20,14 @@
     "free number"
 
 // For a plan that line_plan or line_gate has refused. It returns NULL unless the refusal is LINE_UNCLEAR_OWNER or
-// LINE_OLD_EXPORT.
+// LINE_OTHER_ACCOUNT.
 const char *line_remedy(const struct line_plan *plan, const struct line_user *user,
                         const struct line_account *account, struct buf *out);
 // These two give a refusal of one line, for an address or a UUID that the account `holder` has. `cause` comes first.
 // `holder` is empty if it is unknown. `is_new` says that no account has the line's login.
 const char *line_remedy_address(const char *cause, const struct line_plan *plan, struct str login,
                                 const char *holder, bool is_new, struct buf *out);
-const char *line_remedy_uuid(struct str login, const char *holder, bool is_new, struct buf *out);
+const char *line_remedy_uuid(struct str login, const char *holder, struct buf *out);
 // For a login that another account has given up. `holder` is that account's present login, or NULL if it was deleted.
 const char *line_remedy_former(struct str login, const char *holder, bool reserved, struct buf *out);
 // For the UUID of a deleted account. `release` is the argument of `herald app release`.

@@ -102,8 +102,6 @@ static enum exits import_file(struct import *import) {
     import->rules = (struct line_options){.importer = import->api.is_admin ? admin : IMPORTER_ANONYMOUS,
                                           .update = args->update,
                                           .replace_groups = args->replace_groups,
-                                          .enable_listed = args->enable_listed,
-                                          .reassign = args->reassign,
                                           .disable_missing = args->disable_missing};
     import->still_disabled.names_all = args->dry_run && args->update; // The admin decides who returns.
     if (work_open(import, &err)) {

@@ -26,11 +26,11 @@ void work_close(struct import *import, struct slot *slot) {
     import->note = NULL;
     work_moved(import, now);
     if (import->leave_ms > now) import->leave_ms = now + LEAVE_MS;
-    import->progress.count += work_created(slot);
+    import->progress.count += slot->end == CREATED;
 }
 
 void work_finish(struct import *import, struct slot *slot, enum record_end end) {
-    slot->end = end == CREATED && slot->reassignment.renamed ? CHANGED : end;
+    slot->end = end;
     if (end == REFUSED) missing_note_refusal(import, slot);
     if (end == REFUSED || slot->plan.action == LINE_SKIP) {
         update_refused(import, &slot->record);

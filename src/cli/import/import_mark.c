@@ -20,8 +20,6 @@ void import_mark_name(const struct args *args, char name[IMPORT_MARK_NAME]) {
     for (size_t i = 0; i < args->server_count && !status; i++)
         status = buf_append(&what, args->servers[i], strlen(args->servers[i]) + 1);
     if (!status && args->update) status = buf_append_text(&what, "update");
-    if (!status && args->enable_listed) status = buf_append_text(&what, "enable");
-    if (!status && args->reassign) status = buf_append_text(&what, "reassign");
     if (!status && args->passwords) status = buf_append_text(&what, args->passwords);
     if (!status) {
         secret_digest(&key, buf_str(&what), &digest);

@@ -26,7 +26,7 @@ static int put_text(struct buf *texts, struct str text) {
 void missing_note_refusal(struct import *import, const struct slot *slot) {
     struct str login = buf_str(&slot->record.login);
     if (!import->api.args->disable_missing || slot->record.setting) return;
-    if (slot->plan.refusal == LINE_OLD_EXPORT) // An account with this login is another user's.
+    if (slot->plan.refusal == LINE_OTHER_ACCOUNT) // An account with this login is another user's.
         noted_add(&import->unmatched, login, STR(""));
     else if (put_text(&import->refused_logins, login))
         import->unread++;

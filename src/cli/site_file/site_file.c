@@ -11,8 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define MISTAKES_SHOWN  100
-#define NAMED_USERS_MAX 10 // in one warning
+#define MISTAKES_SHOWN 100
 
 const char *site_file_title(const struct site_file *file) {
     return strcmp(file->path, "-") == 0 ? "standard input" : file->path;
@@ -197,22 +196,6 @@ static int compare_objects(const void *left, const void *right) {
     return (a->position > b->position) - (a->position < b->position);
 }
 
-// The admin must learn this before one of these users leaves.
-static void warn_of_enabling(const struct site_file *file) {
-    struct buf names = {0};
-    size_t count = 0;
-    for (size_t i = 0; i < file->count; i++)
-        if (file->objects[i].enables && count++ < NAMED_USERS_MAX)
-            (void)buf_printf(&names, "%s%s", count > 1 ? ", " : "", file->objects[i].name);
-    if (count > NAMED_USERS_MAX) (void)buf_printf(&names, " and %zu more", count - NAMED_USERS_MAX);
-    if (count > 0)
-        say("warning: every run enables these users, even after they have left and were disabled by hand: "
-            "%.*s; "
-            "remove disabled: no from their entries",
-            (int)names.len, names.len > 0 ? names.data : "");
-    buf_free(&names);
-}
-
 bool site_file_read(struct site_file *file, const char *path) {
     struct site_mapping sections = {0};
     file->path = path;
@@ -225,7 +208,6 @@ bool site_file_read(struct site_file *file, const char *path) {
     for (size_t i = 0; i < sections.count; i++) read_section(file, &sections.pairs[i]);
     free(sections.pairs);
     if (file->mistakes > 0) return false;
-    warn_of_enabling(file);
     add_bots(file);
     qsort(file->objects, file->count, sizeof *file->objects, compare_objects);
     site_warn_of_inline_secret(file);

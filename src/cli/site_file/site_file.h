@@ -55,8 +55,8 @@ struct site_object {
     const struct tree_node *members; // NULL if the entry has no such key
     bool absent;
     bool posts;                      // A webhook names this user. The file need not have an entry for it.
-    bool enables, disables;          // The entry has disabled: no; it has disabled: yes.
-    bool gains_rights, loses_rights; // A key makes this user an admin or enabled; a key does the opposite.
+    bool disables;                   // The entry has disabled: yes.
+    bool gains_rights, loses_rights; // A key makes this user an admin; a key demotes or disables the user.
 };
 
 struct site_file {    // Start with all zeros.

@@ -163,10 +163,9 @@ static void put_option(struct site_file *file, struct site_object *object, const
     if (field->type == FIELD_FLAG) {
         bool on = read_flag(file, object, pair);
         json_put_bool(json, field->name, on);
-        object->enables |= field->option == CLI_OPTION_disabled && !on;
         object->disables |= field->option == CLI_OPTION_disabled && on;
         object->loses_rights |= field->option == (on ? CLI_OPTION_disabled : CLI_OPTION_is_admin);
-        object->gains_rights |= field->option == (on ? CLI_OPTION_is_admin : CLI_OPTION_disabled);
+        object->gains_rights |= field->option == CLI_OPTION_is_admin && on;
     } else if (field->option == CLI_OPTION_app_all_rooms) {
         if (!read_flag(file, object, pair)) return;
         if (site_find_pair(&object->keys, "room") != NULL)

@@ -79,35 +79,12 @@ static int check_group(struct store *store, const char *name, const struct accou
                                   : gain(err, "the application %s admits the group %s", search.name, name);
 }
 
-struct admission {
-    struct store *store;
-    struct account account;
-    struct err *err;
-    int status;
-};
-
-static bool check_admission(const struct app *app, void *context) {
-    struct admission *admission = context;
-    admission->status = store_app_admits(admission->store, app, &admission->account, admission->err);
-    if (admission->status == 1)
-        (void)gain(admission->err, "the application %s would admit it once it is enabled", app->name);
-    return admission->status == 0;
-}
-
-// Admins disable the self-registered accounts that they do not know, so a file must not undo that unnoticed.
-static int check_enabling(struct store *store, const struct account *account, struct err *err) {
-    struct admission admission = {.store = store, .account = *account, .err = err};
-    admission.account.disabled = false;
-    return store_apps(store, 0, INT_MAX, check_admission, &admission, err) < 0 ? -1 : admission.status;
-}
-
 static int check_applications(struct store *store, const struct account *account,
                               const struct line_plan *plan, const struct buf *groups, struct err *err) {
     struct app_search search = {0};
     int status = 0;
     for (size_t at = 0; status == 0 && at < groups->len; at += strlen(groups->data + at) + 1)
         status = check_group(store, groups->data + at, account, err);
-    if (status == 0 && plan->enables) status = check_enabling(store, account, err);
     if (status != 0 || !plan->verifies) return status;
     // Applications link accounts by verified address. An admin has already accepted the members of admitted groups.
     if (store_apps(store, 0, INT_MAX, check_app, &search, err) < 0) return -1;
@@ -120,7 +97,6 @@ static int check_applications(struct store *store, const struct account *account
 static const char *describe_gain(const struct line_plan *plan) {
     if (plan->promotes) return "it would become an admin";
     if (plan->joins) return "it would get a group or an application";
-    if (plan->enables) return "it would be enabled";
     if (plan->verifies) return "its address would be verified";
     return plan->extends ? "it would expire later" : NULL;
 }
@@ -158,6 +134,45 @@ const char *import_guard_moderator(struct store *store, struct parser *parser,
     struct account account;
     struct err err;
     return explain(check_moderator(store, parser, record, &account, &err), &account, &err, out);
+}
+
+// --- addresses and UUIDs of other accounts -----------------------------------------------------------------
+
+static bool is_verified_by_other(struct store *store, const char *fold, const struct account *owner,
+                                 struct account *other) {
+    return store_find_verified(store, fold, other, NULL) == 1 &&
+           (owner == NULL || other->created != owner->created);
+}
+
+bool import_address_is_taken(struct store *store, const struct line_forecast *forecast,
+                             const struct change *change, const struct account *owner,
+                             struct import_holder *holder) {
+    struct str address = str_of(change->email.text);
+    struct account other;
+    if (!change->verified) return false;
+    const char *login = line_forecast_holder(forecast, address);
+    if (login != NULL)
+        err_set(&holder->cause, ERR_EXISTS, "line %llu has the same verified e-mail address",
+                (unsigned long long)line_forecast_claim(forecast, address));
+    else if (!line_forecast_is_freed(forecast, address) &&
+             is_verified_by_other(store, change->email.fold, owner, &other))
+        err_set(&holder->cause, ERR_EXISTS, "the account %s " LINE_ADDRESS_HELD, other.login);
+    else
+        return false;
+    (void)str_copy(str_of(login != NULL ? login : other.login), holder->login, sizeof holder->login);
+    return true;
+}
+
+const char *import_check_conflicts(struct store *store, const struct change *change, struct buf *out) {
+    struct account account;
+    if (change->moved && store_find_uuid(store, &change->uuid, &account, NULL, NULL) == 1)
+        return line_remedy_uuid(str_of(change->login.name), account.login, out);
+    if (change->moved || !is_verified_by_other(store, change->login.fold, NULL, &account)) return NULL;
+    buf_truncate(out, 0);
+    return buf_printf(out, "the login is the verified e-mail address of the account %s", account.login) ||
+                   buf_append(out, "", 1)
+               ? "out of memory"
+               : out->data;
 }
 
 // --- deleted and renamed accounts --------------------------------------------------------------------------

@@ -4,7 +4,7 @@
 // a failure of the database. That text is in `out`.
 #pragma once
 
-#include "lists/line_plan.h"
+#include "lists/line_forecast.h"
 #include "store/store.h"
 
 #define IMPORT_GUARD_CODE "self_registered"
@@ -21,6 +21,19 @@ const char *import_guard_account(struct store *store, const struct account *acco
 // The same for a line of group settings, which may appoint a moderator. It discards the parser's values.
 const char *import_guard_moderator(struct store *store, struct parser *parser,
                                    const struct list_record *record, struct buf *out);
+
+struct import_holder {
+    char login[LOGIN_MAX_BYTES + 1];
+    struct err cause; // names the account, or the earlier line of a preview
+};
+
+// Returns true and fills `holder` if `change` would verify an address that an account other than `owner`, which may be
+// NULL, has verified.
+bool import_address_is_taken(struct store *store, const struct line_forecast *forecast,
+                             const struct change *change, const struct account *owner,
+                             struct import_holder *holder);
+// Predicts the other conflicts that the store would find when it creates the account.
+const char *import_check_conflicts(struct store *store, const struct change *change, struct buf *out);
 
 // Refuses the UUID of a deleted account.
 const char *import_guard_uuid(struct store *store, const struct line_user *user, struct buf *out);

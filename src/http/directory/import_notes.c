@@ -31,7 +31,7 @@ int import_notes_add(struct import_notes *notes, uint64_t line, const struct lis
 }
 
 int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struct list_record *record,
-                          const struct line_plan *plan, const char *holder, bool updates) {
+                          const struct line_plan *plan, const char *holder) {
     char shares[LOGIN_MAX_BYTES + 200];
     (void)snprintf(shares, sizeof shares,
                    "shares its e-mail address with %s, so the address is not verified%s", holder,
@@ -44,13 +44,10 @@ int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struc
         {record->locked && !plan->stays_enabled, LIST_LOCKED},
         {remark != NULL, remark, "status"},
         {plan->shares_address, shares},
-        {plan->other_part, LINE_PART_CHANGES},
         {plan->kept_attributes, LIST_ATTRIBUTES_KEPT},
         {plan->kept_expiry, "has another expiry date in the file; only an update sets it"},
-        {plan->other_uuid,
-         "already exists with another UUID, so applications will see a new user; " LINE_OTHER_UUID_REMEDY},
-        {plan->stays_disabled,
-         updates ? "stays disabled" : "stays disabled; herald user import --enable-listed enables it"},
+        {plan->stays_disabled, "stays disabled; if the user has returned, use herald user enable LOGIN",
+         "status"},
         {plan->stays_enabled,
          "is disabled in the file but stays enabled; herald user import --update disables it"},
     };

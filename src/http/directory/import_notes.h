@@ -1,5 +1,5 @@
 // The list `notes` of POST /v1/import. Its length is limited, and a yearly import has two notes for most users. Notes with
-// a code therefore displace the others, so that the admin still sees which accounts are enabled or disabled.
+// a code therefore displace the others, so that the admin still sees which accounts are disabled.
 #pragma once
 
 #include "lists/line_plan.h"
@@ -18,7 +18,6 @@ struct import_notes {
 // Adds a note unless the list is full. `code` may be NULL. Returns -1 if out of memory.
 int import_notes_add(struct import_notes *notes, uint64_t line, const struct list_record *record,
                      struct str text, const char *code);
-// Adds the results of an accepted line that the admin may not expect. `holder` is the login for
-// `shares_address`, and `updates` is the import's option.
+// Adds the results of an accepted line that the admin may not expect. `holder` is the login for `shares_address`.
 int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struct list_record *record,
-                          const struct line_plan *plan, const char *holder, bool updates);
+                          const struct line_plan *plan, const char *holder);

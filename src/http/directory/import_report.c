@@ -64,7 +64,7 @@ void import_note(struct import *import, const char *text) {
 
 void import_note_plan(struct import *import) {
     if (import_notes_add_plan(&import->notes, import->reader.line, &import->record, &import->plan,
-                              import->holder.login, import->options.rules.update) != 0)
+                              import->holder.login) != 0)
         err_set(&import->trouble, ERR_MEMORY, "out of memory");
 }
 

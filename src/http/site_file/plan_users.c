@@ -12,6 +12,7 @@
 
 struct user {
     bool exists;
+    bool keeps_expiry; // The account has expired, and the entry has a later date.
     struct account before, after;
     struct change change;
     char attributes[USER_LIST_SIZE]; // The change borrows this list.
@@ -93,17 +94,22 @@ static bool read_rights(struct site_entry *entry, struct user *user) {
     struct account *after = &user->after;
     struct change *change = &user->change;
     after->admin = change->is_admin = flag_or(entry, "admin", before->admin);
-    after->disabled = change->disabled = flag_or(entry, "disabled", before->disabled);
+    after->disabled = change->disabled = before->disabled || flag_or(entry, "disabled", false);
     if (after->admin != before->admin) change->sets |= CHANGE_SETS_ADMIN;
     if (after->disabled != before->disabled) change->sets |= CHANGE_SETS_DISABLED;
     after->expires_ms = account_expiry_after(change, before);
     if (!site_read_expiry(entry, &after->expires_ms)) return false;
+    // Until the server has disabled an expired account, a later date alone would let its user return.
+    user->keeps_expiry = expiry_has_passed(before->expires_ms, change->at_ms) && site_extends(before, after);
+    if (user->keeps_expiry) after->expires_ms = before->expires_ms;
     change->extension.sets_expiry = after->expires_ms != before->expires_ms;
     change->extension.expires_ms = after->expires_ms;
     // The file stays valid when its date passes. A new date in the past is usually a mistyped year.
     if (expiry_has_passed(after->expires_ms, change->at_ms) && !after->disabled &&
-        (change->extension.sets_expiry || before->disabled))
+        change->extension.sets_expiry)
         return SITE_REFUSE(entry, "expires", "the date is in the past; write a later date, or disabled: yes");
+    if (after->admin && user->keeps_expiry)
+        return SITE_REFUSE(entry, "admin", "the account has expired; first use herald user enable");
     return !after->admin || after->expires_ms == 0 ||
            SITE_REFUSE(entry, "admin",
                        "an admin cannot have an expiry date; write expires: never, or admin: no");
@@ -195,7 +201,7 @@ static void warn_of_account(struct site_entry *entry, const struct account *befo
     else if (before->admin && !after->admin)
         site_warn(entry,
                   "any outgoing webhook that this admin has configured is paused; check herald webhook list");
-    if (before->disabled && after->disabled && !entry->posts && value_member(entry->body, "disabled") == NULL)
+    if (before->disabled && !entry->posts && !entry->only_disables && !flag_or(entry, "disabled", false))
         site_warn(entry, "stays disabled although the entry does not say so; write disabled: yes, or use "
                          "herald user enable");
     if (after->admin && value_member(entry->body, "admin") == NULL && !entry->only_disables)
@@ -223,6 +229,8 @@ static bool modify(struct site_entry *entry, struct user *user) {
     if (before->expires_ms != after->expires_ms)
         site_note_text(entry, "expires", expiry_format(before->expires_ms, text));
     warn_of_account(entry, before, after);
+    if (user->keeps_expiry)
+        site_warn(entry, "has expired and keeps its date; if the user has returned, use herald user enable");
     user->change.expects = true;
     user->change.expected = before->version;
     return !site_has_notes(entry) || site_add_step(entry, &user->change, "changed", NULL);

@@ -5,10 +5,10 @@
 #include "http/site_file/site_entry.h"
 
 #include "http/directory/import_guard.h"
-#include "http/directory/import_reassign.h"
 #include "http/directory/import_update.h"
 #include "lists/line_gate.h"
 #include "lists/line_remedy.h"
+#include "lists/same_name.h"
 
 // These sets of a plan hold the UUIDs of accounts.
 #define HAS_NAME  "entry has a full name"
@@ -44,13 +44,17 @@ static struct str join_for_applications(const struct account *account, char join
 // A first and last name do not replace a full name, but applications receive them, so they can suggest another person.
 static void compare_names(const struct site_entry *entry, const struct account *before,
                           const struct account *after, struct comparison *out) {
-    if (is_in(entry, HAS_NAME, after)) {
-        out->user.name = str_of(after->name);
-    } else if (is_in(entry, HAS_PARTS, after)) {
+    out->user.name = str_of(after->name);
+    if (!is_in(entry, HAS_NAME, after) && is_in(entry, HAS_PARTS, after)) {
         out->account.name = join_for_applications(before, out->joined_before);
         out->user.name = join_for_applications(after, out->joined_after);
         out->user.name_parts = str_of(after->attributes);
     }
+}
+
+// Unlike an empty cell, an empty value removes the name or the address, and the next run could then fill in another one.
+static bool differs(struct str planned, struct str stored, bool is_same(struct str, struct str)) {
+    return !str_equal(planned, stored) && !is_same(planned, stored);
 }
 
 // `before` is all zeros for a new account.
@@ -68,11 +72,11 @@ static void compare(const struct site_entry *entry, const struct account *before
                                    .sets = before->disabled != after->disabled ? CHANGE_SETS_DISABLED : 0u,
                                    .verifies = after->verified && !stays_verified,
                                    .frees_address = before->verified && !stays_verified,
-                                   .enables = before->disabled && !after->disabled,
                                    .promotes = after->admin && !before->admin,
                                    .extends = site_extends(before, after),
-                                   .renames = line_is_other_name(out->user.name, &out->account),
-                                   .changes_address = line_is_other_address(out->user.email, &out->account)};
+                                   .renames = differs(out->user.name, out->account.name, same_name),
+                                   .changes_address =
+                                       differs(out->user.email, out->account.email, line_is_same_address)};
 }
 
 static bool refuse(struct site_entry *entry, const struct account *account, const char *why) {
@@ -91,17 +95,6 @@ static bool refuse_address(struct site_entry *entry, const struct comparison *se
     (void)SITE_REFUSE(entry, "email", "%s", why);
     buf_free(&text);
     return false;
-}
-
-// A file cannot tell a marriage from a mistake, and a later run may give this account more access.
-static bool warn_of_name(struct site_entry *entry, const struct comparison *seen) {
-    const struct str from = seen->account.name, to = seen->user.name;
-    return buf_printf(&entry->warnings,
-                      "\"%.*s\" to \"%.*s\": %s; for another person, keep or restore the old name, "
-                      "and use another login; " LINE_FREE_LOGIN "\n",
-                      (int)from.len, from.ptr, (int)to.len, to.ptr,
-                      seen->user.name_parts.len > 0 ? LINE_PART_CHANGES : LINE_PASSWORD_KEPT) == 0 ||
-           site_refuse_memory(entry);
 }
 
 // `creation` is NULL for an existing account.
@@ -154,7 +147,7 @@ bool site_gate_user(struct site_entry *entry, const struct account *before, cons
     if (!judge(entry, &seen, before, after, creates ? change : NULL)) return false;
     struct buf text = {0};
     const char *why = creates && !line_forecast_is_freed(&plan->forecast, seen.user.login)
-                          ? import_check_conflicts(plan->store, change, NULL, &text)
+                          ? import_check_conflicts(plan->store, change, &text)
                           : NULL;
     if (why == NULL && line_forecast_add(&plan->forecast, &seen.user, entry->line, &seen.account, &seen.plan,
                                          &entry->err) != 0)
@@ -162,7 +155,7 @@ bool site_gate_user(struct site_entry *entry, const struct account *before, cons
     bool passes =
         why == NULL || SITE_REFUSE(entry, "", "%s; change that user's address in an earlier run", why);
     buf_free(&text);
-    return passes && (creates || before->bot || !seen.plan.renames || warn_of_name(entry, &seen));
+    return passes;
 }
 
 bool site_gate_gain(struct site_entry *entry, const struct account *after) {

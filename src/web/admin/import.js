@@ -24,7 +24,7 @@ const COLUMNS = {
   "": "Ignore",
 };
 
-// The options of an import, by query parameter. All but the first three only refine an update.
+// The options of an import, by query parameter. The last one only refines an update.
 const OPTIONS = [
   [
     "verified",
@@ -39,18 +39,12 @@ const OPTIONS = [
   [
     "update",
     "Update existing users",
-    "Sets their names, e-mail, status and expiry date, and moves them between the groups in the file. Passwords are kept.",
+    "Moves them between the groups in the file, sets expiry dates, disables leavers, and adds missing names and e-mail addresses.",
   ],
   [
     "replace_groups",
     "Remove them from all other groups",
     "For example, from last year’s class. This includes groups that you added by hand.",
-  ],
-  ["enable_listed", "Enable disabled users who are in the file", "An older list or export may still have users who have left."],
-  [
-    "reassign",
-    "Reassign accounts that belong to another person",
-    "The old account is disabled and renamed, and the new owner gets a new account. So does every user whom the file would enable.",
   ],
 ];
 
@@ -97,11 +91,10 @@ const listed = (lines, file = "refused.csv") => [
 
 /** @param {Line[]} notes */
 const sortNotes = (notes) => ({
-  enabled: notes.filter(({ code }) => code === "enabled"),
   disabled: notes.filter(({ code }) => code === "disabled"),
   status: notes.filter(({ code }) => code === "status"),
   moves: notes.filter(({ code }) => code === "rare_move"),
-  other: notes.filter(({ code = "" }) => !["enabled", "disabled", "status", "rare_move"].includes(code)),
+  other: notes.filter(({ code = "" }) => !["disabled", "status", "rare_move"].includes(code)),
 });
 
 /** @type {Tab} */
@@ -307,7 +300,7 @@ export const open = (root, page) => {
       ),
       seen.first.length < all && make("div", "foot soft", `First ${seen.first.length} of ${all.toLocaleString()}`),
     );
-    const { enabled, disabled, status, moves, other } = sortNotes(seen.notes);
+    const { disabled, status, moves, other } = sortNotes(seen.notes);
     const what = make(
       "div",
       "sheet form",
@@ -325,7 +318,6 @@ export const open = (root, page) => {
         ...count(seen.present === 1 ? "already exists" : "already exist", seen.present),
         ...count("cannot be imported:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
         ...countNotes("to disable anyway:", disabled, "disabled.csv"),
-        ...countNotes("to enable again:", enabled, "enabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
         ...countNotes("with a rare change of groups. Check that these are the same people:", moves, "moves.csv"),
         ...countNotes("to review:", other, "check.csv"),
@@ -490,10 +482,9 @@ export const open = (root, page) => {
           page.about.mail ? "Create passwords or send invitations…" : "Create passwords or invitation links…",
         );
       const heading = make("h2", { tabIndex: -1 }, over ? results : `Stopped: ${results}`);
-      const { enabled, disabled, status } = sortNotes(notes);
+      const { disabled, status } = sortNotes(notes);
       const changes = [
         ...countNotes("disabled anyway:", disabled, "disabled.csv"),
-        ...countNotes("enabled again:", enabled, "enabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
       ];
       settings.hidden = over;

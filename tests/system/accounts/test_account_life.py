@@ -119,12 +119,6 @@ def rename(site, held):
     site.change_user(held.user, login=held.user.login)
 
 
-def reassign(site, held):
-    text = f"login,name,email,groups\n{held.user.login},Ivo,ivo.{held.user.email},{new_name()}\n"
-    assert site.manage("POST", "/v1/import?file=users.csv&reassign=true", text.encode())["updated"] == 1
-    site.manage("PUT", membership(held, owner(site, held)["uuid"]), {})
-
-
 def disable_and_enable(site, held):
     site.change_user(held.user, disabled=True)
     assert site.basic(held.user, held.app_password).status == site.use_passkey(held.passkey).status == 401
@@ -186,7 +180,6 @@ def leave_and_return(site, held):
 
 EVENTS = {
     "Rename": rename,
-    "Reassign the login": reassign,
     "Disable, then enable": disable_and_enable,
     "Expire, then enable": expire_and_enable,
     "Delete, then create the login again": delete_and_create,

@@ -49,20 +49,19 @@ def api(shared_server):
 def test_an_update_sets_name_address_and_status_and_keeps_the_password(api):
     ann, bo, cy = new_name("ann"), new_name("bo"), new_name("cy")
     api.load(f"login,name,email,password\n{ann},Ann Lee,{ann}@a.example,old-secret\n{bo},Bo,,\n{cy},Cy,{cy}@a.example,\n")
-    text = f"login,name,email,password,disabled\n{ann},Ann Berg,,new-secret,\n{bo},Bo,{bo}@b.example,,yes\n{cy},,,,\n"
+    text = f"login,name,email,password,disabled\n{ann},Ann Lée,,new-secret,\n{bo},Bo,{bo}@b.example,,yes\n{cy},,,,\n"
     result = api.load(text, "update")
     assert (result["updated"], result["present"], result["refused"]) == (2, 1, 0)
-    assert result["notes"][0]["why"] == 'the full name changes from "Ann Lee" to "Ann Berg", and the password is kept'
-    assert (api.user(ann)["name"], api.user(ann)["email"]) == ("Ann Berg", f"{ann}@a.example")
+    assert result["notes"][0]["why"] == 'the full name changes from "Ann Lee" to "Ann Lée", and the password is kept'
+    assert (api.user(ann)["name"], api.user(ann)["email"]) == ("Ann Lée", f"{ann}@a.example")
     assert api.signs_in(ann, "old-secret")
     assert api.user(bo)["disabled"] and api.user(bo)["email"] == f"{bo}@b.example"
     assert api.user(cy)["name"] == "Cy"
     assert result["without_password"] == [api.user(cy)["uuid"]]
     assert api.load(text, "update")["updated"] == 0
 
-    assert api.load(f"login\n{bo}\n", "update")["notes"][0]["why"] == "stays disabled"
-    assert api.load(f"login\n{bo}\n", "enable_listed")["updated"] == 1
-    assert "disabled" not in api.user(bo)
+    assert api.load(f"login,disabled\n{bo},no\n", "update")["notes"][0]["why"].startswith("stays disabled")
+    assert api.user(bo)["disabled"]
 
 
 def test_users_leave_only_groups_of_the_file_unless_groups_are_replaced(api):
@@ -80,25 +79,21 @@ def test_users_leave_only_groups_of_the_file_unless_groups_are_replaced(api):
     assert (api.user(ann)["groups"], api.user(bo)["groups"]) == ([new], [old])
 
 
-def test_an_account_passes_to_another_person_only_on_request_and_without_its_password(api):
+def test_an_account_does_not_pass_to_another_person(api):
     login, other, staff = new_name("keller"), new_name("leaver"), new_name("staff")
     api.load(f"login,name,password,disabled\n{login},A Visitor,visitor-secret,\n{other},Old Pupil,pupil-secret,yes\n")
     text = f"login,name,email,groups,password\n{login},Eva Keller,{login}@a.example,{staff},\n{other},New Pupil,,,fresh-secret\n"
-    result = api.load(text, "enable_listed")
+    result = api.load(text, "update")
     assert result["refused"] == 2 and "another person" in result["lines"][0]["why"]
     assert api.user(login)["name"] == "A Visitor" and "groups" not in api.user(login)
-    result = api.load(text, "enable_listed", "reassign")
-    assert api.user(login)["groups"] == [staff] and result["without_password"] == [api.user(login)["uuid"]]
-    assert not api.user(login)["has_password"]
-    assert api.signs_in(other, "fresh-secret")
+    for option in "enable_listed", "reassign":
+        api.ask("POST", f"/v1/import?{option}=true", text.encode(), status=400)
 
 
-def test_an_admins_account_is_neither_reassigned_nor_changed_by_a_token(api):
+def test_an_admins_account_is_not_changed_by_a_token(api):
     login = new_name("root")
     api.load(f"login,name\n{login},Root\n")
     assert control(api.server, command="admin_add", login=login)["ok"]
-    result = api.load(f"login,name,email,groups\n{login},Other,{login}@a.example,{new_name('g')}\n", "reassign")
-    assert "could mean another person" in result["lines"][0]["why"]
     assert "admin token cannot change" in api.load(f"login,name\n{login},Other\n", "update")["lines"][0]["why"]
     assert api.user(login)["name"] == "Root"
 
@@ -110,7 +105,7 @@ def test_addresses_are_verified_unless_they_are_shared_or_the_name_changes(api):
     assert api.user(ann)["email_verified"] and "email_verified" not in api.user(twin)
     api.load(f"login,name,email\n{bo},Bo,{bo}@a.example\n{cy},Cy,{cy}@a.example\n")
     text = f"login,name,email\n{bo},Bo,{bo}@a.example\n{cy},Somebody Else,{cy}@a.example\n"
-    assert api.load(text, "update", "verified")["updated"] == 2
+    assert api.load(text, "update", "verified")["updated"] == 1
     assert api.user(bo)["email_verified"] and "email_verified" not in api.user(cy)
 
 

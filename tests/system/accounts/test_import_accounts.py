@@ -88,11 +88,11 @@ def test_an_update_refuses_to_give_an_account_to_another_person(site):
     before = [site.user(login) for login in (leaver, visitor, disabled)]
     text = (f"login,name,email,groups\n{leaver},Ivo Roth,ivo@example.org,{new}\n{visitor},Eva Kern,eva@example.org,{new}\n"
             f"{disabled},Ola Brandt,,{new}\n{new_name()},Uta Lenz,,{old}\n")
-    for flags in (["--update", "--dry-run"], ["--update"], ["--replace-groups", "--enable-listed"]):
+    for flags in (["--update", "--dry-run"], ["--update"], ["--replace-groups"]):
         done = site.load(text, *flags)
         assert done.returncode == REFUSED and refused_lines(done) == {2, 3, 4}, done
-        assert f'{leaver}, "Ida Roth" to "Ivo Roth" with another address' in done.stderr and "free the login" in done.stderr
-        assert leaver not in done.stdout
+        assert f'{leaver}, "Ida Roth" to "Ivo Roth", "ida@example.org" to "ivo@example.org": ' in done.stderr
+        assert "free the login" in done.stderr and leaver not in done.stdout
         assert [site.user(login) for login in (leaver, visitor, disabled)] == before
 
 
@@ -102,39 +102,9 @@ def test_enabling_a_renamed_account_counts_as_a_new_owner(site):
     assert done.returncode == REFUSED and "free the login" in done.stderr and site.user(login)["disabled"]
 
 
-@pytest.mark.parametrize("source", ["file", "generated", "none"])
-def test_reassigning_ends_the_password_the_sessions_and_the_links(site, source):
-    login, group, sheet = site.add(name="Ida Roth", password=OLD), new_name("class"), site.home / "sheet.csv"
-    session = site.request("POST", "/v1/sessions", {"login": login, "password": OLD}, headers=SAME_ORIGIN)
-    cookie = {**SAME_ORIGIN, "Cookie": session.header("Set-Cookie").split(";")[0]}
-    link = site.api("POST", f"/v1/identities/{site.user(login)['uuid']}/links", {})["address"].split("#link=")[1]
-    text = f"login,name,email,groups,password\n{login},Ivo Roth,ivo@example.org,{group},{NEW if source == 'file' else ''}\n"
-    dry = site.load(text, "--reassign", "--dry-run")
-    assert dry.returncode == DONE and NEW not in dry.stdout + dry.stderr
-    assert site.request("GET", "/v1/sessions/self", headers=cookie).status == 200
-
-    done = site.load(text, "--reassign", *(["--passwords", sheet] if source == "generated" else []))
-    assert done.returncode == DONE and ": new owner" in done.stderr, done
-    assert site.groups(login) == {group} and not site.accepts(login, OLD)
-    assert site.request("GET", "/v1/sessions/self", headers=cookie).status == 401
-    assert site.request("POST", "/v1/sessions", {"link": link, "password": OLD}, headers=SAME_ORIGIN).status == 401
-    if source == "generated":
-        (row,) = csv.DictReader(sheet.read_text(encoding="utf-8-sig").splitlines())
-        assert site.accepts(login, row["password"])
-    assert site.accepts(login, NEW) == (source == "file")
-
-
-def test_an_account_whose_password_cannot_be_replaced_gets_neither_the_name_nor_the_group(site):
-    """Otherwise the next run would find the new name in place, and add the group with the old password still valid."""
-    login = site.add(name="Ida Roth", password=OLD)
-    before = site.user(login)
-    done = site.load(f"login,name,email,groups,password\n{login},Ivo Roth,ivo@example.org,{new_name()},short\n", "--reassign")
-    assert done.returncode == REFUSED and "line 2: password" in done.stderr and site.user(login) == before, done
-
-
-def test_an_admin_account_is_never_reassigned(site):
+def test_an_admin_account_never_passes_to_another_person(site):
     importer, other = site.add_admin(), site.add_admin(name="Ida Roth")
-    done = site.load(f"login,name,email,groups\n{other},Ivo Roth,ivo@example.org,{new_name()}\n", "--reassign",
+    done = site.load(f"login,name,email,groups\n{other},Ivo Roth,ivo@example.org,{new_name()}\n", "--update",
                      "--user", importer, "--password", OLD, HERALD_TOKEN=None)
     assert done.returncode == REFUSED and "could mean another person" in done.stderr, done
     assert site.user(other)["name"] == "Ida Roth"
@@ -142,7 +112,7 @@ def test_an_admin_account_is_never_reassigned(site):
 
 def test_the_refusal_of_an_admins_login_suggests_an_update_only_if_that_can_work(site):
     login = site.add_admin(name="Ida Roth")
-    renamed = f"login,name\n{login},Ida Moss\n"
+    renamed = f"login,name,uuid,created_at,modified_at,created_from\n{login},Ida Moss,{site.user(login)['uuid']},,,\n"
     replaced = f"login,name,email,groups\n{login},Ivo Roth,ivo@example.org,{new_name()}\n"
     for text, as_admin, works in (renamed, False, False), (replaced, True, False), (renamed, True, True):
         done = site.load(text, "--user", login, "--password", OLD, HERALD_TOKEN=None) if as_admin else site.load(text)
@@ -150,7 +120,7 @@ def test_the_refusal_of_an_admins_login_suggests_an_update_only_if_that_can_work
         line, = site.request("POST", "/v1/import?preview=true&codes=true&file=a.csv", text.encode(),
                              **({"user": (login, OLD)} if as_admin else {"token": site.token})).json["lines"]
         assert (line.get("code") == "login_taken") == works
-        assert works or all("an admin" in why and "another login" in why for why in (done.stderr, line["why"]))
+        assert works or all("another login" in why for why in (done.stderr, line["why"]))
 
 
 def test_a_shared_address_stays_unverified_and_is_refused_only_if_the_file_marks_it_as_verified(site):
@@ -187,14 +157,12 @@ def test_a_new_name_with_a_new_group_and_no_address_is_refused_until_the_admin_d
     group, same, leaver = new_name("class"), site.add(name="Tim As"), site.add(name="Jon Lee")
     before = [site.user(same), site.user(leaver)]
     text = f"login,name,groups\n{same},Tim Aas,{group}\n{leaver},Jade Lin,{group}\n"
-    done, result = site.load(text, "--reassign"), site.api("POST", "/v1/import?reassign=true", text.encode())
+    done, result = site.load(text, "--update"), site.api("POST", "/v1/import?update=true", text.encode())
     assert done.returncode == REFUSED and [site.user(same), site.user(leaver)] == before
     for why in done.stderr, result["lines"][0]["why"]:
         assert f"herald user modify {same} --name 'Tim Aas'" in why and "free the login" in why
     site.api("PATCH", f"/v1/identities/{before[0]['uuid']}", {"name": "Tim Aas"})
-    site.api("PATCH", f"/v1/identities/{before[1]['uuid']}", {"disabled": True})
-    assert site.load(text, "--reassign").returncode == DONE and site.groups(same) == site.groups(leaver) == {group}
-    assert [site.user(login)["uuid"] for login in (same, f"{leaver}.former1")] == [one["uuid"] for one in before]
+    assert refused_lines(site.load(text, "--update")) == {3} and site.groups(same) == {group} and site.user(leaver) == before[1]
 
 
 def test_nobody_leaves_a_group_because_of_an_invalid_line(site):
@@ -213,48 +181,6 @@ def test_a_line_that_describes_a_bot_can_give_it_a_new_verified_address(site):
                          *flags)
         assert done.returncode == DONE, done
     assert site.user(bot)["email_verified"]
-
-
-def test_a_reassignment_names_the_old_account_and_does_not_warn_about_its_groups(site):
-    login = site.add([new_name()], name="Ida Roth")
-    site.api("POST", "/v1/identities", {"login": f"{login}.former1"})
-    other = site.add([new_name()])
-    text = f"login,name,email,groups\n{login},Ivo Roth,ivo@example.org,{new_name()}\n{other},,,{new_name()}\n"
-    for flags in ["--dry-run"], []:
-        done = site.load(text, "--reassign", *flags)
-        assert done.returncode == DONE and f"renamed to {login}.former2" in done.stderr, done
-        (warning,) = (line for line in done.stderr.splitlines() if "stay in groups" in line)
-        assert other in warning and login not in warning
-    assert site.user(f"{login}.former2")["name"] == "Ida Roth"
-
-
-def test_disabling_the_account_first_forces_a_reassignment_within_a_group(site):
-    group = new_name("class")
-    login = site.add([group], name="Ida Roth", password=OLD)
-    assert site.run("modify", login, "--disabled", "yes").returncode == DONE
-    assert site.load(f"login,name,groups\n{login},Ivo Roth,{group}\n", "--reassign", "--enable-listed").returncode == DONE
-    assert site.user(f"{login}.former1")["name"] == "Ida Roth" and site.groups(login) == {group}
-    assert not site.user(login).get("disabled") and not site.accepts(login, OLD)
-
-
-def test_an_update_that_changes_the_name_does_not_verify_the_address(site):
-    login = new_name()
-    site.add(login=login, name="Ida Roth", email=f"{login}@example.org")
-    text = f"login,name,email\n{login},Ida Kern,{login}@example.org\n"
-    refused = site.load(text).stderr
-    done = site.load(text, "--update", "--email-verified", "yes")
-    assert site.user(login)["email"] == f"{login}@example.org" and not site.user(login).get("email_verified")
-    assert done.returncode == DONE and f"unverified e-mail addresses of these users: {login}" in done.stderr, done
-    assert site.load(text, "--update", "--email-verified", "yes").returncode == DONE and site.user(login)["email_verified"]
-    assert f"if {login} is the same person, add --update" in refused
-
-
-def test_other_renames_are_reported_and_keep_the_password(site):
-    group = new_name("class")
-    login = site.add([group], name="Ida Roth", email="ida@example.org", password=OLD)
-    done = site.load(f"login,name,email,groups\n{login},Ida Kern,IDA@example.org,{group.upper()}\n", "--update")
-    assert done.returncode == DONE and f'line 2: {login}, "Ida Roth" to "Ida Kern": the full name changes' in done.stderr, done
-    assert site.accepts(login, OLD)
 
 
 def test_the_command_and_the_preview_name_existing_accounts_that_get_a_group(site):
@@ -278,14 +204,15 @@ def test_next_years_list_reports_old_groups_and_disabled_users_and_names_the_fla
     for flags in (["--dry-run"], []):
         done = site.load(text, "--update", *flags)
         assert done.returncode == DONE and f": {moves} ({old}); --replace-groups" in done.stderr, done
-        assert f"stay disabled: {returns}; --enable-listed" in done.stderr
+        assert f"stay disabled: {returns}; herald user enable" in done.stderr
     assert site.groups(moves) == {old, new} and site.user(returns)["disabled"]
     assert site.user(moves)["name"] == "Tim Aas", "An empty cell keeps the name."
     notes = site.api("POST", "/v1/import?preview=true", text.encode())["notes"]
-    assert [(note["login"], "--enable-listed" in note["why"]) for note in notes] == [(returns, True)]
+    assert [(note["login"], "herald user enable" in note["why"]) for note in notes] == [(returns, True)]
 
     assert f"leave   {moves}  {old}" in site.load(text, "--replace-groups", "--dry-run").stdout
-    done = site.load(text, "--replace-groups", "--enable-listed")
+    assert site.run("user", "enable", returns).returncode == DONE
+    done = site.load(text, "--replace-groups")
     assert "memberships removed because --replace-groups keeps only" in done.stderr, done
     assert done.returncode == DONE and "stay" not in done.stderr, done
     assert site.groups(moves) == {new} and site.groups(unlisted) == {old}

@@ -83,19 +83,14 @@ def test_a_past_date_disables_and_the_preview_says_so(importer):
 
 
 @pytest.mark.parametrize("cell, stored", [(FUTURE, FUTURE), ("never", "")])
-def test_an_expired_account_is_enabled_only_with_a_new_date(importer, cell, stored):
+def test_an_expired_account_gets_a_new_date_only_after_an_admin_has_enabled_it(importer, cell, stored):
     login = importer.add(expires_at=PAST, disabled=True)
-    for text in f"{HEADING}{login},\n", f"{HEADING}{login},{PAST}\n", f"login,disabled\n{login},no\n":
-        assert f"{login} has expired and stays disabled" in importer.report(text, "enable_listed")
+    for text in *(f"{HEADING}{login},{date}\n" for date in ("", PAST, cell)), f"login,disabled\n{login},no\n":
+        assert f"{login} has expired and stays disabled" in importer.report(text, "update")
         assert state(importer, login) == (PAST, True)
-    assert "enabled" in importer.report(f"{HEADING}{login},{cell}\n", "enable_listed")
+    assert herald_run(importer.home, "user", "enable", login, "--data", importer.server.directory).returncode == DONE
+    importer.report(f"{HEADING}{login},{cell}\n", "update")
     assert state(importer, login) == (stored, False)
-
-
-def test_a_new_date_alone_does_not_enable_an_account(importer):
-    login = importer.add(expires_at=PAST, disabled=True)
-    assert "disabled" in importer.report(f"{HEADING}{login},{FUTURE}\n", "update")
-    assert state(importer, login) == (FUTURE, True)
 
 
 def test_a_new_date_passes_neither_the_rules_for_admins_nor_those_for_visitors(start, home, tmp_path):
@@ -113,8 +108,8 @@ def test_a_new_date_passes_neither_the_rules_for_admins_nor_those_for_visitors(s
         site.modify("visitor", expires_at=PAST, disabled=True)
         text = f"login,account_expires_at,role\nhead,{PAST},\ndeputy,{FUTURE},yes\nvisitor,{FUTURE},\n"
         for preview in ["preview"], []:
-            report = site.report(text, "enable_listed", *preview, columns="admin=role")
-            assert report.count("an admin's account cannot expire") == 2 and "self-registered" in report
+            report = site.report(text, "update", *preview, columns="admin=role")
+            assert report.count("an admin's account cannot expire") == 2 and "visitor has expired and stays disabled" in report
         assert [state(site, "head"), state(site, "visitor"), site.user("deputy")] == [("", False), (PAST, True), None]
 
 

@@ -10,8 +10,8 @@ import pytest
 from herald_harness import Http, control, new_name
 from herald_harness.command import DONE, herald_run
 from herald_harness.importer import Importer
-from herald_harness.list_story import as_csv, exported
 from herald_harness.server import ROOT
+from list_story import as_csv, exported
 
 PASSWORD = "a long password"
 
@@ -25,27 +25,52 @@ def address():
     return f"{new_name()}@example.org"
 
 
-def refusal(site, login, text, *options):
+def refusal(site, login, text, *options, **more):
     """Returns the report, after it has checked that the dry run agrees and that the account stays as it is."""
     before = site.user(login)
-    predicted, report = site.report(text, *options, "preview"), site.report(text, *options)
+    predicted, report = site.report(text, *options, "preview", **more), site.report(text, *options, **more)
     assert predicted == report and site.user(login) == before
     return report
 
 
-@pytest.mark.parametrize("name, status, options", [
-    ("René Müller", "", ["enable_listed"]), ("Rene Mueller", "", ["enable_listed"]), ("", "", ["enable_listed"]),
-    ("René Müller", "active", [])])
-def test_reassigning_never_enables_the_leavers_account(site, name, status, options):
-    login, group = site.add(name="René Müller", password=PASSWORD, disabled=True), new_name()
-    leaver, text = site.user(login), f"login,name,groups,status\n{login},{name},{group},{status}\n"
-    assert "new owner" in site.report(text, "reassign", *options, "preview") and site.user(login) == leaver
-    site.report(text, "reassign", *options)
-    old, new = site.user(f"{login}.former1"), site.user(login)
-    assert (old["uuid"], old["disabled"], old.get("groups")) == (leaver["uuid"], True, None)
-    assert (new["groups"], new.get("disabled")) == ([group], None) and not site.signs_in(login, PASSWORD)
-    site.report(text, "reassign", *options)
-    assert site.user(login) == new
+@pytest.mark.parametrize("name, status", [("René Müller", ""), ("Rene Mueller", "active"), ("", "active")])
+def test_no_list_enables_the_leavers_account(site, name, status):
+    login = site.add(name="René Müller", password=PASSWORD, disabled=True)
+    for preview in ["preview"], []:
+        assert "herald user enable" in site.report(f"login,name,status\n{login},{name},{status}\n", "update", *preview)
+    assert site.user(login)["disabled"] and not site.signs_in(login, PASSWORD)
+
+
+@pytest.mark.parametrize("options", [[], ["update"]])
+@pytest.mark.parametrize("heading, cell", [("name", "Markus Weber"), ("email", "markus@example.org")])
+def test_another_name_or_address_alone_refuses_the_line(site, heading, cell, options):
+    login = site.add(name="Mia Weber", email=address())
+    report = refusal(site, login, f"login,{heading}\n{login},{cell}\n", *options)
+    assert "could mean another person" in report and f"herald user modify {login} --{heading} " in report
+
+
+@pytest.mark.parametrize("options", [[], ["update"]])
+def test_a_namesake_with_another_uuid_is_refused_until_the_uuid_is_emptied(site, options):
+    login, group = site.add(name="Mia Weber"), new_name()
+    line = {"login": login, "name": "Mia Weber", "groups": group, **exported(str(uuid.uuid4()))}
+    assert "empty the line's UUID" in refusal(site, login, as_csv([line]), *options)
+    site.report(as_csv([line | {"uuid": ""}]), *options)
+    assert site.user(login)["groups"] == [group]
+
+
+def test_an_edited_export_replaces_names_and_addresses(site):
+    old, group = site.user(site.add(name="Mia Weber", email=address(), email_verified=True, password=PASSWORD)), new_name()
+    new = old | {"name": "Mia Berg", "email": address(), "groups": [group]}
+    assert "taken" in refusal(site, old["login"], json.dumps(new), name="a.jsonl")
+    for preview in ["preview"], []:
+        assert "refused" not in site.report(json.dumps(new), "update", *preview, name="a.jsonl")
+    assert site.user(old["login"]) | {"modified_at": ""} == new | {"modified_at": ""} and site.signs_in(old["login"], PASSWORD)
+
+
+def test_a_line_fills_an_empty_name_and_address(site):
+    login, email, group = site.add(), address(), new_name()
+    site.report(f"login,name,email,groups\n{login},Mia Weber,{email},{group}\n", "update", "verified")
+    assert [site.user(login)[key] for key in ("name", "email", "email_verified", "groups")] == ["Mia Weber", email, True, [group]]
 
 
 def test_a_plain_import_adds_no_group_that_an_update_would_refuse(site):
@@ -54,13 +79,13 @@ def test_a_plain_import_adds_no_group_that_an_update_would_refuse(site):
     for fields, heading, cells, cause in [
             ({"email": address()}, "email", address(), "could mean another person"),
             ({"email": address()}, "email,disabled", f"{address()},yes", "could mean another person"),
-            ({"disabled": True}, "email", address(), "could mean another person"),
+            ({"disabled": True, "email": address()}, "email", address(), "could mean another person"),
             ({"bot": True}, "name,email", f"Mia Weber,{address()}", "for a bot"),
             ({}, "name,email,email_verified", f"Mia Weber,{taken},yes", "as unverified in the file")]:
         login = site.add(name="Mia Weber", **fields)
         assert cause in refusal(site, login, f"login,groups,{heading}\n{login},{group},{cells}\n")
-        assert cause not in refusal(site, login, f"login,{heading}\n{login},{cells}\n")
-    login = site.add(name="Mia Weber", email=address())
+        assert (cause in refusal(site, login, f"login,{heading}\n{login},{cells}\n")) == bool(fields)
+    login = site.add(name="Mia Weber")
     before = site.user(login)
     site.report(f"login,groups\n{login},{group}a\n")
     site.report(f"login,name,email,email_verified,groups\n{login},Mia Weber,{address()},yes,{group}b\n")
@@ -72,32 +97,24 @@ def test_a_plain_import_adds_no_group_that_an_update_would_refuse(site):
 def test_one_part_of_a_name_never_replaces_a_full_name(site, heading, cells, field):
     named, nameless, group = site.add(name="Tom Kurz"), site.add(), new_name()
     text = f"login,{heading}\n{named},{cells}\n{nameless},{cells}\n"
-    for options, notices in (["preview"], 1), ([], 1), ([], 0):
-        report = site.report(text, "update", *options)
-        assert len(re.findall(f"{named}.* the first or last name changes; the password is kept", report)) == notices
-        assert "could mean another person" in refusal(site, named, f"login,groups,{heading}\n{named},{group},{cells}\n", "update")
-    assert [(user["name"], user[field]) for user in map(site.user, [named, nameless])] == [("Tom Kurz", "Lang"), ("Lang", "Lang")]
+    before = site.user(named)
+    assert "could mean another person" in site.report(text, "update") and site.user(named) == before
+    assert (site.user(nameless)["name"], site.user(nameless)[field]) == ("Lang", "Lang")
     site.report(f"login,name,groups\n{named},Tom Kurz,{group}\n", "update")
     assert site.user(named)["groups"] == [group]
 
 
 @pytest.mark.parametrize("disabled, heading, cell, option", [
     (False, "email", "markus@example.org", "verified"), (False, "groups", "staff", "update"),
-    (True, "first name", "", "enable_listed")])
+    (True, "first name", "", "update")])
 def test_a_matching_last_name_does_not_give_a_sibling_the_account(site, disabled, heading, cell, option):
-    login = site.add(name="Mia Weber", email=address(), disabled=disabled)
+    login = site.add(name="Mia Weber", disabled=disabled)
     cells, before = f"{cell and new_name()}{cell}", site.user(login)
     report = refusal(site, login, f"login,last name,{heading}\n{login},Weber,{cells}\n", "update", option)
     assert "for the same person, give the full name in the file" in report and f"herald user modify {login}" not in report
     text = f"login,full name,last name,{heading}\n{login},Mia Weber,Weber,{cells}\n"
     assert "refused" not in site.report(text, "update", option)
     assert site.user(login)["uuid"] == before["uuid"] and site.user(login)["last_name"] == "Weber"
-
-
-def test_a_part_of_the_full_name_is_stored_without_a_notice(site):
-    login = site.add(name="Nora van der Veen")
-    assert "password is kept" not in site.report(f"login,last name\n{login},van der Veen\n", "update")
-    assert (site.user(login)["name"], site.user(login)["last_name"]) == ("Nora van der Veen", "van der Veen")
 
 
 @pytest.mark.parametrize("status", ["status,inactive", "account_expires_at,2020-07-31"])
@@ -125,9 +142,9 @@ def test_a_leaver_with_a_new_name_address_and_group_is_disabled(site):
     assert (site.user(login)["name"], site.user(login)["disabled"], site.user(login).get("groups")) == ("Jana Meier", True, None)
 
 
-def test_the_line_of_another_products_bot_disables_its_account_even_with_reassign(site):
+def test_the_line_of_another_products_bot_disables_its_account(site):
     login = site.add(name="Alerts", bot=True)
-    site.report(f"login,name,status,suspended\n{login},Reminders,Bot,yes\n", "reassign")
+    site.report(f"login,name,status,suspended\n{login},Reminders,Bot,yes\n", "update")
     assert (site.user(login)["name"], site.user(login).get("disabled")) == ("Alerts", True)
 
 
@@ -149,15 +166,14 @@ def test_a_refused_line_disables_no_other_user(site):
     assert not any(site.user(login).get("disabled") for login in (successor, repeated, admin))
 
 
-@pytest.mark.parametrize("option", ["update", "reassign"])
 @pytest.mark.parametrize("leaver", ["inactive,31/31/20", "deleted,"])
-def test_the_skipped_line_of_a_leaver_leaves_the_successor_on_a_later_line_alone(site, leaver, option):
+def test_the_skipped_line_of_a_leaver_leaves_the_successor_on_a_later_line_alone(site, leaver):
     login = site.add(name="Jade Lin")
     others = "".join(f"{new_name()},Tim Aas,active,\n" for _ in range(30))
     text = f"login,name,status,account_expires_at\n{login},Jana Meier,{leaver}\n{others}{login},Jade Lin,active,\n"
     before = site.user(login)
     for options in ["preview"], [], []:
-        assert not re.search(f"{login}.* (disabled|enabled|new owner)", site.report(text, option, *options))
+        assert not re.search(f"{login}.* (disabled|enabled)", site.report(text, "update", *options))
         assert site.user(login) == before
 
 
@@ -175,7 +191,7 @@ def test_a_resumed_import_disables_the_leavers_of_its_first_part(shared, home, t
 def test_a_doubtful_line_with_another_uuid_disables_nobody(site):
     login = site.add(name="Jade Lin")
     line = json.dumps({"login": login, "name": "Jana Meier", "uuid": str(uuid.uuid4()), "disabled": True})
-    assert "could mean another person" in site.report(line, "update", name="a.jsonl", columns="uuid=uuid")
+    assert "another UUID" in site.report(line, "update", name="a.jsonl", columns="uuid=uuid")
     assert not site.user(login).get("disabled")
 
 

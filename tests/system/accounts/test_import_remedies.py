@@ -11,7 +11,7 @@ from herald_harness.command import DONE, herald_run
 from herald_harness.importer import Importer, manual_recipe, recipe_in
 
 PASSWORD = "a long password"
-YEARLY = "verified", "replace_groups", "enable_listed"
+YEARLY = "verified", "replace_groups"
 
 
 @pytest.fixture(scope="module")
@@ -60,6 +60,8 @@ def test_the_same_person_keeps_the_account(site, name, group, disabled, prefix):
     text = f"login,name,email,groups\n{login},{name},{address},{group}\n"
     paste(site, refusal(site, login, text, *YEARLY), "user modify")
     site.report(text, *YEARLY)
+    assert site.user(login).get("disabled", False) == disabled
+    run(site, "user", "enable", "--", login)
     user = site.user(login)
     assert (user["name"], user["email"], user["email_verified"]) == (name or "Jon Lee", address, True)
     assert user.get("groups", [""]) == [group] and site.signs_in(login, PASSWORD)
@@ -79,20 +81,12 @@ def test_another_person_gets_a_new_account(site, name, group, fields):
     assert not site.signs_in(login, PASSWORD)
 
 
-def test_only_the_commands_preview_may_omit_the_name(server, home, tmp_path):
-    site = Importer("http", server, home, tmp_path)
-    line = json.dumps({"login": pupil(site), "email": "jade@example.org", "groups": ["5b"]})
-    for name, options, refused in ("line.jsonl", ["preview"], False), ("a.jsonl", ["preview"], True), ("line.jsonl", [], True):
-        assert ("another person" in site.report(line, "update", *options, name=name)) == refused
-
-
 @pytest.mark.parametrize("deleted", [False, True])
 def test_a_reserved_login_is_refused_with_its_owner(site, deleted):
     login, present = pupil(site), new_name()
-    site.add(login=f"{login}.former1", disabled=True)  # An earlier reassignment does not release the login again.
     run(site, "user", *(["delete", login] if deleted else ["modify", login, "--login", present]))
     text = f"login,name\n{login},Jon Lee\n"
-    for options in [], ["reassign"]:
+    for options in [], ["update"]:
         report = refusal(site, login, text, *options)
         assert (f"{login}, deleted:" if deleted else f"{login}, renamed to {present}:") in report and "is reserved" in report
     paste(site, report, "app release")
@@ -125,9 +119,7 @@ def test_an_old_export_brings_no_leaver_back(site, form):
     site.modify(disabled, disabled=True)
     report = refusal(site, disabled, text, "update", name=name, columns=columns)
     assert "comes from an export" in report and "without --update" in report and re.search("stays? disabled", report)
-    assert "never enables" in refusal(site, disabled, text, "enable_listed", "reassign", name=name, columns=columns)
-    site.report(text, "enable_listed", name=name, columns=columns)
-    assert not site.user(deleted) and site.signs_in(disabled, PASSWORD)
+    assert not site.user(deleted) and not site.signs_in(disabled, PASSWORD)
     site.report(text, name=name, columns=columns)
     assert site.user(deleted)
 
@@ -146,17 +138,16 @@ def test_an_old_export_leaves_the_next_owner_of_a_login_alone(site, successor):
     run(site, "user", "modify", login, "--login", new_name())
     run(site, "app", "release", login)
     site.add(login=login, name=successor)
-    assert "no longer has this login" in refusal(site, login, text, "reassign")
-    if successor == "Jon Lee":
-        assert all("has this uuid" in site.report(text, *more) for more in (["preview"], [])) and "groups" not in site.user(login)
+    for options in [], ["update"]:
+        assert "has another UUID" in refusal(site, login, text, *options)
     assert site.way == "http" or "match no account" in site.report(text, "update", "disable_missing", "preview")
 
 
-def test_an_old_export_does_not_undo_a_marriage(site):
+def test_an_old_export_without_uuids_does_not_undo_a_marriage(site):
     login = pupil(site)
-    _, text, _ = export(site, "CSV", [login])
+    _, text, _ = export(site, "web UI of 0.4.0", [login])
     site.modify(login, name="Jon Berg", email="berg@example.org")
-    assert re.search("(?s)export the users again.*herald user modify", refusal(site, login, text, "reassign"))
+    assert re.search("(?s)export the users again.*herald user modify", refusal(site, login, text, "update"))
 
 
 def test_a_line_that_was_refused_before_an_interruption_stops_the_disabling(start, home, tmp_path):
@@ -180,8 +171,8 @@ def test_a_dry_run_warns_about_an_unusable_password_sheet(server, home, tmp_path
 def test_a_dry_run_counts_missing_users_like_the_import(start, home, tmp_path):
     site = Importer("command", start(), home, tmp_path)
     site.add()
-    text = f"login,name\nann,Ann\n{site.add(name='Jon Lee', disabled=True)},Jade Lin\n"
-    options = "reassign", "enable_listed", "disable_missing"
+    text = f"login,name\nann,Ann\n{site.add(name='Jon Lee', disabled=True)},Jon Lee\n"
+    options = "update", "disable_missing"
     for more in [], ["yes"]:
         report = site.report(text, *options, *more, "preview")
         assert "1 of 2 existing users" in report and "with --yes and without --dry-run" in report
@@ -229,14 +220,12 @@ def test_a_doubtful_line_disables_a_leaver_and_adds_no_group(site, name):
     assert (user["disabled"], user["name"], user["email"], user.get("groups")) == (True, "Jon Lee", "jon@example.org", None)
 
 
-@pytest.mark.parametrize("fields, name", [
-    ({"email": "jon@example.org"}, "Jade Lin"), ({"name": "Jon Lee", "disabled": True}, "")])
-def test_an_account_without_a_name_or_address_is_not_handed_over(site, fields, name):
-    login = site.add(**fields)
-    text = f"login,name,email\n{login},{name},{new_name()}@example.org\n"
+def test_an_account_without_a_name_keeps_its_address(site):
+    login = site.add(email="jon@example.org")
+    text = f"login,name,email\n{login},Jade Lin,{new_name()}@example.org\n"
     paste(site, refusal(site, login, text, *YEARLY), "user modify")
     site.report(text, *YEARLY)
-    assert site.user(login)["email_verified"] and "disabled" not in site.user(login)
+    assert site.user(login)["email_verified"]
 
 
 def test_disable_missing_creates_no_account_from_an_export(server, home, tmp_path):
@@ -244,19 +233,10 @@ def test_disable_missing_creates_no_account_from_an_export(server, home, tmp_pat
     assert "comes from an export" in refusal(site, login, f"login,has_password\n{login},yes\n", "disable_missing")
 
 
-def test_a_move_warns_when_a_namesake_gets_groups(site):
-    login = site.add(name="Jon Lee")
-    text = json.dumps(site.user(login) | {"uuid": "3f2b8c1e-1111-4222-8333-123456789abc", "groups": ["staff"]})
-    report = site.report(text, "preview", name="a.jsonl")
-    assert "another UUID" in report and "new groups" in report
-
-
 def test_the_route_skips_a_foreign_bot_with_a_short_password(start, home, tmp_path):
     site = Importer("http", start(password_min=8), home, tmp_path)
     text = f"login,status,password\n{new_name()},Bot,"
     assert site.report(text + "short") == site.report(text)
-    text = f"login,status,password\n{site.add(disabled=True)},Bot,short"
-    assert "is a bot in the file and is skipped" in site.report(text, "reassign", "enable_listed")
 
 
 def test_corrected_spellings_need_no_command_and_the_advice_appears_once(site):
@@ -268,10 +248,6 @@ def test_corrected_spellings_need_no_command_and_the_advice_appears_once(site):
     assert all((site.user(login)["name"], site.user(login)["groups"]) == (name, [group]) for login, name in corrected.items())
     assert re.findall(r"herald user modify (\S+) --name 'Jonas Meier'\n", report) == others
     assert site.way == "http" or report.count("for another person") == 1
-    # The manual's way to accept many checked names at once
-    text = "login,name,email,groups\n" + "".join(f"{login},Jonas Meier,{login}@example.org,{group}\n" for login in others)
-    site.report(text, "update", columns="groups=,email=,account_expires_at=")
-    assert "another person" not in site.report(text, *YEARLY) and site.user(others[-1])["groups"] == [group]
 
 
 def test_a_line_that_disables_a_user_keeps_the_name(site):
@@ -307,9 +283,10 @@ def test_no_import_creates_the_uuid_of_a_deleted_account_until_it_is_released(si
         run(site, "user", *removal, login)
         if taken:
             site.add(login=login, name="Jon Lee")
-        for file in text.replace(f"\n{login},", f"\n{added},"), text:
+        for file in text, text.replace(f"\n{login},", f"\n{added},"):
             report = refusal(site, login, file)
-            assert "the UUID of a deleted account" in report and not site.user(added)
+            cause = "has another UUID" if taken and file == text else "the UUID of a deleted account"
+            assert cause in report and not site.user(added)
         assert (f"release {uuid}\n" in report) == (not has_application and (taken or "erase" in removal))
         paste(site, report, "app release")
         site.report(text.replace(f"\n{login},", f"\n{added},"))

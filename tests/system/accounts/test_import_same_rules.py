@@ -1,7 +1,7 @@
 """Random lists and old exports, between renames and deletions, through `herald import` and through POST /v1/import.
 
 Both must give the same accounts. Each is also judged by its accounts before and after, because both could be wrong.
-The last test adds site files, sign-ups and erasures, with the generators and judges of herald_harness/list_story.py.
+The last test adds site files, sign-ups and erasures, with the generators and judges of list_story.py.
 """
 
 import contextlib
@@ -17,16 +17,15 @@ from herald_harness import Http, admin, control
 from herald_harness.command import DONE, herald_run, url
 from herald_harness.dice import new_dice
 from herald_harness.importer import flags_of
-from herald_harness.list_story import GAINS, NAMESAKES, Story, as_csv, by_login, play_round
+from list_story import GAINS, NAMESAKES, Story, as_csv, by_login, play_round
 
 PASSWORD = "a long password"
 NAMES = [("Jon", "Lee"), ("Jade", "Lin"), ("Åsa", "Öst")]
 PAST = "2020-07-31"
 PUPILS = ["a", "b", "c", "d", "e", "f"]
 KINDS = ["visitor", "admin", "bot", "disabled", *PUPILS]
-OPTIONS = {"update": 0.7, "replace_groups": 0.2, "enable_listed": 0.3, "reassign": 0.4, "allow_self_registered": 0.3,
-           "verified": 0.7}
-UPDATES = {"update", "replace_groups", "enable_listed", "reassign"}
+OPTIONS = {"update": 0.7, "replace_groups": 0.2, "allow_self_registered": 0.3, "verified": 0.7}
+UPDATES = {"update", "replace_groups"}
 COLUMNS = {"name": 0.7, "email": 0.8, "groups": 0.7, "disabled": 0.4, "email_verified": 0.3, "password": 0.4, "status": 0.3,
            "account_expires_at": 0.6}
 FIELDS = "login", "name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot", "has_password"
@@ -79,8 +78,7 @@ class Site:
                           HERALD_TOKEN=None if as_user else self.token)
         print(done.stdout, done.stderr)
         created, refused = re.search(r"(?m)^(?:would create|created) (\d+),.* refused (\d+);", done.stdout).groups()
-        enabled = set(re.findall(r"(\S+) \w+ disabled, and this import", done.stderr))
-        return SimpleNamespace(counts=(int(created), int(refused), enabled), stdout=done.stdout, stderr=done.stderr)
+        return SimpleNamespace(counts=(int(created), int(refused)), stdout=done.stdout, stderr=done.stderr)
 
     def by_route(self, lines, options, as_user):
         path = "/v1/import?file=a.csv&codes=true" + "".join(f"&{one}=true" for one in options)
@@ -91,8 +89,7 @@ class Site:
             print(*piece["lines"], sep="\n")
             created, notes, after = created + piece["made"], notes + piece["notes"], piece["next"]
             refused += [line["line"] - 2 for line in piece["lines"]]
-        enabled = {note["login"] for note in notes if note.get("code") == "enabled"}
-        return SimpleNamespace(counts=(created, len(refused), enabled), refused=refused, notes=notes)
+        return SimpleNamespace(counts=(created, len(refused)), refused=refused, notes=notes)
 
     def accounts(self):
         """Returns the accounts by UUID."""
@@ -166,10 +163,6 @@ def change_by_hand(random, sites, number):
                 site.ask("POST", "/v1/identities", {"login": login})
 
 
-def has_name(line):
-    return any(map(line.get, ("name", "full name", "first_name")))
-
-
 def check_access(before, after, lines, options):
     """No account passes to another person, and no export brings a leaver back."""
     listed = {line["login"]: line for line in reversed(lines)}
@@ -178,20 +171,16 @@ def check_access(before, after, lines, options):
         assert after.keys() == before.keys(), "an update created an account from an export"
     for uuid, old in before.items():
         new, line = after[uuid], listed.get(old["login"], {})
-        if new["login"] != old["login"]:
-            assert "reassign" in options and new["disabled"] and (new["name"], new["groups"]) == (old["name"], old["groups"])
-            continue
-        enabled, other_address = old["disabled"] and not new["disabled"], new["email"].lower() != old["email"].lower()
-        gains = enabled or new["groups"] - old["groups"] or new["expires_at"] > old["expires_at"]
-        if new["name"] != old["name"]:
-            assert not old["disabled"], f"a leaver was renamed: {old} {new}"
-            assert not old["name"] or not (gains or other_address), f"a new name brought more: {old} {new}"
-        assert not (enabled and "reassign" in options), f"a reassignment enabled {old}"
-        if old["email"] and line.get("email", "").lower() not in ("", old["email"].lower()) and not has_name(line):
-            assert not gains, f"a line with another address brought access: {old} {new}"
-        assert not (enabled and exported) or "enable_listed" in options, f"an export enabled {old}"
-        if line.get("uuid", uuid) != uuid and UPDATES & set(options):
+        assert new["login"] == old["login"] and (new["disabled"] or not old["disabled"]), f"{old} became {new}"
+        if line.get("uuid", uuid) != uuid:
             assert new == old, "the export of another account took effect"
+        if line.get("uuid") == uuid:
+            continue
+        assert old["name"] in ("", new["name"]) or old["bot"], f"{old} became {new}"
+        assert old["email"].lower() in ("", new["email"].lower()), f"{old} became {new}"
+        name = line.get("name") or line.get("full name") or old["name"]
+        if old["name"] not in ("", name) or (old["email"] and line.get("email", "").lower() not in ("", old["email"].lower())):
+            assert new["groups"] <= old["groups"] and new["expires_at"] <= old["expires_at"], f"{line} turned {old} into {new}"
 
 
 def check_leavers(before, after, lines, options, as_user):
@@ -207,10 +196,6 @@ def check_leavers(before, after, lines, options, as_user):
 def check_dry_run(before, after, dry):
     """Carries out the printed lines on a copy of the accounts."""
     expected, actual = copy.deepcopy(by_login(before)), by_login(after)
-    reassigned = re.findall(r"would be disabled and renamed to ((\S+)\.former\d+)", dry.stderr)
-    for former, login in reassigned:
-        address = {} if actual[former]["email"] else {"email": "", "email_verified": ""}
-        expected[former] = expected.pop(login) | {"login": former, "disabled": True} | address
     for verb, login, rest in re.findall(r"(?m)^(create|change|join|leave|disable) +(\S+) *(.*)", dry.stdout):
         if verb == "create" or login not in expected:
             assert login in actual and rest.startswith(actual[login]["name"]), f"the dry run promised {login}"
@@ -230,19 +215,17 @@ def check_dry_run(before, after, dry):
 
 def check_preview(before, after, preview):
     """The notes announce exactly the changes of existing accounts."""
-    reassigned = sum(after[uuid]["login"] != old["login"] for uuid, old in before.items())
-    assert len(after) - len(before) == preview.counts[0] + reassigned, "the import differs from its preview"
+    assert len(after) - len(before) == preview.counts[0], "the import differs from its preview"
     for uuid, old in before.items():
         new, notes = after[uuid], "; ".join(note["why"] for note in preview.notes if note["login"] == old["login"])
         changed = {field for field in old if old[field] != new[field]}
         notes = notes.replace("is disabled, although", "the account is disabled")
-        assert ("passes to a new owner" in notes) == ("login" in changed)
         announcements = {f'to "{new["name"]}", and': "name" in changed, "expiry date changes": "expires_at" in changed,
                          f"address becomes {new['email']}": changed & {"email", "email_verified"},
                          "the account is ": "disabled" in changed, "gets new groups": new["groups"] - old["groups"],
                          "leaves ": old["groups"] - new["groups"]}
         for text, happened in announcements.items():
-            assert "login" in changed or (text in notes) == bool(happened), (text, notes, old, new)
+            assert (text in notes) == bool(happened), (text, notes, old, new)
 
 
 def check_missing(before, after, lines, refused):
@@ -303,12 +286,9 @@ def test_the_command_and_the_route_give_the_same_accounts_and_groups(start, home
 
 def check_variety(stories, rounds):
     """Every rule has been the only reason for a refusal, and enough lists were accepted."""
-    both = [f"{sign} with {gain}" for sign in ("name", "address") for gain in ("group", "enabling", "date")]
-    both += ["name with verification", "name with address", "name of a disabled account"]
-    only_files = [f"{sign} with {gain}" for sign in ("name", "address") for gain in ("admin", "application")]
-    only_files += [f"self-registered with {gain}" for gain in GAINS] + ["bot", "shared address"]
-    least = {f"file refused: {reason}": 1 for reason in both + only_files}
-    least |= {f"import refused: {reason}": 1 for reason in both if reason != "name with verification"}
+    both = ["name", "address"]
+    only_files = [f"self-registered with {gain}" for gain in GAINS] + ["bot", "shared address"]
+    least = {f"file refused: {reason}": 1 for reason in both + only_files} | {f"import refused: {reason}": 1 for reason in both}
     least |= {f"file accepted: spelling with {gain}": 1 for gain in GAINS}
     least |= {"file accepted": 35, "file accepted: only disabling": 6, "file accepted: application with warnings": 3,
               "file accepted: self-registered without the option": 2, "import accepted: spelling with group": 1,

@@ -44,11 +44,10 @@ class Site:
             done = self.command(text, *options)
             advice = "; ".join(re.findall(r"(?m)^herald: (?:refused, because|-) ?(.*)", done.stderr))
             lines = [f"{line.removeprefix('herald: ')}; {advice}" for line in done.stderr.splitlines()
-                     if line.startswith("herald: line ") and " disabled, and this import " not in line]
+                     if line.startswith("herald: line ")]
             assert done.returncode == (REFUSED if lines else DONE), done.stderr
             return lines
-        names = {"--dry-run": "preview", "--update": "update", FLAG: "allow_self_registered", "--email-verified=yes": "verified",
-                 "--enable-listed": "enable_listed"}
+        names = {"--dry-run": "preview", "--update": "update", FLAG: "allow_self_registered", "--email-verified=yes": "verified"}
         query = "".join(f"&{names[option]}=true" for option in options)
         result = self.ask("POST", f"/v1/import?file=a.csv{query}", text.encode())
         return [f"line {one['line']}: {'; '.join([parts[-1], *parts[:-1]])}"
@@ -112,20 +111,6 @@ def test_an_address_that_the_account_already_holds_needs_the_flag_too(site, way)
     assert not site.user("eve").get("email_verified")
     assert site.refusals(way, text, *options, FLAG) == [] and site.user("eve")["email_verified"]
     assert site.refusals(way, text, *options) == []
-
-
-def test_enabling_an_account_that_an_application_admits_needs_the_flag(site, way):
-    def enable_again(*options):
-        for login in "eve", "bob":
-            site.ask("PATCH", f"/v1/identities/{site.user(login)['uuid']}", {"disabled": True})
-        return site.refusals(way, people("staff"), "--enable-listed", *options)
-    assert enable_again() == [] and not site.user("eve").get("disabled")
-    site.local("app", "add", "mail", "--directory", "--group", "staff")
-    refusal, = enable_again()
-    assert "mail would admit it once it is enabled" in refusal
-    assert site.user("eve")["disabled"] and not site.user("bob").get("disabled")
-    assert site.refusals(way, people("staff"), "--update") == []
-    assert enable_again(FLAG) == [] and not site.user("eve").get("disabled")
 
 
 def test_admins_and_accounts_of_unknown_origin_need_no_flag(site):

@@ -9,11 +9,11 @@ from herald_harness import Http, new_name
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.expiry import is_disabled
 from herald_harness.factors import Site
-from herald_harness.importer import Importer, flags_of, manual_recipe
+from herald_harness.importer import Importer, manual_recipe
 from herald_harness.server import ROOT
 
 PASSWORD = "a long password"
-YEARLY = "verified", "update", "replace_groups", "enable_listed"
+YEARLY = "verified", "update", "replace_groups"
 
 
 @pytest.fixture(params=["command", "http"])
@@ -26,11 +26,12 @@ def test_a_new_pupil_with_the_leavers_login_and_address_gets_a_new_account(impor
     address, group = f"{new_name()}@example.org", new_name()
     login = importer.add(name="Jon Lee", email=address, email_verified=True, password=PASSWORD, disabled=disabled)
     leaver, text = importer.user(login), f"login,name,email,groups\n{login},Jade Lee,{address},{group}\n"
-    for more in [], ["preview"], *([] if disabled else [["reassign"]]):
+    for more in [], ["preview"]:
         assert "another person" in importer.report(text, *YEARLY, *more)
         assert importer.user(login) == leaver
-    importer.modify(login, disabled=True)
-    importer.report(text, *YEARLY, "reassign")
+    for words in manual_recipe(login):
+        assert herald_run(importer.home, *words, "--data", importer.server.directory).returncode == DONE
+    importer.report(text, *YEARLY)
     pupil = importer.user(login)
     assert pupil["uuid"] != leaver["uuid"]
     assert (pupil["email"], pupil["email_verified"], pupil["groups"]) == (address, True, [group])
@@ -42,11 +43,8 @@ def test_a_new_pupil_does_not_get_an_expired_or_expiring_account(importer):
     expiring = importer.add(name="Jon Lee", expires_at="2998-07-31")
     for login, date in (expired, ""), (expired, "2999-07-31"), (expiring, "2999-07-31"), (expiring, "never"):
         leaver = importer.user(login)
-        for option in "update", "enable_listed":
-            assert "another person" in importer.report(f"login,name,account_expires_at\n{login},Jade Lee,{date}\n", option)
+        assert "another person" in importer.report(f"login,name,account_expires_at\n{login},Jade Lee,{date}\n", "update")
         assert importer.user(login) == leaver
-    importer.report(f"login,name\n{expired},Jade Lee\n", "reassign", "enable_listed")
-    assert not {"disabled", "expires_at"} & importer.user(expired).keys() and importer.user(f"{expired}.former1")["disabled"]
 
 
 @pytest.mark.parametrize("mark", ["", "yes"])
@@ -54,7 +52,7 @@ def test_two_imports_cannot_rename_and_then_enable_a_leavers_account(importer, m
     login = importer.add(name="Jon Lee", email="jlee@example.org", disabled=True)
     leaver, text = importer.user(login), f"login,name,email,disabled\n{login},Jade Lee,jlee@example.org,"
     assert "could mean another person" in importer.report(text + mark, "update")
-    assert "could mean another person" in importer.report(text, "enable_listed")
+    assert "could mean another person" in importer.report(text + "no", "update")
     assert importer.user(login) == leaver
 
 
@@ -79,6 +77,16 @@ def test_the_yearly_import_of_the_manual(start, home, tmp_path, monkeypatch):
     assert paste("next.csv", successor + "ida,Ida Roth,,8b\n") == [DONE, DONE]
     assert site.user("jm.former1")["uuid"] == leaver["uuid"] and site.user("jm")["email_verified"]
     assert "Jade Moe" in (tmp_path / "new.csv").read_text()
+    (tmp_path / "new.csv").unlink()
+    married = successor + "ida,Ida Berg,,9b\ntim,Tim Aas,,11a\n"
+    assert paste("next.csv", married) == [REFUSED, REFUSED] and site.user("ida")["groups"] == ["8b"]
+    assert site.user("tim")["disabled"] and "disabled" not in site.user("ida")
+    for words in ["modify", "ida", "--name", "Ida Berg"], ["enable", "tim"]:
+        assert herald_run(home, "user", *words, "--data", site.server.directory).returncode == DONE
+    (tmp_path / "new.csv").unlink(missing_ok=True)
+    assert paste("next.csv", married) == [DONE, DONE]
+    assert [(site.user(login)["groups"], site.user(login).get("disabled")) for login in ("ida", "tim")] == [
+        (["9b"], None), (["11a"], None)]
 
 
 def test_the_dry_run_of_an_update_names_every_user_who_stays_disabled(importer):
@@ -87,23 +95,15 @@ def test_the_dry_run_of_an_update_names_every_user_who_stays_disabled(importer):
     assert all(login in report for login in leavers) and " more;" not in report
 
 
-def test_every_account_that_a_list_enables_is_named(importer):
-    leavers, colleague = [importer.add(disabled=True) for _ in range(22)], importer.add()
-    text = "login,disabled\n" + "".join(f"{login},no\n" for login in [colleague, *leavers])
-    for preview in ["preview"], []:
-        assert sorted(re.findall(r"line \d+: (\S+) .*enable", importer.report(text, "update", *preview))) == sorted(leavers)
-        assert importer.user(leavers[0]).get("disabled", False) == bool(preview)
-
-
 @pytest.mark.parametrize("guests", [0, 999, 1001])
-def test_routine_notes_do_not_hide_an_enabled_account(shared, home, tmp_path, guests):
+def test_routine_notes_do_not_hide_a_user_who_stays_disabled(shared, home, tmp_path, guests):
     importer = Importer("http", shared, home, tmp_path)
     leaver = importer.add(disabled=True)
     lines = ["login,status", *(f"bot{number},Bot" for number in range(1001)), f"{leaver},active",
              *(f"guest{number},Guest" for number in range(guests))]
     preview, = importer.pieces("\n".join(lines).encode(), preview="true", update="true", codes="true")
     shown = min(guests, 999)
-    assert [note.get("code") for note in preview["notes"]] == [None] * (999 - shown) + ["enabled"] + ["status"] * shown
+    assert [note.get("code") for note in preview["notes"]] == [None] * (999 - shown) + ["status"] * (shown + 1)
 
 
 def slack_file(name, logins):
@@ -180,19 +180,19 @@ def test_the_existing_account_of_a_bot_is_updated(importer):
 def test_a_leaver_with_a_new_name_and_group_is_disabled_and_keeps_the_name(importer, column, cell):
     login, group = importer.add(name="Jon Lee", email="jlee@example.org"), new_name()
     text = f"login,name,email,groups,{column}\n{login},Jon Lee (left),jlee@example.org,{group},"
-    for more in ["preview"], [], [], ["reassign"]:
+    for more in ["preview"], [], []:
         report = importer.report(text + cell, "update", *more)
         assert "keeps its name" in report and "refused" not in report
     leaver = importer.user(login)
     assert (leaver["name"], leaver["disabled"], leaver.get("groups")) == ("Jon Lee", True, None)
-    assert "another person" in importer.report(text, "enable_listed") and importer.user(login) == leaver
+    assert "another person" in importer.report(text, "update") and importer.user(login) == leaver
 
 
 def test_two_imports_cannot_name_and_then_enable_a_disabled_account(importer):
     login = importer.add(disabled=True)
-    leaver, text = importer.user(login), f"login,name,groups,disabled\n{login},Jade Lee,"
-    for cells, option in (",", "update"), (",yes", "update"), ("5b,", "enable_listed"):
-        assert "another person" in importer.report(text + cells, option) and importer.user(login) == leaver
+    for cells in ",", "5b,no":
+        importer.report(f"login,name,groups,disabled\n{login},Jade Lee,{cells}", "update")
+        assert importer.user(login)["disabled"]
 
 
 def test_case_and_spacing_do_not_make_another_person(importer):
@@ -221,13 +221,13 @@ def test_an_import_does_not_enable_an_admin(way, start, home, tmp_path):
     site, file = Site(start()), tmp_path / "users.csv"
     leaver, chief = site.add_admin(), site.add_admin()
     assert herald_run(home, "user", "disable", leaver.login, "--data", site.server.directory).returncode == DONE
-    for cell, option in ("", "enable_listed"), ("no", "update"):
+    for cell in "", "no":
         file.write_text(f"login,disabled\n{leaver.login},{cell}\n")
         if way == "command":
-            report = herald_run(home, "import", file, *flags_of([option]), "--data", site.server.directory).stderr
+            report = herald_run(home, "import", file, "--update", "--data", site.server.directory).stderr
         else:
-            report = site.request("POST", f"/v1/import?{option}=true", file.read_bytes(), user=chief.basic).body.decode()
-        assert is_disabled(site, leaver) and "herald user enable" in report and "--enable-listed" not in report
+            report = site.request("POST", "/v1/import?update=true", file.read_bytes(), user=chief.basic).body.decode()
+        assert is_disabled(site, leaver) and "herald user enable" in report
 
 
 def test_a_line_that_could_mean_another_person_only_disables_an_admin(start):

@@ -38,21 +38,22 @@ def warnings(site, file, *options):
 
 @pytest.mark.parametrize("name", [{"name": "Markus O'Weber"}, {"first-name": "Markus", "last-name": "Weber"}])
 @pytest.mark.parametrize("keys, sections", [
-    ({"admin": True, "expires": "never"}, {}), ({"expires": "2091-01-01"}, {}), ({"email": "markus@example.org"}, {}),
+    ({}, {}), ({"admin": True, "expires": "never"}, {}),
+    ({"expires": "2091-01-01"}, {}), ({"email": "markus@example.org"}, {}),
     ({"email": "mia@example.org", "email-verified": True}, {}),
     ({}, {"groups": {"staff": {"members": ["MWeber"]}, "office": {"members": ["mweber"]}}}),
     ({}, {"apps": {"robot": {"account": "mweber", "client-secret": secret("robot")}}})],
-    ids=["role", "expiry", "address", "verification", "groups", "application"])
-def test_another_name_with_more_access_needs_the_printed_command(site, name, keys, sections):
+    ids=["alone", "role", "expiry", "address", "verification", "groups", "application"])
+def test_another_name_needs_the_printed_command(site, name, keys, sections):
     file = {"users": {"mweber": name | keys}} | sections
     (line,) = run_remedies(site, site.refusal(file))
     assert '"Mia Weber" to "Markus ' in line
-    assert site.converge(file)
+    assert bool(site.converge(file)) == (keys not in ({}, {"email": "markus@example.org"}) or bool(sections))
 
 
 def test_the_printed_commands_give_the_login_to_another_person(site):
     address = {"email": "mweber@example.org", "email-verified": True}
-    site.apply({"users": {"mweber": address}})
+    site.by_hand("user", "modify", "mweber", "--email", address["email"], "--email-verified", "yes")
     pupil, markus = site.user("mweber")["uuid"], {"name": "Markus Weber", "admin": True, "expires": "never"}
     file = {"users": {"mweber": markus | address}}
     assert recipe_in(site.refusal(file), "mweber") == manual_recipe("mweber")
@@ -64,21 +65,18 @@ def test_the_printed_commands_give_the_login_to_another_person(site):
     assert "mweber, renamed to markus" in site.refusal(file)
 
 
-def test_a_corrected_spelling_and_a_name_alone_need_no_command(site):
+def test_a_corrected_spelling_and_a_missing_value_need_no_command(site):
     assert len(site.converge({"users": {"mweber": {"name": "Mía Weber"}}, "groups": {"staff": {"members": "mweber"}}})) == 2
-    assert len(site.converge({"users": {"mweber": {"name": "Mia Berg"}}, "groups": {"staff": {"members": "mweber"}}})) == 1
+    site.apply({"users": {"tom": None}})
+    assert len(site.converge({"users": {"tom": {"name": "Tom Berg", "email": "tom@example.org"}}})) == 1
     assert len(site.converge({"users": {"mweber": {"first-name": "Mia"}}, "groups": {"office": {"members": "mweber"}}})) == 2
 
 
-@pytest.mark.parametrize("keys, what, name", [
-    ({"name": "Markus Weber"}, "full name", "Markus Weber"), ({"first-name": "Markus"}, "first or last name", "Mia Weber")])
-def test_a_new_name_gets_the_warning_that_the_password_is_kept(site, keys, what, name):
-    assert warnings(site, {"users": {"mweber": {"name": "Mía Weber"}}}) == ""
-    site.by_hand("user", "modify", "mweber", "--name", "Mia Weber")
-    warning = warnings(site, {"users": {"mweber": keys}})
-    assert f'user mweber: "Mia Weber" to "Markus Weber": the {what} changes; the password is kept' in warning
-    assert site.user("mweber")["name"] == name and "if LOGIN.former1 exists, use the next free number" in warning
-    assert recipe_in(warning, "mweber") == manual_recipe("mweber") and warnings(site, {"users": {"mweber": keys}}) == ""
+@pytest.mark.parametrize("keys", [{"email": "markus@example.org"}, {"email": ""}, {"name": ""}, {"first-name": "Markus"}])
+def test_an_entry_neither_replaces_nor_removes_a_name_or_an_address(site, keys):
+    file = {"users": {"mweber": keys}}
+    run_remedies(site, site.refusal(file))
+    assert site.converge(file) == []
 
 
 def test_a_changed_login_gets_the_command_that_keeps_the_account(site):
@@ -113,11 +111,11 @@ def test_a_disabled_account_keeps_its_name_and_a_doubtful_entry_still_disables(s
     robot = {"apps": {"robot": {"account": "mweber", "client-secret": secret("robot")}}}
     assert "account: this user's entry could mean another person" in site.refusal(file | robot)
     for keys in {}, {"disabled": False}:
-        assert "for a disabled account" in site.refusal({"users": {"mweber": {"name": "Markus Weber"} | keys}})
+        assert "could mean another person" in site.refusal({"users": {"mweber": {"name": "Markus Weber"} | keys}})
 
 
 @pytest.mark.parametrize("keys, sections", [
-    ({"email": "home@example.org"}, {"groups": {"staff": {"members": "mweber"}}}), ({"email": "no address"}, {}),
+    ({"email": "home@example.org"}, {"groups": {"staff": {"members": "nobody"}}}), ({"email": "no address"}, {}),
     ({}, {"groups": {"staff": {"members": "nobody"}}})], ids=["doubt", "invalid entry", "other entry"])
 def test_a_refused_file_still_disables_its_leavers(site, keys, sections):
     site.apply({"users": {"head": {"admin": True, "initial-password": PASSWORD}}})
@@ -167,11 +165,16 @@ def test_disabling_and_deleting_name_the_site_file(site):
         assert "if a site file or a list" in site.run("user", *command.split()).stderr
 
 
-def test_every_run_warns_once_about_the_key_that_enables(site):
-    file = {"users": {f"user{number}": {"disabled": False} for number in range(12)} | {"mweber": {"disabled": True}}}
-    for _ in range(2):
-        (warning,) = [line for line in warnings(site, file).splitlines() if "remove disabled: no" in line]
-        assert "user0, user1, " in warning and "user9 and 2 more;" in warning and "mweber" not in warning
+def test_a_file_neither_enables_an_account_nor_extends_an_expired_one(site):
+    site.by_hand("user", "disable", "mweber")
+    assert "user mweber: stays disabled" in warnings(site, {"users": {"mweber": {"disabled": False}}})
+    assert site.user("mweber")["disabled"]
+    site.apply({"users": {"mweber": {"disabled": True, "expires": "2020-07-31"}}})
+    expired, file = site.user("mweber"), {"users": {"mweber": {"disabled": False, "expires": "never"}}}
+    assert "user mweber: has expired and keeps its date" in warnings(site, file) and site.user("mweber") == expired
+    assert "the account has expired" in site.refusal({"users": {"mweber": {"admin": True, "expires": "never"}}})
+    site.by_hand("user", "enable", "mweber")
+    assert warnings(site, file) == "" and not {"disabled", "expires_at"} & site.user("mweber").keys()
 
 
 def test_a_role_or_status_that_the_entry_lacks_stays_with_a_warning(site):

@@ -82,5 +82,5 @@ def test_the_ansible_tasks_set_the_site_up_and_then_change_nothing(site, tmp_pat
     assert changed_tasks() == 0
     assert site.revision() == revision
     if with_check:
-        site.by_hand("user", "modify", "tom", "--name", "Tommy")
-        assert changed_tasks("--check") == 1 and site.user("tom")["name"] == "Tommy"
+        site.by_hand("group", "remove", "family", "tom")
+        assert changed_tasks("--check") == 1 and site.state()["groups"]["family"] == ["ida"]

@@ -409,7 +409,8 @@ def test_users_whom_an_import_disabled_by_mistake_get_their_history_back(own_sit
     assert bob.request("GET", f"/v1/messages?{group}").status == 401
     for room in (group, "to=@general"):
         ann.post(room, "meanwhile")
-    import_users([ann, bob, eve], "--enable-listed")
+    done = herald_run(home, "user", "enable", bob.login, eve.login, HERALD_SERVERS=url(site.server), HERALD_TOKEN=site.token)
+    assert done.returncode == 0, done
 
     assert bob.history(group) == ["meanwhile", "before", "agenda"]
     assert eve.history(group) == bob.history("to=@general") == ["meanwhile", "before"]

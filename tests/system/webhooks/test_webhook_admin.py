@@ -341,6 +341,3 @@ def test_an_import_does_not_give_a_bot_to_a_person(site, tmp_path):
     file.write_text(f"login,name,bot\n{login},Jenkins,yes\n")
     assert herald(site, tmp_path, "import", file, "--update", "--columns", "login=login,name=name,bot=bot").returncode == DONE
     assert site.manage("GET", f"/v1/identities/{hook.bot['uuid']}")["name"] == "Jenkins"
-    file.write_text(f"login,name\n{login},Bo Jenkins\n")
-    assert herald(site, tmp_path, "import", file, "--reassign").returncode == DONE
-    assert "bot" not in site.manage("GET", f"/v1/identities?login={login}") and hook.post(b"as a person").status == 403

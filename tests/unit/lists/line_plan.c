@@ -15,8 +15,8 @@
 enum {
     // The options. The importer is an admin user by default.
     UPDATE = 1 << 0,
-    REASSIGN = 1 << 1,
-    ENABLE = 1 << 2,
+    OWN_UUID = 1 << 1, // The line has the account's UUID.
+    OTHER_UUID = 1 << 2,
     VERIFY = 1 << 3,
     BY_TOKEN = 1 << 5,
     ANONYMOUS = 1 << 6,
@@ -32,7 +32,10 @@ enum {
     EXPIRED = 1 << 15,
 };
 
-#define HEADING "login,full name,email,disabled,email_verified,first_name,last_name\n"
+#define HEADING                                                                                              \
+    "login,full "                                                                                            \
+    "name,email,disabled,email_verified,first_name,last_name,uuid,created_at,modified_at,created_from\n"
+#define UUID    "3f2b8c1e-1111-4222-8333-123456789abc"
 #define JON     "Jon Lee,jon@x.example,,,,"
 #define MOVED   "Jon Lee,new@x.example,,,,"
 #define JADE    "Jade Lin,jade@x.example,,,,"
@@ -47,7 +50,8 @@ static struct line_plan plan(const char *cells, unsigned facts) {
     struct list reader;
     struct err err;
     struct parser *parser = parser_open(0, 8);
-    (void)snprintf(text, sizeof text, HEADING "jl,%s\n", cells);
+    (void)snprintf(text, sizeof text, HEADING "jl,%s,%s,,,\n", cells,
+                   facts & (OWN_UUID | OTHER_UUID) ? UUID : "");
     struct list_source source = {
         .name = "a.csv", .fd = -1, .text = str_of(text), .verifies = facts & VERIFY, .chosen.moves = true};
     assert_int_equal(list_open(&reader, &source, parser, &err), 0);
@@ -63,23 +67,22 @@ static struct line_plan plan(const char *cells, unsigned facts) {
                                     .bot = facts & BOT,
                                     .expired = facts & EXPIRED,
                                     .lacks_group = facts & NEW_GROUP};
+    if (facts & OWN_UUID) assert_true(uuid_parse(STR(UUID), &account.uuid));
     struct line_options options = {.importer = facts & BY_TOKEN    ? IMPORTER_TOKEN
                                                : facts & ANONYMOUS ? IMPORTER_ANONYMOUS
                                                                    : IMPORTER_ADMIN,
-                                   .update = facts & (UPDATE | REASSIGN | ENABLE),
-                                   .reassign = facts & REASSIGN,
-                                   .enable_listed = facts & ENABLE};
+                                   .update = facts & UPDATE};
     return line_plan(&record, facts & ABSENT ? NULL : &account, facts & TAKEN, &options);
 }
 
 static void without_an_update_an_account_only_joins_groups(void **state) {
     (void)state;
     assert_int_equal(plan(JON, ABSENT).action, LINE_CREATE);
-    assert_int_equal(plan(MOVED, VERIFY).action, LINE_KEEP);
+    assert_int_equal(plan(MOVED, VERIFY | OWN_UUID).action, LINE_KEEP);
     assert_true(plan(JON, NEW_GROUP).joins);
     assert_true(plan("Jon Lee,,yes,,,", 0).stays_enabled);
     assert_true(plan("Jon Lee,,no,,,", DISABLED).stays_disabled);
-    assert_int_equal(plan(RENAMED, 0).refusal, LINE_OTHER_NAME);
+    assert_int_equal(plan(RENAMED, OWN_UUID).refusal, LINE_OTHER_NAME);
     assert_false(plan(RENAMED, NEW_GROUP).joins);
 }
 
@@ -88,127 +91,77 @@ static void an_update_sets_the_cells_that_differ_and_are_not_empty(void **state)
     assert_int_equal(plan(JON, UPDATE).action, LINE_KEEP);
     assert_int_equal(plan(",,,,,", UPDATE).action, LINE_KEEP);
     assert_int_equal(plan(RENAMED, UPDATE | NAMELESS).sets, CHANGE_SETS_NAME);
-    assert_int_equal(plan(MOVED, UPDATE).sets, CHANGE_SETS_EMAIL);
+    assert_int_equal(plan(MOVED, UPDATE | OWN_UUID).sets, CHANGE_SETS_EMAIL);
     assert_int_equal(plan(JADE, UPDATE | NAMELESS).refusal, LINE_UNCLEAR_OWNER);
     struct line_plan same_name = plan("Jon Lee,,,,Jonas,", UPDATE),
-                     new_name = plan("Jonas Li,,,,Jonas,", UPDATE);
+                     new_name = plan("Jonas Li,,,,Jonas,", UPDATE | OWN_UUID);
     assert_string_equal(same_name.attributes, "first_name=Jonas\n");
     assert_string_equal(new_name.attributes, "first_name=Jonas\nlast_name=\n");
 }
 
-static void an_account_is_enabled_only_on_request(void **state) {
+static void no_line_enables_an_account(void **state) {
     (void)state;
     assert_int_equal(plan(",,yes,,,", UPDATE).sets, CHANGE_SETS_DISABLED);
-    assert_int_equal(plan(",,yes,,,", ENABLE | DISABLED).action, LINE_KEEP);
-    assert_true(plan(",,no,,,", UPDATE | DISABLED).enables);
-    assert_true(plan(JON, ENABLE | DISABLED).enables);
+    assert_int_equal(plan(",,yes,,,", UPDATE | DISABLED).action, LINE_KEEP);
+    assert_int_equal(plan(",,no,,,", UPDATE | DISABLED | OWN_UUID).action, LINE_KEEP);
     assert_true(plan(JON, UPDATE | DISABLED).stays_disabled);
 }
 
-static void another_person_needs_a_reassignment(void **state) {
+static void only_the_accounts_uuid_permits_another_name_or_address(void **state) {
     (void)state;
-    static const struct {
-        const char *cells;
-        unsigned facts;
-    } cases[] = {{JADE, NEW_GROUP},
-                 {JADE, NAMELESS | NEW_GROUP},
-                 {RENAMED, DISABLED | NEW_GROUP},
-                 {RENAMED, DISABLED | ENABLE},
-                 {RENAMED, BOT},
-                 {MOVED, BOT}};
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        assert_int_equal(plan(cases[i].cells, cases[i].facts | UPDATE).refusal, LINE_UNCLEAR_OWNER);
-        assert_int_equal(plan(cases[i].cells, cases[i].facts | REASSIGN).action, LINE_REASSIGN);
-        assert_int_equal(plan(cases[i].cells, cases[i].facts | REASSIGN | ADMIN).refusal, LINE_UNCLEAR_OWNER);
-    }
-    assert_false(plan(JADE, REASSIGN | NEW_GROUP).frees_address);
-    assert_true(plan("Jade Lin,JON@x.example,,,,", REASSIGN | DISABLED | NEW_GROUP).frees_address);
+    static const char *const lines[] = {JADE, RENAMED, MOVED, ",jade@x.example,,,,",
+                                        "Jon Li,JON@x.example,,,,"};
+    static const unsigned cases[] = {0, NEW_GROUP, DISABLED, EXPIRED, ADMIN};
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
+        for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
+            assert_int_equal(plan(lines[i], cases[k]).refusal, LINE_UNCLEAR_OWNER);
+            assert_int_equal(plan(lines[i], cases[k] | UPDATE).refusal, LINE_UNCLEAR_OWNER);
+            assert_int_equal(plan(lines[i], cases[k] | UPDATE | OWN_UUID).action, LINE_UPDATE);
+        }
+    assert_int_equal(plan(RENAMED, UPDATE | BOT).refusal, LINE_UNCLEAR_OWNER);
 }
 
-static void a_reassignment_never_enables_an_account(void **state) {
+static void another_uuid_is_another_person(void **state) {
     (void)state;
-    assert_int_equal(plan(JON, REASSIGN | ENABLE | DISABLED).action, LINE_REASSIGN);
-    assert_int_equal(plan(",,no,,,", REASSIGN | DISABLED).action, LINE_REASSIGN);
-    assert_int_equal(plan(JON, REASSIGN | DISABLED).action, LINE_KEEP);
-    assert_int_equal(plan(JON, REASSIGN | ENABLE | DISABLED | ADMIN).action, LINE_KEEP);
-    assert_int_equal(plan(JON, REASSIGN | ENABLE | EXPIRED).action, LINE_KEEP);
-    // The server has not disabled this expired account yet, so a new date alone would let its user return.
-    const struct line_options options = {.importer = IMPORTER_ADMIN, .update = true, .reassign = true};
-    account.expires_ms = 1;
-    record.has_expiry = true;
-    assert_int_equal(line_plan(&record, &account, false, &options).action, LINE_REASSIGN);
+    assert_int_equal(plan(JON, OTHER_UUID).refusal, LINE_OTHER_ACCOUNT);
+    assert_int_equal(plan("Jade Lin,,yes,,,", UPDATE | OTHER_UUID).refusal, LINE_OTHER_ACCOUNT);
 }
 
-static void an_unclear_owner_is_refused_even_with_reassign(void **state) {
+static void a_line_about_another_person_only_disables(void **state) {
     (void)state;
-    assert_int_equal(plan(RENAMED, REASSIGN | ENABLE | NEW_GROUP).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan(RENAMED, REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan(RENAMED, REASSIGN).action, LINE_UPDATE);
-    assert_int_equal(plan("Jade Lin,,yes,,,", REASSIGN | DISABLED).action, LINE_KEEP);
-    assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | NEW_GROUP).refusal, LINE_UNCLEAR_OWNER);
-}
-
-static void another_address_needs_the_same_name(void **state) {
-    (void)state;
-    assert_int_equal(plan(JADE, REASSIGN).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan("Jade Lin,jade@x.example,yes,,,", UPDATE).sets, CHANGE_SETS_DISABLED);
-    assert_int_equal(plan(",jade@x.example,,,,", UPDATE).action, LINE_UPDATE);
-    assert_int_equal(plan(",jade@x.example,,,,", REASSIGN | NEW_GROUP).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan(",jade@x.example,,,,", ENABLE | DISABLED).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan(MOVED, ENABLE | DISABLED | NEW_GROUP).action, LINE_UPDATE);
+    struct line_plan made = plan("Jade Lin,jade@x.example,yes,,,", UPDATE | NEW_GROUP);
+    assert_true(made.sets == CHANGE_SETS_DISABLED && !made.joins);
 }
 
 static void the_gate_refuses_plans_that_no_line_should_cause(void **state) {
     (void)state;
     const struct line_options update = {.update = true};
-    struct line_plan made = plan(RENAMED, UPDATE);
+    struct line_plan made = plan(RENAMED, UPDATE | OWN_UUID | DISABLED | EXPIRED);
     const struct line_user user = line_user_of(&record);
     assert_int_equal(line_gate(&made, &user, &account, &update).action, LINE_UPDATE);
     assert_int_equal(line_gate(&made, &user, &account, &(struct line_options){0}).action, LINE_REFUSE);
     made.sets |= CHANGE_SETS_SECRET;
     assert_int_equal(line_gate(&made, &user, &account, &update).action, LINE_REFUSE);
-    made = (struct line_plan){.action = LINE_UPDATE, .renames = true, .verifies = true};
+    made = (struct line_plan){.action = LINE_UPDATE, .sets = CHANGE_SETS_DISABLED};
     assert_int_equal(line_gate(&made, &user, &account, &update).action, LINE_REFUSE);
-    made = (struct line_plan){.action = LINE_UPDATE, .renames = true, .enables = true};
+    made = (struct line_plan){.action = LINE_UPDATE, .extends = true};
     assert_int_equal(line_gate(&made, &user, &account, &update).action, LINE_REFUSE);
-}
-
-static void an_export_does_not_extend_an_account_that_has_just_expired(void **state) {
-    (void)state;
-    struct line_options options = {.importer = IMPORTER_ADMIN, .update = true};
-    (void)plan(JON, EXPIRED);
-    account.expires_ms = 1;
-    record.exported = record.has_expiry = true;
-    assert_int_equal(line_plan(&record, &account, false, &options).action, LINE_REFUSE);
-    options.enable_listed = true;
-    assert_true(line_plan(&record, &account, false, &options).extends);
-}
-
-static void only_an_enabled_account_gets_its_first_full_name(void **state) {
-    (void)state;
-    assert_int_equal(plan(RENAMED, REASSIGN | NAMELESS | NEW_GROUP).action, LINE_UPDATE);
-    assert_int_equal(plan(RENAMED, REASSIGN | NAMELESS | DISABLED).refusal, LINE_UNCLEAR_OWNER);
-}
-
-static void a_disabled_account_is_not_renamed_even_if_the_line_has_its_address(void **state) {
-    (void)state;
-    assert_int_equal(plan("Jon Li,JON@x.example,,,,", REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan("Jon Li,JON@x.example,,,,", ENABLE | DISABLED).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan(JADE, REASSIGN | DISABLED).refusal, LINE_UNCLEAR_OWNER);
 }
 
 static void an_account_has_expired_even_before_the_server_disables_it(void **state) {
     (void)state;
-    assert_int_equal(plan(RENAMED, UPDATE | EXPIRED).refusal, LINE_UNCLEAR_OWNER);
-    assert_int_equal(plan(RENAMED, ENABLE | EXPIRED).refusal, LINE_UNCLEAR_OWNER);
-    assert_true(plan(JON, ENABLE | EXPIRED).stays_expired);
-    struct line_plan delayed = plan(JON, ENABLE | EXPIRED);
+    (void)plan(JON, EXPIRED);
+    account.expires_ms = 1;
+    record.has_expiry = true;
+    struct line_plan delayed = line_plan(&record, &account, false,
+                                         &(struct line_options){.importer = IMPORTER_ADMIN, .update = true});
+    assert_true(delayed.action == LINE_KEEP && delayed.stays_expired);
     assert_non_null(strstr(line_plan_remark(&delayed, &record), "has not disabled"));
 }
 
 static void another_unicode_form_of_a_name_is_the_same_person(void **state) {
     (void)state;
-    assert_int_equal(plan("Jon\u00a0Lee,new@x.example,,,,", REASSIGN | NEW_GROUP).action, LINE_UPDATE);
+    assert_int_equal(plan("Jon\u00a0Lee,JON@x.example,,,,", UPDATE | NEW_GROUP).action, LINE_UPDATE);
     (void)plan("Jo\u0301n Lee,,,,,", 0);
     account.name = STR("J\u00f3n Lee");
     assert_int_equal(line_plan(&record, &account, false, &(struct line_options){0}).action, LINE_KEEP);
@@ -223,12 +176,11 @@ static void a_cell_overrides_the_option_to_verify(void **state) {
     assert_false(plan("Jon Lee,jon@x.example,,no,,", ABSENT | VERIFY).verifies);
     assert_int_equal(plan("Jon Lee,jon@x.example,,no,,", UPDATE | VERIFIED).action, LINE_KEEP);
     assert_int_equal(plan(JON, UPDATE | VERIFY | VERIFIED).action, LINE_KEEP);
-    assert_true(plan("Jade Lin,jon@x.example,,yes,,", UPDATE | VERIFY).unverified);
 }
 
 static void a_shared_address_stays_unverified_unless_the_file_insists(void **state) {
     (void)state;
-    static const unsigned cases[] = {ABSENT, UPDATE, REASSIGN | BOT};
+    static const unsigned cases[] = {ABSENT, UPDATE | OWN_UUID};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct line_plan shared = plan(MOVED, cases[i] | VERIFY | TAKEN);
         assert_true(shared.shares_address && shared.unverified && !shared.verifies);
@@ -240,8 +192,8 @@ static void an_importer_needs_the_right_to_make_the_change(void **state) {
     (void)state;
     assert_int_equal(plan(JON, ABSENT | ANONYMOUS).action, LINE_CREATE);
     assert_int_equal(plan(JON, ABSENT | ANONYMOUS | VERIFY).refusal, LINE_FORBIDDEN);
-    assert_int_equal(plan(RENAMED, REASSIGN | ANONYMOUS | BOT).refusal, LINE_FORBIDDEN);
-    assert_int_equal(plan(MOVED, UPDATE | ADMIN).action, LINE_UPDATE);
+    assert_int_equal(plan(RENAMED, UPDATE | ANONYMOUS | BOT).refusal, LINE_FORBIDDEN);
+    assert_int_equal(plan(MOVED, UPDATE | ADMIN | OWN_UUID).action, LINE_UPDATE);
     assert_int_equal(plan(MOVED, UPDATE | ADMIN | BY_TOKEN).refusal, LINE_FORBIDDEN);
     assert_int_equal(plan(JON, UPDATE | VERIFY | TAKEN | ADMIN | BY_TOKEN).refusal, LINE_FORBIDDEN);
     assert_int_equal(plan(RENAMED, ADMIN | BY_TOKEN).refusal, LINE_FORBIDDEN);
@@ -266,7 +218,7 @@ static void users_leave_only_mentioned_groups_unless_groups_are_replaced(void **
 static void a_forecast_follows_a_changed_address(void **state) {
     (void)state;
     struct line_forecast forecast = {0};
-    struct line_plan moved = plan(MOVED, UPDATE | VERIFY | VERIFIED);
+    struct line_plan moved = plan(MOVED, UPDATE | VERIFY | VERIFIED | OWN_UUID);
     const struct line_user user = line_user_of(&record);
     assert_int_equal(line_forecast_add(&forecast, &user, 7, &account, &moved, NULL), 0);
     assert_int_equal(line_forecast_claim(&forecast, STR("NEW@x.example")), 7);
@@ -279,15 +231,11 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(without_an_update_an_account_only_joins_groups),
         cmocka_unit_test(an_update_sets_the_cells_that_differ_and_are_not_empty),
-        cmocka_unit_test(an_account_is_enabled_only_on_request),
-        cmocka_unit_test(another_person_needs_a_reassignment),
-        cmocka_unit_test(a_reassignment_never_enables_an_account),
-        cmocka_unit_test(an_unclear_owner_is_refused_even_with_reassign),
-        cmocka_unit_test(another_address_needs_the_same_name),
+        cmocka_unit_test(no_line_enables_an_account),
+        cmocka_unit_test(only_the_accounts_uuid_permits_another_name_or_address),
+        cmocka_unit_test(another_uuid_is_another_person),
+        cmocka_unit_test(a_line_about_another_person_only_disables),
         cmocka_unit_test(the_gate_refuses_plans_that_no_line_should_cause),
-        cmocka_unit_test(an_export_does_not_extend_an_account_that_has_just_expired),
-        cmocka_unit_test(only_an_enabled_account_gets_its_first_full_name),
-        cmocka_unit_test(a_disabled_account_is_not_renamed_even_if_the_line_has_its_address),
         cmocka_unit_test(an_account_has_expired_even_before_the_server_disables_it),
         cmocka_unit_test(another_unicode_form_of_a_name_is_the_same_person),
         cmocka_unit_test(a_cell_overrides_the_option_to_verify),
