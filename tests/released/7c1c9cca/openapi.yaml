@@ -222,14 +222,6 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Like `update`, and listed users leave every group that is not on their line."
-        - name: enable_listed
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Like `update`, and disabled users are enabled unless the file marks them as disabled."
-        - name: reassign
-          in: query
-          schema: {type: boolean, default: false}
-          description: "Like `update`, and a line that is clearly about another person, or that would enable a user, gets a new account. The old account is disabled and renamed."
         - name: allow_self_registered
           in: query
           schema: {type: boolean, default: false}

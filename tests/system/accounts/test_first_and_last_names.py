@@ -178,11 +178,12 @@ def test_an_import_stores_the_names_and_changes_nothing_when_repeated(site, brin
 
 
 def test_an_update_keeps_the_name_of_an_empty_cell_unless_the_full_name_changes(site, bring):
-    login = site.add_user(name="Nora van der Veen").login
+    user = site.add_user(name="Nora van der Veen")
 
     def update(row):
-        counts = bring(f"login,full name,first name,last name\n{login},{row}\n", update=True)
-        return counts[1], names_of(site, login)
+        counts = bring(f"login,id,full name,first name,last name\n{user.login},{user.uuid},{row}\n", update=True,
+                       columns="login=login,uuid=id")
+        return counts[1], names_of(site, user.login)
     assert update("Nora van der Veen,Nora,van der Veen") == (1, NORA_NAMES)
     assert update("Nora van der Veen,Nora,") == (0, NORA_NAMES)
     assert update("Nora Smit,Nora,") == (1, ("Nora Smit", "Nora", None))

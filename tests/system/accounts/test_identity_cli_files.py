@@ -233,7 +233,7 @@ def test_an_import_given_again_changes_nothing(run, tmp_path, home):
     records[7]["name"] = "Somebody Else"
     write_csv(path, records)
     done = run("import", path)
-    assert done.returncode == REFUSED and "line 9: the login is taken" in done.stderr
+    assert done.returncode == REFUSED and "line 9: " in done.stderr and 'to "Somebody Else"' in done.stderr
     assert run("list", "all").stdout == before
 
 

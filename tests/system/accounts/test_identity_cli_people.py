@@ -85,7 +85,7 @@ def test_who_was_deleted_or_renamed_since_is_made_again(run, bring):
     assert run("delete", logins[0]).returncode == run("modify", logins[1], "--login", new_name()).returncode == DONE
     assert run("delete", logins[2]).returncode == run("create", logins[2], "Somebody Else").returncode == DONE
     counts, said = bring(text)
-    assert counts == (2, 1, 1) and "line 4: the login is taken by a user with a different name" in said
+    assert counts == (2, 1, 1) and f'line 4: {logins[2]}, "Somebody Else" to "Ann"' in said
     assert all(name_of(run, login) == "Ann" for login in (logins[0], logins[1], logins[3]))
     run("delete", logins[0])
     assert bring(text)[0] == (1, 2, 1) and logs_in(run, logins[0], "hush")
@@ -158,25 +158,26 @@ def test_a_dry_run_tells_what_would_be_done_and_does_nothing(run, tmp_path):
     logins = [new_name() for _ in range(4)]
     path = tmp_path / "people.csv"
     assert run("create", logins[1], "Bob").returncode == run("create", logins[2], "Cid").returncode == DONE
-    path.write_text("login,name,deleted\n" + "".join(f"{login},{name},\n" for login, name in zip(logins, ("Ann", "Bob", "Sid"))) +
+    path.write_text("login,name,deleted\n" + "".join(f"{login},{name},\n" for login, name in zip(logins, ("Ann", "Bob", "Cíd"))) +
                     f"{logins[3]},Dot,1\n")
     done = run("import", path, "--dry-run", "--update", "--passwords", tmp_path / "list.csv")
     assert done.returncode == DONE, done
-    assert done.stdout.splitlines()[:2] == [f"create  {logins[0]}  Ann", f'change  {logins[2]}  Sid  {{"name":"Sid"}}']
+    assert done.stdout.splitlines()[:2] == [f"create  {logins[0]}  Ann", f'change  {logins[2]}  Cíd  {{"name":"Cíd"}}']
     assert done.stdout.splitlines()[2].startswith("would create 1, would change 1, unchanged 1, skipped 1, refused 0; ")
     assert name_of(run, logins[0]) is None and name_of(run, logins[2]) == "Cid" and not (tmp_path / "list.csv").exists()
+    path.write_text(path.read_text().replace("Cíd", "Sid"))
     done = run("import", path, "--dry-run")
-    assert done.returncode == REFUSED and "line 4: the login is taken" in done.stderr
+    assert done.returncode == REFUSED and f'line 4: {logins[2]}, "Cid" to "Sid"' in done.stderr
 
 
 def test_an_update_changes_what_is_other_and_nothing_else(run, bring, tmp_path):
     logins = [new_name() for _ in range(3)]
     assert bring("login,name,password\n" + "".join(f"{login},Ann,Fir-1\n" for login in logins[:2]))[0] == (2, 0, 0)
-    people = f"login,name,password\n{logins[0]},Ann,Yew-2\n{logins[1]},Anna,Yew-2\n{logins[2]},Cid,\n"
+    people = f"login,name,password\n{logins[0]},Ann,Yew-2\n{logins[1]},ANN,Yew-2\n{logins[2]},Cid,\n"
     (tmp_path / "people.csv").write_text(people)
     done = run("import", tmp_path / "people.csv", "--update")
     assert done.returncode == DONE and done.stdout.startswith("created 1, changed 1, unchanged 1, refused 0; "), done
-    assert [name_of(run, login) for login in logins] == ["Ann", "Anna", "Cid"]
+    assert [name_of(run, login) for login in logins] == ["Ann", "ANN", "Cid"]
     assert logs_in(run, logins[0], "Fir-1") and logs_in(run, logins[1], "Fir-1")  # a password is its owner's
 
 

@@ -76,8 +76,8 @@ def test_who_has_the_login_by_another_name_is_told_of(http):
     send(http, f"login,name\n{ann},Ann Lee\n")
     for query in ("preview=true", ""):
         seen = send(http, f"login,name\n{ann},Ann Berg\n", query)
-        assert seen["lines"] == [{"line": 2, "login": ann, "why": "the login is already taken by Ann Lee",
-                                  "code": "login_taken"}]
+        (line,) = seen["lines"]
+        assert (line["line"], line["login"]) == (2, ann) and f'{ann}, "Ann Lee" to "Ann Berg": herald user modify' in line["why"]
 
 
 def test_a_column_that_has_no_known_name_can_be_chosen(http):

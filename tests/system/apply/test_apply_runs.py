@@ -37,9 +37,10 @@ def random_file(dice, previous):
         return {name: {"absent": True} if dice.random() < 0.2 else make(name) for name in some(*names.split(), least=1)}
 
     def user(login):
-        flags = {key: dice.random() < 0.3 for key in ("email-verified", "admin", "disabled")}
-        name = dice.choice([login, f"{login.title()}."])  # Another name would suggest another person.
-        return {"name": name, "email": f"{version(login)}@example.org"} | flags | optional({"last-name": version("R")})
+        flags = {key: dice.random() < 0.3 for key in ("email-verified", "admin")} | {"disabled": login == "dan"}
+        name = dice.choice([login, f"{login.title()}."])  # A file can only respell a name or an address.
+        address = f"{dice.choice([login, login.title()])}@example.org"
+        return {"name": name, "email": address} | flags | optional({"last-name": version("R")})
 
     def app(name):
         claims = some({"name": "role", "value": version("role"), "group": groups[0]}, {"name": "mail", "from": "email"},
@@ -137,12 +138,12 @@ def test_a_visitor_who_registers_a_planned_login_during_the_run_gets_nothing(sta
 
 def test_a_change_by_hand_during_the_run_is_reported(start, home):
     file, site = large_file(250), Site(start(), home)
-    site.apply({"users": {"ida": {"name": "Before"}}})
+    site.apply({"users": {"ida": {"name": "IDA"}}})
     file["users"]["ida"] = {"name": "Ida"}
     with halfway(start, site, file) as command:
-        site.by_hand("user", "modify", "ida", "--name", "Meanwhile")
+        site.by_hand("user", "modify", "ida", "--name", "Ída")
     command.expect_exit(DONE)
-    assert 'user ida: changed name (was "Meanwhile")' in command.out and command.out[-1] == f"changed {len(command.out) - 1}"
+    assert 'user ida: changed name (was "Ída")' in command.out and command.out[-1] == f"changed {len(command.out) - 1}"
 
 
 def test_a_plan_sees_one_state_of_the_database_and_its_outdated_step_is_a_conflict(start, home):

@@ -62,20 +62,19 @@ def test_unlisted_objects_and_keys_and_a_changed_password_stay(site):
                     f"user modify tom --email tom@example.org --new-password {secret('new')}", "admin token add laptop"):
         site.by_hand(*command.split())
     assert site.converge(FILE) == site.converge({"groups": {"family": None}, "users": None}) == []
-    assert site.apply({"users": {"tom": {"name": "Thomas", "initial-password": PASSWORD}}}) == [
+    assert site.apply({"users": {"tom": {"name": "TOM", "initial-password": PASSWORD}}}) == [
         'user tom: changed name (was "Tom")']
     assert site.server.lets_in("tom", secret("new"))
 
 
-def test_only_an_explicit_key_enables_a_user(site):
+def test_no_key_enables_a_user(site):
     site.by_hand("user", "disable", "tom", "monitoring")
     assert site.converge(FILE) == []
     assert "its bot is disabled" in site.attempt(FILE).stderr
     assert site.converge({"users": {"tom": {"name": "TOM", "expires": "2090-01-01"}}})
     assert not site.server.lets_in("tom", PASSWORD)
     done = site.attempt({"users": {"tom": {"disabled": False}}})
-    assert done.stdout == "user tom: changed disabled (was yes)\nchanged 1\n" and "remove disabled: no" in done.stderr
-    assert site.server.lets_in("tom", PASSWORD)
+    assert done.stdout == "changed 0\n" and "herald user enable" in done.stderr and not site.server.lets_in("tom", PASSWORD)
 
 
 def test_a_file_stays_valid_when_its_expiry_date_has_passed(site):
@@ -84,7 +83,9 @@ def test_a_file_stays_valid_when_its_expiry_date_has_passed(site):
     provider.change_user(tom, expires_at=date)
     await_disabled(provider, tom)
     assert site.converge({"users": {"tom": {"expires": date}}}) == []
-    assert "in the past" in site.refusal({"users": {"tom": {"expires": date, "disabled": False}}})
+    assert site.converge({"users": {"tom": {"expires": date, "disabled": False}}}) == []
+    site.by_hand("user", "enable", "tom")
+    assert "in the past" in site.refusal({"users": {"tom": {"expires": date}}})
 
 
 def test_an_expired_token_causes_a_warning_and_is_not_created_again(site):
@@ -124,7 +125,7 @@ def test_a_self_registered_account_needs_the_option_only_to_gain_access(site, wa
     site.by_hand("user", "modify", "eve", "--expires", "2090-01-01")
     assert site.converge({"users": {"eve": {"name": "Eve Eng", "email": "eve@example.org", "disabled": True}}})
     for file in ({"groups": {"family": {"members": ["EVE"]}}}, {"apps": {"wiki": WIKI | {"account": "eve"}}},
-                 {"users": {"eve": {"disabled": False}}}, {"users": {"eve": {"expires": "never"}}},
+                 {"users": {"eve": {"expires": "never"}}},
                  {"users": {"eve": {"email": "eve@example.org", "email-verified": True}}}, {"users": {"eve": {"admin": True}}}):
         assert re.search(r"is self-registered.*\n.* add --allow-self-registered.*\n.*: eve: ", site.refusal(file))
         assert site.apply(file, "--allow-self-registered") and site.apply(file) == []
@@ -134,11 +135,12 @@ def test_an_address_is_verified_only_together_with_the_address(site):
     verified = {"email": "tom@example.org", "email-verified": True}
     site.by_hand("user", "modify", "tom", "--email", "boss@example.org")
     assert "email-verified: this needs the key email" in site.refusal({"users": {"tom": {"email-verified": True}}})
+    site.by_hand("user", "modify", "tom", "--email", "tom@example.org")
     site.apply({"users": {"tom": verified}})
     assert site.apply({"users": {"tom": {"email": "tom@example.org"}}}) == []
     assert "the account tom has this verified e-mail address" in site.refusal({"users": {"ida": verified}})
-    assert site.converge({"users": {"tom": {"email": "new@example.org", "admin": False}, "ida": verified}})[0] == (
-        'user tom: changed email (was "tom@example.org"), email-verified (was yes)')
+    assert site.converge({"users": {"tom": verified | {"email-verified": False, "admin": False}, "ida": verified}})[0] == (
+        "user tom: changed email-verified (was yes)")
 
 
 def test_lower_retention_and_an_open_server_need_the_printed_command(site):

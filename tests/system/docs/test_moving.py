@@ -52,11 +52,11 @@ def paste(provider, home, tmp_path):
         (tmp_path / name).write_text(text)
     environment = command_environment(home, HERALD_DATA=str(provider.server.directory), PATH=f"{herald().parent}:/usr/bin:/bin")
 
-    def run(text):
+    def run(text, status=0):
         block, = (block for block in re.findall(r"(?s)```sh\n(.*?)```", PAGE) if text in block)
         done = subprocess.run(["sh", "-ec", block], cwd=tmp_path, env=environment, stdin=subprocess.DEVNULL, capture_output=True,
                               text=True, timeout=Deadline().seconds, check=False)
-        assert done.returncode == 0, done
+        assert done.returncode == status, done
         return done
     return run
 
@@ -88,10 +88,10 @@ def test_applications_recognize_the_users_after_the_import(paste, provider, tmp_
 def test_an_account_that_was_imported_without_its_id_can_be_created_again(paste, provider):
     paste("import users_database.yml")
     assert claims_of(provider, "nora", PASSWORD)["sub"] != SUB["nora"]  # The new application also makes Herald reserve logins.
-    assert re.search(r"another UUID .*: 1001, nora;", paste("import all.yml").stderr)
+    assert re.search(r"(?s)another UUID .*: 1001\n.*: nora\n", paste("import all.yml", status=1).stderr)
     paste("herald app release nora")
-    done = paste("import all.yml")
-    assert done.stdout.startswith("created 1,") and re.search(r"another UUID .*: 1001;", done.stderr)
+    done = paste("import all.yml", status=1)
+    assert done.stdout.startswith("created 1,") and re.search(r"(?s)another UUID .*: 1001\n", done.stderr)
     assert claims_of(provider, "nora", PASSWORD)["sub"] == SUB["nora"]
 
 
