@@ -52,6 +52,13 @@ static int put_account(const struct call *call, const struct account *account,
     if (fields->secrets) {
         failed |= store_find_uuid(store, &account->uuid, &same, &credential, NULL) != 1;
         more.credential = &credential;
+        // Second factors cannot move, and the password alone must not open the account on another server.
+        int factors = store_factors(store, &account->uuid, NULL);
+        failed |= factors < 0;
+        if (factors > 0 && account->has_secret) {
+            secret_wipe(&credential, sizeof credential);
+            more.has_password = true;
+        }
     }
     if (fields->groups) {
         int count = store_group_names_of(store, account, add_group_name, &groups, NULL);
