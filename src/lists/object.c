@@ -284,6 +284,7 @@ enum list_result record_take_members(struct list *reader, const struct members *
         if (i == reader->columns.export.has_password && value_kind(value) == VALUE_BOOL) cells[i] = STR("1");
     }
     cells_choose(reader, cells, &row, &texts);
+    if (record->lacks_team && texts.role == SLACK_MEMBER) texts.role = SLACK_GUEST;
     row_doubts_check(reader, cells, &row, &texts);
     for (size_t i = 0; i < COLUMN_COUNT + columns->more_count; i++) {
         enum column column = i < COLUMN_COUNT ? (enum column)i : columns->more[i - COLUMN_COUNT].is;
@@ -355,6 +356,9 @@ enum list_result record_take_object(struct list *reader, struct str text, struct
     const struct value *item = wrapped_item(object);
     bool other = item && !str_equal_text(value_member_text(object, "type"), "user");
     if (item) object = item;
+    // Mattermost keeps the account of a user who was removed from every team active.
+    const struct value *teams = value_member(item, "teams");
+    record->lacks_team = teams != NULL && value_count(teams) == 0 && !reader->chosen->given[COLUMN_STATUS];
     record->setting =
         value_kind(value_member(object, "setting")) == VALUE_TEXT && !value_member(object, "login");
     if (!text_is_utf8(text))

@@ -85,7 +85,10 @@ void catalog_fini(struct catalog *catalog) {
         buf_free(&place->pins);
         free(place);
     }
-    for (size_t i = 0; (team = catalog_team_at(catalog, i)) != NULL; i++) free(team);
+    for (size_t i = 0; (team = catalog_team_at(catalog, i)) != NULL; i++) {
+        buf_free(&team->members);
+        free(team);
+    }
     buf_free(&catalog->authors);
     buf_free(&catalog->teams);
     buf_free(&catalog->places);
@@ -300,8 +303,10 @@ static int add_memberships(struct catalog *catalog, struct author *author, const
                            struct err *err) {
     struct value_walk channels = value_walk(value_member(of_team, "channels"));
     struct team *team = NULL;
-    if (require(find_team(catalog, value_member_text(of_team, "name"), &team, err), "teams", err) != 0)
+    if (require(find_team(catalog, value_member_text(of_team, "name"), &team, err), "teams", err) != 0 ||
+        count_entry(catalog, err) != 0)
         return -1;
+    if (buf_append(&team->members, &author->number, sizeof author->number) != 0) return out_of_memory(err);
     for (const struct value *channel; (channel = value_next(&channels)) != NULL;) {
         struct chat_place *place = NULL;
         char roles[DETAIL_MAX];

@@ -27,7 +27,8 @@ struct author {
 
 struct team {
     struct str name;
-    bool is_open; // --open names it.
+    bool is_open;       // --open names it.
+    struct buf members; // an array of the authors' numbers, each a uint32_t
 };
 
 struct place_member {

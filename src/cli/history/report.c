@@ -4,11 +4,14 @@
 #include "base/size_text.h"
 #include "cli/output.h"
 #include "cli/table.h"
+#include "lists/seen.h"
 #include "render/plain.h"
 #include "store/files/files.h"
 #include "store/messages/messages.h"
 
 #include <inttypes.h>
+#include <limits.h>
+#include <string.h>
 #include <unistd.h>
 
 struct report {
@@ -55,6 +58,49 @@ static void print_rooms(struct report *report) {
     }
     add_text(report, report->rows.len > 0 ? "\n" : "");
     print_section(report, "Rooms:", "  CHANNEL\tROOM\tACCESS\tMEMBERS\tMESSAGES\n");
+}
+
+struct outsiders {
+    struct report *report;
+    const struct team *team;
+    struct seen members; // the UUIDs of the team's accounts
+};
+
+static struct str bytes_of(const struct uuid *uuid) {
+    return (struct str){(const char *)uuid->bytes, sizeof uuid->bytes};
+}
+
+static bool add_outsider(const struct account *account, void *context) {
+    struct outsiders *found = context;
+    if (account->disabled || account->bot || seen_has(&found->members, bytes_of(&account->uuid))) return true;
+    add_name(found->report, "  ", found->team->name);
+    add_name(found->report, "\t", str_of(account->login));
+    add_name(found->report, "\t", str_of(account->name));
+    add_text(found->report, "\n");
+    return found->report->status == 0;
+}
+
+// A public channel admitted only the members of its team, but an open room admits every enabled user.
+static void print_outsiders(struct report *report) {
+    struct history_job *job = report->job;
+    const struct team *team;
+    for (size_t i = 0; (team = catalog_team_at(&job->catalog, i)) != NULL; i++) {
+        struct outsiders found = {.report = report, .team = team};
+        uint32_t number;
+        if (!team->is_open) continue;
+        for (size_t at = 0; at < team->members.len; at += sizeof number) {
+            memcpy(&number, team->members.data + at, sizeof number);
+            report->status |=
+                seen_put(&found.members, bytes_of(&catalog_author_at(&job->catalog, number)->uuid), 1) < 0;
+        }
+        report->status |= store_accounts(job->database.store, 0, INT_MAX, add_outsider, &found, NULL) < 0;
+        seen_fini(&found.members);
+    }
+    add_text(report, report->rows.len > 0 ? "\n" : "");
+    print_section(report,
+                  "Users outside the team whom --open admits to its public channels (disable those who must "
+                  "not read them):",
+                  "  TEAM\tLOGIN\tNAME\n");
 }
 
 static void print_authors(struct report *report) {
@@ -161,6 +207,7 @@ static void print_totals(struct report *report) {
 enum exits report_print(struct history_job *job, const struct args *args) {
     struct report report = {.job = job};
     print_rooms(&report);
+    print_outsiders(&report);
     print_authors(&report);
     print_omissions(&report);
     print_quotas(&report);

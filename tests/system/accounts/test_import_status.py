@@ -149,6 +149,19 @@ def test_mattermosts_guests_are_created_disabled(importer):
     assert [importer.user(login).get("disabled") for login in (member, guest, admitted)] == [None, True, None]
 
 
+def test_a_mattermost_user_without_a_team_is_created_disabled(importer):
+    teams = [{"teams": None}, {"teams": []}, {"teams": [{"name": "acme"}]}, {}]
+    users = [{"username": new_name(), "roles": "system_user", "delete_at": 0} | fields for fields in teams]
+    logins, text = [user["username"] for user in users], "".join(json.dumps({"type": "user", "user": one}) + "\n" for one in users)
+    for preview in ["preview"], []:
+        report = importer.report(text, *preview, name="export.jsonl")
+        assert sorted(re.findall(r"(\S+) is in no team and is created disabled", report)) == sorted(logins[:2])
+    assert [importer.user(login).get("disabled") for login in logins] == [True, True, None, None]
+    importer.modify(logins[0], disabled=False)
+    assert f"{logins[0]} is in no team, so" in importer.report(text, "update", name="export.jsonl")
+    assert "disabled" not in importer.user(logins[0])
+
+
 def test_a_guest_whom_the_file_also_blocks_is_disabled(importer):
     login = importer.add()
     importer.report(f"login,status,suspended\n{login},Guest,yes\n", "update")

@@ -152,3 +152,13 @@ def test_no_user_reads_what_the_same_person_could_not_read(start, tmp_path, repe
     for login, (before, (history, found, downloads), own) in seen.items():
         assert before == own and history == found == own | story.public, login
         assert downloads == history & set(files.values()), login
+
+
+def test_the_preview_lists_the_users_whom_an_open_team_newly_admits(start, home):
+    export = Export().add("team", name="acme").add("team", name="beta").channel("plans").channel("news", "beta")
+    export.user("ann", "plans").user("bob", "beta/news").user("quentin", teams=None).user("gone", teams=None, delete_at=1)
+    move = Move(start, home, export)
+    move.account("root", "Rita Root", "root@example.org")
+    section = move.run("--open", "acme").stdout.partition("whom --open admits")[2].partition("\n\n")[0]
+    assert [line.split()[:2] for line in section.splitlines()[2:]] == [["acme", "bob"], ["acme", "quentin"], ["acme", "root"]]
+    assert "whom --open admits" not in move.run().stdout
