@@ -209,7 +209,7 @@ paths:
         - name: encoding
           in: query
           schema: {type: string}
-          description: "The encoding of the file if it is neither UTF-8 nor UTF-16, such as `windows-1252`."
+          description: "The encoding of the file if it is not UTF-8 and has no byte order mark, such as `windows-1252`."
         - name: update
           in: query
           schema: {type: boolean, default: false}
@@ -233,7 +233,7 @@ paths:
         - name: moves
           in: query
           schema: {type: boolean, default: false}
-          description: "In the preview of an update, add a note with the code `rare_move` for each user whose move between groups is rare. The manual defines that in `docs/admin/importing.md`."
+          description: "In the preview of an update, count the `missing` users, and add a note with the code `rare_move` for each user whose move between groups is rare. The manual defines that in `docs/admin/importing.md`."
         - name: after
           in: query
           schema: {type: string}
@@ -8073,7 +8073,7 @@ components:
           description: Present if `activity` is true.
         password_hash:
           type: [string, 'null']
-          description: "Present if the `secrets` parameter is true. Null if the user has no password."
+          description: "Present if the `secrets` parameter is true. Null if the user has no password, or has a second factor. In the second case, `has_password` is present."
         verification: {$ref: '#/components/schemas/SignupVerification'}
     IdentityPage:
       type: object
@@ -8132,6 +8132,11 @@ components:
         disabled: {type: integer, format: int32, description: The number of created accounts that are disabled.}
         joined: {type: integer, format: int32, description: The number of existing accounts that get a new group.}
         updated: {type: integer, format: int32, description: The number of existing accounts that `update` changes.}
+        changed: {type: integer, format: int32, description: "Like `updated`, without the accounts that only leave a group."}
+        left: {type: integer, format: int32, description: The number of memberships that end.}
+        new_groups: {type: array, maxItems: 1000, items: {type: string}, description: The groups that are created.}
+        missing: {type: integer, format: int32, description: "With `moves`, the number of enabled users who are not in the file, without admins, bots and applications' accounts. Absent if a line is unreadable."}
+        first_missing: {type: array, maxItems: 20, items: {type: string}, description: The logins of the first of these users.}
         without_password:
           type: array
           description: The UUIDs of the file's enabled users who have no password. Empty in a preview.

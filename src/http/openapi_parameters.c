@@ -28,7 +28,7 @@ const struct openapi_parameter core_parameters[] = {
      "The file name. Its extension selects the format; the default is CSV."},
     {"columns", "query", "{type: string}", "Maps fields to columns, such as `login=Email,name=Full name`."},
     {"encoding", "query", "{type: string}",
-     "The encoding of the file if it is neither UTF-8 nor UTF-16, such as `windows-1252`."},
+     "The encoding of the file if it is not UTF-8 and has no byte order mark, such as `windows-1252`."},
     {"update", "query", "{type: boolean, default: false}",
      "Update the full name, e-mail address, status and groups of existing users, like `herald user import "
      "--update`."},
@@ -37,7 +37,8 @@ const struct openapi_parameter core_parameters[] = {
     {"allow_self_registered", "query", "{type: boolean, default: false}",
      "Accept lines that give a self-registered account access to an application."},
     {"moves", "query", "{type: boolean, default: false}",
-     "In the preview of an update, add a note with the code `rare_move` for each user whose move between "
+     "In the preview of an update, count the `missing` users, and add a note with the code `rare_move` for "
+     "each user whose move between "
      "groups is rare. The manual defines that in `docs/admin/importing.md`."},
     {"verified", "query", "{type: boolean, default: false}",
      "Mark the e-mail addresses as verified, unless the file says otherwise or another user has "

@@ -68,7 +68,7 @@ const char *const core_schemas[] = {
     "        password_hash:",
     "          type: [string, 'null']",
     ("          description: \"Present if the `secrets` parameter is true. Null if the user has no "
-     "password.\""),
+     "password, or has a second factor. In the second case, `has_password` is present.\""),
     "        verification: {$ref: '#/components/schemas/SignupVerification'}",
     "    IdentityPage:",
     "      type: object",
@@ -139,6 +139,16 @@ const char *const core_schemas[] = {
      "new group.}"),
     ("        updated: {type: integer, format: int32, description: The number of existing accounts that "
      "`update` changes.}"),
+    ("        changed: {type: integer, format: int32, description: \"Like `updated`, without the accounts "
+     "that only leave a group.\"}"),
+    "        left: {type: integer, format: int32, description: The number of memberships that end.}",
+    ("        new_groups: {type: array, maxItems: 1000, items: {type: string}, description: The groups that "
+     "are created.}"),
+    ("        missing: {type: integer, format: int32, description: \"With `moves`, the number of enabled "
+     "users who are not in the file, without admins, bots and applications' accounts. Absent if a line is "
+     "unreadable.\"}"),
+    ("        first_missing: {type: array, maxItems: 20, items: {type: string}, description: The logins of "
+     "the first of these users.}"),
     "        without_password:",
     "          type: array",
     "          description: The UUIDs of the file's enabled users who have no password. Empty in a preview.",

@@ -3,6 +3,7 @@
 
 #include "lists/password_field.h"
 #include "wire/change.h"
+#include "wire/group_name.h"
 #include "wire/value.h"
 
 #include <stdio.h>
@@ -95,6 +96,10 @@ int line_check(const struct list_record *record, enum importer importer, struct 
     if (check_name(buf_str(&record->name), err) != 0) return -1;
     if (record->email.len > 0 && email_parse(buf_str(&record->email), &email, err) != 0) return -1;
     return importer == IMPORTER_ANONYMOUS ? 0 : check_groups(&record->groups, err);
+}
+
+bool line_group_may_be_taken(struct str group, struct login *name) {
+    return group_name_parse(group, name, NULL) == 0 && (name->fold[0] == '@' || group_name_is_reserved(name));
 }
 
 bool line_is_moved(const struct list_record *record) {

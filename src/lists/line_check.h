@@ -14,6 +14,9 @@ int line_check(const struct list_record *record, enum importer importer, struct 
 #define LINE_ADMIN_EXPIRY                                                                                    \
     "an admin's account cannot expire; remove the date from this line, or remove the admin role first"
 
+// Returns true, with the parsed name, if a room may have this group's name. Only the server can tell whether one has.
+bool line_group_may_be_taken(struct str group, struct login *name);
+
 bool line_uuid(const struct list_record *record, struct uuid *uuid); // Returns false if it has no valid UUID.
 
 #define LINE_NEW_LOGIN_REMEDY                                                                                \

@@ -22,6 +22,7 @@ void work_close(struct import *import, struct slot *slot) {
     if (took < SOON_MS && import->most < WINDOW) import->most++;
     if (took > 2 * (uint64_t)SOON_MS && import->most > 1) import->most--;
     slot->done = true;
+    import->finished++;
     work_rest(import, slot);
     import->note = NULL;
     work_moved(import, now);

@@ -14,6 +14,7 @@
 #include "http/signin/credentials.h"
 #include "store/directory/directory.h"
 #include "store/messages/room_members.h"
+#include "wire/group_name.h"
 #include "wire/json_writer.h"
 
 #include <inttypes.h>
@@ -213,6 +214,13 @@ static unsigned fingerprint_bits(unsigned sets, const struct room_change *room) 
     return sets | room->sets << 8 | flags << 16;
 }
 
+// A client may repeat the name of the group that it changes.
+static bool has_name(struct call *call, const struct login *name) {
+    struct group group;
+    return store_group_named(worker_store(call->worker), name->fold, &group, NULL) == 1 &&
+           uuid_equal(&group.uuid, &call->target);
+}
+
 static bool take_fields(struct call *call, bool whole, unsigned *sets) {
     struct field fields[FIELDS] = {[FIELD_NAME] = {.name = "name", .required = whole},
                                    [FIELD_SPEAKERS] = {.name = "speakers", .nullable = true},
@@ -227,10 +235,8 @@ static bool take_fields(struct call *call, bool whole, unsigned *sets) {
         *sets |= CHANGE_SETS_NAME;
         if (group_name_parse(value_text(fields[FIELD_NAME].value), &change->login, &err) != 0)
             return call_refuse(call, PROBLEM_FIELD, err.text, "name");
-        if (strcmp(change->login.fold, GENERAL_ALIAS) == 0)
-            return call_refuse(call, PROBLEM_FIELD,
-                               GENERAL_ALIAS " is reserved for the room of all users; choose another name",
-                               "name");
+        if (group_name_is_reserved(&change->login) && (whole || !has_name(call, &change->login)))
+            return call_refuse(call, PROBLEM_FIELD, GROUP_NAME_RESERVED, "name");
     }
     speakers = fields[FIELD_SPEAKERS].value;
     if (!speakers) return true;

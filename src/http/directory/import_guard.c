@@ -4,7 +4,9 @@
 #include "lists/line_remedy.h"
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
+#include "store/messages/user_rooms.h"
 #include "store/signin/apps.h"
+#include "wire/group_name.h"
 #include "wire/value.h"
 
 #include <limits.h>
@@ -134,6 +136,29 @@ const char *import_guard_moderator(struct store *store, struct parser *parser,
     struct account account;
     struct err err;
     return explain(check_moderator(store, parser, record, &account, &err), &account, &err, out);
+}
+
+// --- new groups ----------------------------------------------------------------------------------------------
+
+const char *import_guard_groups(struct store *store, const struct buf *groups, struct buf *out) {
+    for (size_t at = 0; at < groups->len; at += strlen(groups->data + at) + 1) {
+        struct group group;
+        struct login name;
+        struct err err;
+        uint64_t room;
+        if (!line_group_may_be_taken(str_of(groups->data + at), &name)) continue;
+        int exists = store_group_named(store, name.fold, &group, &err);
+        if (exists == 1) continue;
+        int taken = exists < 0                      ? -1
+                    : group_name_is_reserved(&name) ? 1
+                                                    : store_room_name_owner(store, name.fold, &room, &err);
+        if (taken == 1)
+            err_set(&err, ERR_EXISTS,
+                    "the group %s cannot be created, because a room has this name; choose another name",
+                    name.name);
+        if (taken != 0) return explain_failure(&err, out);
+    }
+    return NULL;
 }
 
 // --- addresses and UUIDs of other accounts -----------------------------------------------------------------

@@ -22,6 +22,9 @@ const char *import_guard_account(struct store *store, const struct account *acco
 const char *import_guard_moderator(struct store *store, struct parser *parser,
                                    const struct list_record *record, struct buf *out);
 
+// Refuses a line with a group that does not exist, and whose name belongs to General or to a user room.
+const char *import_guard_groups(struct store *store, const struct buf *groups, struct buf *out);
+
 struct import_holder {
     char login[LOGIN_MAX_BYTES + 1];
     struct err cause; // names the account, or the earlier line of a preview

@@ -4,8 +4,14 @@
 #include "http/call_answer.h"
 #include "http/cursor.h"
 #include "http/directory/import_columns.h"
+#include "store/signin/apps.h"
 
-#define LINES_MOST 1000u
+#include <limits.h>
+#include <string.h>
+
+#define LINES_MOST   1000u // It also limits the names of new groups.
+#define MISSING_MOST 20u   // The response names this many missing users.
+#define MISSING_PAGE 500   // After this many accounts, the event loop serves its other clients.
 
 void import_respond(struct call *call, bool more) {
     const struct import *import = call->kept;
@@ -30,6 +36,13 @@ void import_respond(struct call *call, bool more) {
         buf_printf(out, "],\"updated\":%llu,\"without_password\":[", (unsigned long long)import->updated) |
         buf_append_str(out, buf_str(&import->without_password)) | buf_append_text(out, "],\"next\":") |
         (more ? cursor_write(out, import->reader.offset) : buf_append_text(out, "null"));
+    rc |= buf_printf(out, ",\"changed\":%llu,\"left\":%llu,\"new_groups\":[",
+                     (unsigned long long)import->changed, (unsigned long long)import->left) |
+          buf_append_str(out, buf_str(&import->new_group_names)) | buf_append_text(out, "]");
+    if (import->missing.is_due)
+        rc |= buf_printf(out, ",\"missing\":%llu,\"first_missing\":[",
+                         (unsigned long long)import->missing.count) |
+              buf_append_str(out, buf_str(&import->missing.first)) | buf_append_text(out, "]");
     if (import->trouble.text[0]) rc |= import_put_trouble(out, &import->reader.list, &import->trouble);
     // After a failed allocation, the lists above may end within an entry.
     if ((rc | buf_append_text(out, "}")) != 0 || import->trouble.code == ERR_MEMORY)
@@ -66,6 +79,68 @@ void import_note_plan(struct import *import) {
     if (import_notes_add_plan(&import->notes, import->reader.line, &import->record, &import->plan,
                               import->holder.login) != 0)
         err_set(&import->trouble, ERR_MEMORY, "out of memory");
+}
+
+static void add_name(struct import *import, struct buf *names, const char *name) {
+    if (buf_append_text(names, names->len > 0 ? "," : "") || value_write_text(names, str_of(name)))
+        err_set(&import->trouble, ERR_MEMORY, "out of memory");
+}
+
+void import_note_new_groups(struct import *import, struct store *store) {
+    const struct buf *names = &import->record.groups;
+    for (size_t at = 0; at < names->len && import->new_groups.count < LINES_MOST;
+         at += strlen(names->data + at) + 1) {
+        struct group group;
+        struct login name;
+        if (group_name_parse(str_of(names->data + at), &name, NULL) != 0 ||
+            seen_has(&import->new_groups, str_of(name.fold)) ||
+            store_group_named(store, name.fold, &group, &import->trouble) != 0)
+            continue;
+        if (seen_put(&import->new_groups, str_of(name.fold), 1) < 0)
+            err_set(&import->trouble, ERR_MEMORY, "out of memory");
+        add_name(import, &import->new_group_names, name.name);
+    }
+}
+
+struct missing_search {
+    struct import *import;
+    struct seen of_apps; // the UUIDs of applications' accounts
+};
+
+static struct str bytes_of(const struct uuid *uuid) {
+    return (struct str){(const char *)uuid->bytes, sizeof uuid->bytes};
+}
+
+static bool add_app_account(const struct app *app, void *context) {
+    struct missing_search *search = context;
+    if (seen_put(&search->of_apps, bytes_of(&app->settings.account), 1) >= 0) return true;
+    err_set(&search->import->trouble, ERR_MEMORY, "out of memory");
+    return false;
+}
+
+// These are the users whom `herald user import --disable-missing` would disable.
+static bool add_missing(const struct account *account, void *context) {
+    struct missing_search *search = context;
+    struct import *import = search->import;
+    struct login login;
+    import->missing.after = account->created;
+    if (account->disabled || account->admin || account->bot ||
+        seen_has(&search->of_apps, bytes_of(&account->uuid)) ||
+        (login_parse(str_of(account->login), &login, NULL) == 0 &&
+         seen_has(&import->reader.scan.logins, str_of(login.fold))))
+        return true;
+    if (import->missing.count++ < MISSING_MOST) add_name(import, &import->missing.first, account->login);
+    return true;
+}
+
+bool import_note_missing(struct import *import, struct store *store) {
+    struct missing_search search = {.import = import};
+    int count = store_apps(store, 0, INT_MAX, add_app_account, &search, &import->trouble);
+    if (count >= 0)
+        count = store_accounts(store, import->missing.after, MISSING_PAGE, add_missing, &search,
+                               &import->trouble);
+    seen_fini(&search.of_apps);
+    return count == MISSING_PAGE && import->trouble.text[0] == '\0';
 }
 
 void import_note_rare_moves(struct import *import) {

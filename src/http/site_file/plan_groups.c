@@ -5,6 +5,7 @@
 #include "base/quantity.h"
 #include "http/json_entries.h"
 #include "store/messages/room_preferences.h"
+#include "wire/group_name.h"
 
 #define GENERAL_HAS_ONLY_NOTIFY                                                                              \
     "General has all users and follows the settings herald.history.*; give it only the key notify"
@@ -62,6 +63,8 @@ static bool create(struct site_entry *entry, const struct login *name, const str
     if (name->fold[0] == '@')
         return SITE_REFUSE(
             entry, "", "a name with @ belongs to a user room, which a file cannot manage; leave out the @");
+    if (group_name_is_reserved(name))
+        return SITE_REFUSE(entry, "", GROUP_NAME_RESERVED ", or write '" GENERAL_ALIAS "' for that room");
     struct change change = {.kind = CHANGE_GROUP_ADD,
                             .uuid = group->uuid,
                             .login = *name,

@@ -49,6 +49,11 @@ interface ServerEvent {
 }
 interface Read {
   updated: number;
+  changed: number;
+  left: number;
+  new_groups: string[];
+  missing?: number;
+  first_missing?: string[];
   without_password: string[];
   trouble_code?: string;
 }

@@ -48,18 +48,29 @@ const OPTIONS = [
   ],
 ];
 
-// Guesses windows-1252 for a file that is not UTF-8, because files saved on Windows do not declare their
-// encoding.
+// The encodings that an admin can choose, by their names in iconv.
+const ENCODINGS = {
+  "": "Choose…",
+  "windows-1252": "Western European (Windows-1252)",
+  "windows-1250": "Central European (Windows-1250)",
+  "windows-1251": "Cyrillic (Windows-1251)",
+  "windows-1253": "Greek (Windows-1253)",
+  "windows-1254": "Turkish (Windows-1254)",
+  "utf-16le": "UTF-16, little-endian",
+  "utf-16be": "UTF-16, big-endian",
+};
+
+// Returns true for a file that is neither UTF-8 nor a spreadsheet, and has no byte order mark.
 
 /** @param {File} file */
-async function encodingOf(file) {
+async function needsEncoding(file) {
   const bytes = new Uint8Array(await file.arrayBuffer());
+  if (/^(\xef\xbb\xbf|\xff\xfe|(\0\0)?\xfe\xff|PK\x03\x04|\xd0\xcf)/.test(String.fromCharCode(...bytes.slice(0, 4))))
+    return false;
   try {
-    new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-    return "";
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes).slice(0, 2).includes("\0");
   } catch {
-    // The server recognizes UTF-16 by its byte order mark.
-    return bytes[0] >= 0xfe && bytes[1] >= 0xfe ? "" : "windows-1252";
+    return true;
   }
 }
 
@@ -101,7 +112,6 @@ const sortNotes = (notes) => ({
 export const open = (root, page) => {
   const { herald } = page;
   let file = new File([], ""),
-    encoding = "",
     ended = false;
   /** @type {Record<string, string>} Maps a Herald field to the column that the user selected for it. */
   let chosen = {};
@@ -114,6 +124,8 @@ export const open = (root, page) => {
   const options = OPTIONS.map(([key, label, hint]) => checkbox(label, hint, { name: key }));
   const [verified, allow, update, ...refinements] = options;
   const refined = make("div", { className: "nested", hidden: true }, ...refinements.map(({ whole }) => whole));
+  const encoding = make("select", {}, ...Object.entries(ENCODINGS).map(([value, text]) => make("option", { value }, text)));
+  const encodingChoice = make("label", { hidden: true }, "Character encoding", encoding);
   const settings = make(
     "fieldset",
     {
@@ -125,6 +137,7 @@ export const open = (root, page) => {
       },
     },
     make("legend", {}, "Options"),
+    encodingChoice,
     verified.whole,
     update.whole,
     refined,
@@ -166,7 +179,7 @@ export const open = (root, page) => {
       .map((pair) => pair.join("="))
       .join(",");
     const flags = Object.fromEntries(options.map(({ input: { name: key, checked } }) => [key, checked ? "true" : ""]));
-    const query = Object.entries({ file: file.name, columns, encoding, codes: "true", ...flags, ...more }).filter(
+    const query = Object.entries({ file: file.name, columns, encoding: encoding.value, codes: "true", ...flags, ...more }).filter(
       ([, value]) => value,
     );
     return herald.request(
@@ -223,6 +236,10 @@ export const open = (root, page) => {
   /** @param {string} title @param {Line[]} notes @param {string} fileName */
   const countNotes = (title, notes, fileName) => (notes.length ? count(title, notes.length, ...listed(notes, fileName)) : []);
 
+  /** @param {string} title @param {string[]} names */
+  const countNames = (title, names, total = names.length) =>
+    count(title, total, ...names.flatMap((one, at) => [at ? ", " : "", name(one)]), total > names.length && ", …");
+
   // Returns a button that maps a column and repeats the preview.
 
   /** @param {string} label @param {string} field @param {string} title */
@@ -274,6 +291,7 @@ export const open = (root, page) => {
       ...seen.columns.map(choice),
     );
     const all = seen.made + seen.updated + seen.present + seen.refused;
+    const unchanged = seen.present + seen.updated - seen.changed;
     const parts = seen.first.some((one) => one.first_name || one.last_name);
     const dates = seen.first.some((one) => one.expires_at);
     const table = make(
@@ -314,8 +332,12 @@ export const open = (root, page) => {
           " You can create passwords or invitation links in the next step.",
         ),
         ...count(seen.disabled === 1 ? "of them is disabled" : "of them are disabled", seen.disabled),
-        ...count("to update", seen.updated),
-        ...count(seen.present === 1 ? "already exists" : "already exist", seen.present),
+        ...count("to update", seen.changed),
+        ...count(unchanged === 1 ? "already exists" : "already exist", unchanged),
+        ...count("to add to groups", seen.joined),
+        ...count(seen.left === 1 ? "membership to remove" : "memberships to remove", seen.left),
+        ...countNames(seen.new_groups.length === 1 ? "new group: " : "new groups: ", seen.new_groups),
+        ...countNames("not in the file, and not changed or disabled: ", seen.first_missing ?? [], seen.missing),
         ...count("cannot be imported:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
         ...countNotes("to disable anyway:", disabled, "disabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
@@ -323,6 +345,7 @@ export const open = (root, page) => {
         ...countNotes("to review:", other, "check.csv"),
       ),
     );
+    if (!all && !seen.trouble) fill(what, make("p", "wrong", "This file has no users. Choose another file."));
     if (seen.trouble) fill(what, ...explain(seen, seen.trouble, !all), ...what.childNodes);
     /** @param {string} field @param {string} why @param {string} label */
     const offerIds = (field, why, label) => {
@@ -338,11 +361,11 @@ export const open = (root, page) => {
       "Keep each user’s entryUUID",
     );
     const label = seen.made
-      ? `Import ${people(seen.made)}${seen.updated ? ` and update ${seen.updated.toLocaleString()}` : ""}`
-      : seen.updated
-        ? `Update ${people(seen.updated)}`
-        : seen.joined
-          ? `Add ${people(seen.joined)} to groups${disabled.length ? ` and disable ${disabled.length.toLocaleString()}` : ""}`
+      ? `Import ${people(seen.made)}${seen.changed ? ` and update ${seen.changed.toLocaleString()}` : ""}`
+      : seen.changed
+        ? `Update ${people(seen.changed)}`
+        : seen.joined || seen.left
+          ? `${seen.left ? "Change the groups" : `Add ${people(seen.joined)} to groups`}${disabled.length ? ` and disable ${disabled.length.toLocaleString()}` : ""}`
           : `Disable ${people(disabled.length)}`;
     if (!update.input.checked && (seen.present || seen.lines.some(({ code }) => code === "login_taken"))) {
       what.append(make("p", "soft", "To change users who already exist, select “Update existing users” above."));
@@ -361,9 +384,10 @@ export const open = (root, page) => {
       .join(", ");
   };
 
-  let previews = 0;
+  let previews = 0,
+    isNewFile = false;
   // Previews the import. For a new file, "verified" is preselected unless the file has its own column for that.
-  const look = async (newFile = false) => {
+  const look = async () => {
     const mine = ++previews;
     about.textContent = file.name;
     // The button of the previous preview must not start an import with other options than it describes.
@@ -371,9 +395,13 @@ export const open = (root, page) => {
     body.inert = true;
     try {
       if (file.size > MOST) throw new Error("This file is larger than 1 MB. Split it, or use the herald user import command.");
+      if (!encodingChoice.hidden && !encoding.value)
+        throw new Error("This file is not UTF-8. Choose its character encoding above, or save it as “CSV UTF-8” or xlsx.");
       const seen = await ask({ preview: "true", moves: update.input.checked ? "true" : "" });
       if (mine !== previews) return;
-      if (newFile && seen.columns.some(({ is }) => is === "email_verified")) {
+      const isFirst = isNewFile;
+      isNewFile = false;
+      if (isFirst && seen.columns.some(({ is }) => is === "email_verified")) {
         verified.input.checked = false;
         await look();
         return;
@@ -393,11 +421,13 @@ export const open = (root, page) => {
     [file] = input.files;
     chosen = {};
     verified.input.checked = true;
-    allow.input.checked = false;
-    allow.whole.hidden = true;
+    for (const one of [allow, update, ...refinements]) one.input.checked = false;
+    allow.whole.hidden = refined.hidden = true;
     settings.hidden = false;
-    encoding = file.size > MOST ? "" : await encodingOf(file);
-    await look(true);
+    encoding.value = "";
+    encodingChoice.hidden = file.size > MOST || !(await needsEncoding(file));
+    isNewFile = true;
+    await look();
   };
 
   // Imports the file in batches. A batch whose response was lost is resent, and its users then count as
@@ -406,7 +436,9 @@ export const open = (root, page) => {
   /** @param {Read} seen @param {HTMLElement} place */
   const work = async (seen, place) => {
     const all = seen.made + seen.updated + seen.present + seen.refused,
-      done = { made: 0, updated: 0, present: 0, refused: 0 };
+      done = { made: 0, updated: 0, changed: 0, joined: 0, left: 0, present: 0, refused: 0 };
+    /** @type {string[]} */
+    const groups = [];
     /** @type {Set<string>} */
     const withoutPassword = new Set();
     /** @type {Line[]} */
@@ -432,7 +464,9 @@ export const open = (root, page) => {
       while (!stopped && !ended && !wrong) {
         try {
           const piece = await ask({ after });
-          for (const key of /** @type {const} */ (["made", "updated", "present", "refused"])) done[key] += piece[key];
+          for (const key of /** @type {const} */ (["made", "updated", "changed", "joined", "left", "present", "refused"]))
+            done[key] += piece[key];
+          groups.push(...piece.new_groups);
           lines.push(...piece.lines);
           notes.push(...piece.notes);
           for (const uuid of piece.without_password) withoutPassword.add(uuid);
@@ -451,7 +485,12 @@ export const open = (root, page) => {
       input.disabled = settings.disabled = false;
       const over = !stopped && !wrong;
       const made = over ? Math.min(seen.made, done.made + Math.max(0, done.present - seen.present)) : done.made;
-      const results = [(made || !done.updated) && `${people(made)} imported`, done.updated && `${people(done.updated)} updated`]
+      const results = [
+        (made || !(done.updated || done.joined)) && `${people(made)} imported`,
+        done.changed && `${people(done.changed)} updated`,
+        done.joined && `${people(done.joined)} added to groups`,
+        done.left && `${done.left.toLocaleString()} ${done.left === 1 ? "membership" : "memberships"} removed`,
+      ]
         .filter(Boolean)
         .join(", ");
       const nextStep = make(
@@ -484,6 +523,7 @@ export const open = (root, page) => {
       const heading = make("h2", { tabIndex: -1 }, over ? results : `Stopped: ${results}`);
       const { disabled, status } = sortNotes(notes);
       const changes = [
+        ...countNames(groups.length === 1 ? "new group: " : "new groups: ", groups),
         ...countNotes("disabled anyway:", disabled, "disabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
       ];

@@ -1,11 +1,14 @@
 """POST /v1/import with `update` and `verified`, and the other small routes on which the admin pages rely."""
 
+import json
 import sqlite3
 from contextlib import closing
 from urllib.parse import quote
 
 import pytest
 from herald_harness import Http, admin, control, eventually, new_name
+from herald_harness.command import DONE, herald_run
+from herald_harness.importer import Importer
 
 
 class Api:
@@ -25,7 +28,7 @@ class Api:
         path = "/v1/import?file=a.csv" + "".join(f"&{option}=true" for option in options)
         preview = self.ask("POST", f"{path}&preview=true", text.encode())
         result = piece = self.ask("POST", path, text.encode())
-        compared = ("made", "present", "updated", "refused", "joined", "lines", "notes")
+        compared = ("made", "present", "updated", "refused", "joined", "changed", "left", "new_groups", "lines", "notes")
         while piece["next"]:
             piece = self.ask("POST", f"{path}&after={piece['next']}", text.encode())
             for key in (*compared, "without_password"):
@@ -77,6 +80,32 @@ def test_users_leave_only_groups_of_the_file_unless_groups_are_replaced(api):
     assert api.user(ann)["groups"] == [choir, new], "a file without groups changes no membership"
     api.load(moved, "replace_groups")
     assert (api.user(ann)["groups"], api.user(bo)["groups"]) == ([new], [old])
+
+
+def test_the_preview_and_the_result_have_the_counts_of_the_command(start, home):
+    api = Api(start())
+    api.load("login,name,groups\nann,Ann,8b\nbo,,8b\ncy,Cy,8b; choir\ndi,Di,8b\n")
+    text = "login,name,groups\nann,Ann,9b\nbo,Bo,9B\ncy,Cy,9 b\ndi,Di,8b\ned,Ed,9b\nfay,\a,typo\n"
+    (home / "a.csv").write_text(text)
+    command = Importer("command", api.server, home, home).command
+    counts = json.loads(command(home / "a.csv", "--replace-groups", "--dry-run", "--json").stdout)
+    plan = command(home / "a.csv", "--replace-groups", "--dry-run").stdout
+    result = api.load(text, "replace_groups")
+    assert [result["made"], result["changed"], result["present"] + result["updated"] - result["changed"], result["refused"]] == [
+        counts[key] for key in ("created", "changed", "present", "refused")] == [1, 1, 3, 1]
+    assert (result["joined"], result["left"], result["new_groups"]) == (3, plan.count("leave   "), ["9b", "9 b"])
+
+
+def test_the_preview_of_an_update_counts_the_users_who_are_not_in_the_file(start, home):
+    site, logins = Importer("http", start(), home, home), [f"p{number}" for number in range(600)]
+    site.pieces("\n".join(["login", *logins, "head", "robot"]).encode())
+    site.add(disabled=True)
+    site.add(bot=True)
+    for words in ["admin", "add", "head"], ["app", "add", "timetable", "--account", "robot"]:
+        assert herald_run(home, *words, "--data", site.server.directory).returncode == DONE
+    for more, missing in (b"", (599, logins[1:21])), (b"too,many\n", (None, None)):
+        (preview,) = site.pieces(b"login\nP0\n" + more, preview="true", update="true", moves="true")
+        assert (preview.get("missing"), preview.get("first_missing")) == missing
 
 
 def test_an_account_does_not_pass_to_another_person(api):

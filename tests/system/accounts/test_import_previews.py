@@ -73,3 +73,16 @@ def test_a_failed_preview_refuses_the_line(site, status, text, cause):
 def test_a_confirmed_password_that_looks_like_a_digest_passes_the_preview(site, password, flags):
     _, done = import_two_lines(site, url(site.server), password, "--dry-run", *flags)
     assert done.returncode == 0, done
+
+
+def test_an_account_that_is_found_but_never_changed_does_not_keep_the_import_running(site):
+    with proxy_for(site, "PATCH ", 404, b"{}") as address:
+        _, done = import_two_lines(site, address, "")
+    assert "line 2: the server's responses keep contradicting" in done.stderr and json.loads(done.stdout)["created"] == 1
+
+
+@pytest.mark.long
+def test_a_rate_limit_that_never_ends_stops_the_import(site):
+    with proxy_for(site, "POST /v1/identities", 429, b'{"title":"Too many requests"}') as address:
+        _, done = import_two_lines(site, address, "")
+    assert done.returncode != 0 and "Too many requests" in done.stderr and not json.loads(done.stdout)["whole"], done

@@ -300,9 +300,11 @@ def test_a_program_can_still_create_an_account_with_a_deleted_uuid(server, home,
     assert site.user(site.add(login=user["login"], uuid=user["uuid"]))["uuid"] == user["uuid"]
 
 
-def test_a_group_with_the_name_of_a_user_room_is_refused_and_the_other_groups_are_joined(site):
-    owner, login, room, group = site.add(password=PASSWORD), new_name(), new_name(), new_name()
+@pytest.mark.parametrize("name", ["", "General", "gENERAL", "@General"])
+def test_a_new_group_with_the_name_of_a_room_refuses_the_line(site, name):
+    owner, room, group = site.add(password=PASSWORD), new_name(), new_name()
     run(site, "room", "create", room, "--user", owner, "--password", PASSWORD)
-    report = site.report(f"login,name,groups\n{login},Noor Hale,@{room};{group}\n")
-    assert re.search("line 2: .*a room has this name", report)
-    assert site.user(login)["groups"] == [group]
+    for login in new_name(), owner:
+        report = refusal(site, login, f"login,groups\n{login},{group};{name or '@' + room}\n")
+        assert re.search("line 2: .*a room has this name", report)
+    assert site.report(f"login,groups\n{room},@{group}\n") == "" and site.user(room)["groups"] == [f"@{group}"]

@@ -144,6 +144,9 @@ def test_a_list_is_seen_and_then_its_people_are_made_and_exported(window, roll, 
     window.press("Users")
     window.press("Import users")
     window.type("[type=file]:not([hidden])", str(file))
+    window.reads("This file is not UTF-8.")
+    window.run("""const one = document.querySelector('fieldset select');
+                  one.value = 'windows-1252'; one.dispatchEvent(new Event('change', { bubbles: true }))""")
     window.reads("No username column found.")
     look(window, "import-choice")
     window.run("""const one = document.querySelector('.picks select');

@@ -35,7 +35,7 @@ def downloaded(window, folder, name):
 
 def test_an_imported_class_gets_passwords_on_paper_and_the_teacher_keeps_hers(window, server, tmp_path):
     teacher, pupil, group = new_name("keller"), new_name("s"), new_name("7b")
-    load(server, f"login,name,password,email,groups\n{teacher},Eva Keler,chalk and board,{teacher}@school.example,{group}\n")
+    load(server, f"login,name,password,email,groups\n{teacher},Eva Kéller,chalk and board,{teacher}@school.example,{group}\n")
     ask(server, "PUT", "/v1/settings/herald.name", b"Harbour School")
     file = tmp_path / "class.csv"
     file.write_text(f"login,name,email,groups\n{teacher},Eva Keller,{teacher}@school.example,{group}\n"
@@ -43,9 +43,9 @@ def test_an_imported_class_gets_passwords_on_paper_and_the_teacher_keeps_hers(wi
                     + "".join(f"{pupil}{n},Pupil {n},,{group}\n" for n in range(1, 14)))
     show(window, "import")
     window.type("[type=file]:not([hidden])", str(file))
-    window.reads("the login is already taken by Eva Keler")
+    window.reads("Import 14 users")
     tick(window, "Update existing users")
-    window.reads('the full name changes from "Eva Keler" to "Eva Keller"')
+    window.reads('the full name changes from "Eva Kéller" to "Eva Keller"')
     look(window, "import-update")
     window.press("Import 14 users and update 1")
     window.reads("14 users imported, 1 user updated")
@@ -79,6 +79,34 @@ def test_an_imported_class_gets_passwords_on_paper_and_the_teacher_keeps_hers(wi
     window.press("Done")
     window.wait("!document.documentElement.outerHTML.includes(a[0])", slips[0][2])
     window.reads("Next step: choose moderators")
+
+
+@pytest.mark.long
+def test_the_preview_and_the_result_of_a_yearly_list_agree(start, tmp_path):
+    server = with_admin(start())
+    load(server, "login,groups\nann,8b\nbo,8b\ncy,8b\n")
+    for name, text in ("next.csv", "login,groups\nann,9c\nbo,9 c\n"), ("empty.csv", ""), ("heading.csv", "login,groups\n"):
+        (tmp_path / name).write_text(text)
+    with Driver() as driver:
+        window = signed_in(driver, server)
+        show(window, "import")
+        window.type("[type=file]:not([hidden])", str(tmp_path / "next.csv"))
+        window.reads("Add 2 users to groups")
+        tick(window, "Update existing users")
+        tick(window, "Remove them from all other groups")
+        window.reads("memberships to remove")
+        text = " ".join(window.text().split())
+        assert "2 already exist 2 to add to groups 2 memberships to remove 2 new groups: 9c, 9 c 1 not in the file" in text
+        assert "not changed or disabled: cy" in text
+        window.press("Change the groups")
+        window.reads("2 users added to groups, 2 memberships removed")
+        assert "new groups: 9c, 9 c" in window.text() and user(server, "bo")["groups"] == ["9 c"]
+        for name in "empty.csv", "heading.csv":
+            window.type("[type=file]:not([hidden])", str(tmp_path / name))
+            window.wait("document.querySelector('.head .soft').textContent.startsWith(a[0]) && !document.querySelector('[inert]')",
+                        name)
+            window.reads("This file has no users.")
+        assert not window.run("return document.querySelector('[name=replace_groups]').checked")
 
 
 @pytest.mark.long
