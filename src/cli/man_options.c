@@ -91,7 +91,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_without_files] = "Copy the folder `files` of the server's data directory afterwards.",
     [CLI_OPTION_forget] = "The progress of imports into these servers is forgotten too.",
     [CLI_OPTION_with_secrets] =
-        "Users can then log in after the file is imported elsewhere. Anyone with the file can guess "
+        "Users can then log in after the file is imported elsewhere. Users with a second factor are exported "
+        "without their passwords. Anyone with the file can guess "
         "passwords offline, so keep it private and delete it afterwards.",
     [CLI_OPTION_with_settings] = "Moderators and room options are included too. When an admin imports the "
                                  "file, these are created unless they already exist.",
@@ -118,7 +119,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_passwords] = "Only accounts that have no password in the imported file get one. The list has "
                              "the logins, names and passwords, and only its owner can read it. Moodle's "
                              "placeholder `changeme` counts as no password.",
-    [CLI_OPTION_encoding] = "Any name that iconv(1) supports is accepted.",
+    [CLI_OPTION_encoding] = "Any name that iconv(1) supports is accepted. A byte order mark overrides it.",
     [CLI_OPTION_columns] =
         "A field with an empty value (`password=`) is not imported. The field `clear_password` is like "
         "`password`, and confirms that values that look like digests are clear text.",

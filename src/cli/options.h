@@ -83,7 +83,7 @@
     X(format, "--format", NULL, "csv|jsonl", ONE, CLI_IN(import) | CLI_IN(export),                           \
       "file format (import: also ldif, yaml); default: from the file extension")                             \
     X(encoding, "--encoding", NULL, "NAME", ONE, CLI_IN(import),                                             \
-      "character encoding, such as windows-1252; the default is Unicode")                                    \
+      "character encoding, such as windows-1252; the default is UTF-8")                                      \
     X(columns, "--columns", NULL, "LIST", ONE, CLI_IN(import),                                               \
       "map fields to columns, such as login=Email,name='Full name'")                                         \
     X(table, "--columns", NULL, "LIST", ONE, CLI_IN(export),                                                 \

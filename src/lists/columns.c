@@ -111,24 +111,13 @@ static struct name fold_ascii(struct str text) {
     return name;
 }
 
-// Reads a heading that is not UTF-8 as Latin-1, whose letters are those of Windows-1252. Otherwise, a column such as
-// "Prénom" or "Contraseña" would be ignored.
-static int write_folded(struct str text, struct buf *out) {
-    if (text_is_utf8(text)) return normal_write(text, NORMAL_FOLDED, out);
-    char utf8[2 * NAME_MAX_BYTES + GLYPH_MAX_BYTES];
-    size_t len = 0;
-    for (size_t i = 0; i < text.len && i < NAME_MAX_BYTES; i++)
-        len += glyph_encode((unsigned char)text.ptr[i], utf8 + len);
-    return normal_write((struct str){utf8, len}, NORMAL_FOLDED, out);
-}
-
 // Normalizes a heading to its case-folded letters and digits.
 static struct name fold(struct str text) {
     if (normal_is_ascii(text)) return fold_ascii(text);
     struct name name = {""};
     struct buf folded = {0};
     size_t len = 0;
-    if (write_folded(text, &folded) == 0) {
+    if (text_is_utf8(text) && normal_write(text, NORMAL_FOLDED, &folded) == 0) {
         for (size_t i = 0; i < folded.len && len < NAME_MAX_BYTES; i++) {
             unsigned char byte = (unsigned char)folded.data[i];
             bool blank = byte == 0xc2 && i + 1 < folded.len && (unsigned char)folded.data[i + 1] == 0xa0;

@@ -46,7 +46,7 @@ void decode_close(struct decode *decode) {
     *decode = (struct decode){.fd = -1};
 }
 
-// --- detecting the encoding -------------------------------------------------------------------------------
+// --- the start of the file --------------------------------------------------------------------------------
 
 struct sign {
     const char *bytes;
@@ -78,8 +78,7 @@ static int refuse_other_files(struct str text, struct err *err) {
     return why ? err_set(err, ERR_INVALID, "%s", why) : 0;
 }
 
-// Detects the encoding. Files start with an ASCII letter, quote or bracket, so a zero byte next to it
-// indicates UTF-16.
+// A byte order mark overrides the encoding that the caller has named.
 static int begin(struct decode *decode, struct err *err) {
     static const struct sign marks[] = {
         {"\xef\xbb\xbf", 3, "UTF-8"}, {"\xff\xfe\0\0", 4, "UTF-32LE"}, {"\0\0\xfe\xff", 4, "UTF-32BE"},
@@ -88,19 +87,23 @@ static int begin(struct decode *decode, struct err *err) {
     struct str text = buf_str(&decode->raw);
     const char *marked = find_sign(text, marks, sizeof marks / sizeof *marks);
     decode->begun = true;
-    if (!marked && text.len >= 2 && !text.ptr[0] != !text.ptr[1])
-        marked = text.ptr[0] ? "UTF-16LE" : "UTF-16BE";
     if (decode->passes_zip && decode_is_zip(text)) return set_encoding(decode, NULL, err);
     if (refuse_other_files(text, err)) return -1;
-    return marked ? set_encoding(decode, marked, err) : 0;
+    if (marked) return set_encoding(decode, marked, err);
+    // ASCII letters in UTF-16 are also valid UTF-8, so no later check would name this cause.
+    if (!decode->encoding && text.len >= 2 && memchr(text.ptr, '\0', 2))
+        return err_set(err, ERR_INVALID,
+                       "the file is not UTF-8, because it has NUL bytes; for UTF-16 without a byte order "
+                       "mark, try --encoding utf-16le");
+    return 0;
 }
 
 // --- reading and converting -------------------------------------------------------------------------------
 
 static size_t unit_of(const struct decode *decode) {
-    return strncmp(decode->encoding, "UTF-16", 6) == 0   ? 2
-           : strncmp(decode->encoding, "UTF-32", 6) == 0 ? 4
-                                                         : 1;
+    return strncasecmp(decode->encoding, "UTF-16", 6) == 0   ? 2
+           : strncasecmp(decode->encoding, "UTF-32", 6) == 0 ? 4
+                                                             : 1;
 }
 
 static int convert(struct decode *decode, struct buf *out, struct err *err) {
@@ -147,8 +150,8 @@ static int read_more(struct decode *decode, struct err *err) {
     return 0;
 }
 
-// Returns true if enough bytes have arrived to detect the encoding. Two ASCII bytes rule out a byte order
-// mark, and a pipe may send nothing more for hours.
+// Returns true if enough bytes have arrived to recognize a byte order mark. Two ASCII bytes rule one out,
+// and a pipe may send nothing more for hours.
 static bool tells_enough(const struct decode *decode) {
     const unsigned char *raw = (const unsigned char *)decode->raw.data;
     return decode->ended || decode->raw.len >= 4 ||

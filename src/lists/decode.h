@@ -1,6 +1,6 @@
 // Converts a text file to UTF-8 from the encoding that a spreadsheet or Windows saved it in.
 //
-//   file ──► detected encoding (byte order mark, or zeros between letters) ──► iconv ──► UTF-8
+//   file ──► the encoding of its byte order mark ──► iconv ──► UTF-8
 //            otherwise the encoding from --encoding; otherwise UTF-8, unchanged
 //
 // Undecodable input becomes an invalid UTF-8 byte, so that the later validation can report the line. A byte
@@ -19,7 +19,7 @@ struct decode {
     iconv_t converter;    // valid only if `encoding` is set
     struct buf raw;       // bytes read but not yet decoded
     uint64_t in, out;     // bytes consumed from the file; bytes produced
-    bool begun, ended;    // the encoding has been detected; the input has ended
+    bool begun, ended;    // the start of the file has been checked; the input has ended
     bool passes_zip;      // A ZIP archive is passed on unchanged instead of being refused.
 };
 

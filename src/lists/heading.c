@@ -98,6 +98,12 @@ static int tell(struct list *reader, const struct str *names) {
 static int begin(struct list *reader, struct str text, char separator, struct err *err) {
     struct str names[CSV_FIELDS] = {0};
     size_t filled;
+    // A heading such as "Prénom" would not be recognized, and its column would be lost.
+    if (!text_is_utf8(text))
+        return reader->source.encoding
+                   ? err_set(err, ERR_INVALID, "the header is not valid %s", reader->source.encoding)
+                   : err_set(err, ERR_INVALID,
+                             "the header is not UTF-8; for a Windows file, try --encoding windows-1252");
     reader->form.separator = separator;
     reader->form.spaced = is_spaced(reader, text);
     const struct csv_form form = {.separator = separator, .quote = reader->form.quote, .spaced = true};

@@ -23,7 +23,7 @@ static int read_secret(const char *path, struct buf *file, struct buf *secret, s
     }
     if (place_read(source, FILE_MAX, 0, file, err) != 0) return -1;
     if (decode_whole(file, err) != 0 || !text_is_utf8(buf_str(file)))
-        return err_set(err, ERR_INVALID, "%s is not plain text; save it as UTF-8", path);
+        return err_set(err, ERR_INVALID, "%s is not plain text in UTF-8; save it as UTF-8", path);
     struct str line = str_trim(decode_unmarked(buf_str(file)), " \t\n\v\f\r");
     if (line.len == 0 || !text_is_one_line(line))
         return err_set(err, ERR_INVALID, "%s must have the secret on one line, and nothing else", path);

@@ -149,7 +149,7 @@ static int read_ssh_key(const char *path, struct buf *key, struct err *err) {
         return err_set(err, ERR_ABSENT, "the file does not exist; give a path such as ~/.ssh/id_ed25519.pub");
     int rc = place_read(source, KEY_FILE_MAX, 0, &file, err);
     if (rc == 0 && decode_whole(&file, err) != 0)
-        rc = err_set(err, ERR_INVALID, "%s is not plain text; save it as UTF-8", path);
+        rc = err_set(err, ERR_INVALID, "%s is not plain text in UTF-8; save it as UTF-8", path);
     if (rc == 0) rc = ssh_key_parse(buf_str(&file), key, err);
     buf_wipe(&file);
     return rc;

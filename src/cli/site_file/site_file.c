@@ -75,7 +75,7 @@ static int read_text(const char *path, struct buf *text, struct err *err) {
     if (!is_input) close(fd);
     if (rc != 0)
         return err->code == ERR_INVALID
-                   ? err_set(err, ERR_INVALID, "this is not plain text; save the file as UTF-8")
+                   ? err_set(err, ERR_INVALID, "this is not plain text in UTF-8; save the file as UTF-8")
                    : -1;
     if (text->len > SITE_FILE_MAX) return err_set(err, ERR_LIMIT, "the limit is 4 MiB; split the file");
     if (str_starts_with(buf_str(text), SITE_VAULT_MARK)) return err_set(err, ERR_INVALID, SITE_IS_ENCRYPTED);

@@ -38,7 +38,7 @@ static int read_file(const struct site_file *file, const char *name, struct buf 
     if (str_starts_with(buf_str(text), SITE_VAULT_MARK)) return err_set(err, ERR_INVALID, SITE_IS_ENCRYPTED);
     return decode_whole(text, err) == 0
                ? 0
-               : err_set(err, ERR_INVALID, "%s is not plain text; save it as UTF-8", path);
+               : err_set(err, ERR_INVALID, "%s is not plain text in UTF-8; save it as UTF-8", path);
 }
 
 void site_put_secret(struct site_file *file, const struct site_object *object, const struct site_pair *pair,

@@ -149,7 +149,7 @@ def test_a_dry_run_reports_a_chosen_uuid_that_is_taken(shared, home, tmp_path):
 
 def test_codes_are_returned_on_request(shared, home, tmp_path):
     importer, login = Importer("http", shared, home, tmp_path), new_name()
-    assert importer("a.csv", f"login,name\n{login},Ida\n")[0]
+    assert importer("a.csv", f"login\n{login}\n")[0]
 
     def preview(name, text):
         with Http(shared) as http:
@@ -215,16 +215,15 @@ def test_a_dropped_entry_uuid_is_reported_with_the_option_that_keeps_it(importer
     assert accepted and "--columns" not in report and importer.user(login)["uuid"] == old
 
 
-def warnings_of(importer, name, text, columns="", update=False):
+def warnings_of(importer, name, text, columns=""):
     """Returns the warnings of a dry run or preview that refuses no line."""
     if importer.way == "command":
         (importer.folder / name).write_text(text)
-        done = importer.command(importer.folder / name, "--dry-run", *(["--columns", columns] if columns else []),
-                                *(["--update"] if update else []))
+        done = importer.command(importer.folder / name, "--dry-run", *(["--columns", columns] if columns else []))
         assert done.returncode == DONE, done
         return done.stderr
     with Http(importer.server) as http:
-        query = f"preview=true&file={name}&update={str(update).lower()}" + (f"&columns={columns}" if columns else "")
+        query = f"preview=true&file={name}" + (f"&columns={columns}" if columns else "")
         preview = http.request("POST", f"/v1/import?{query}", text.encode(), token=importer.token).json
     assert not preview["lines"] and "trouble" not in preview
     return str(preview["notes"])
@@ -242,12 +241,13 @@ def test_a_dropped_sub_is_reported_with_the_option_that_keeps_it(importer):
 
 
 @pytest.mark.parametrize("update", [False, True])
-def test_an_existing_account_with_another_uuid_is_reported_with_the_remedy(importer, update):
+def test_an_existing_account_with_another_uuid_is_refused_with_the_remedy(importer, update):
     kept, replaced, without = new_name(), new_name(), new_name()
     entries = [ldif_entry(login, f"entryUUID: {str(uuid.uuid4()).upper()}\n") for login in (kept, replaced)]
     assert importer("users.ldif", entries[0], "uuid=entryUUID")[0] and importer("users.ldif", entries[1] + ldif_entry(without))[0]
-    report = warnings_of(importer, "users.ldif", "".join(entries) + ldif_entry(without, "entryUUID:\n"), "uuid=entryUUID", update)
-    assert replaced in report and "another UUID" in report and "herald app release LOGIN" in report
+    report = importer.report("".join(entries) + ldif_entry(without, "entryUUID:\n"), "preview", *["update"] * update,
+                             name="users.ldif", columns="uuid=entryUUID")
+    assert replaced in report and "another UUID" in report and "empty the line's UUID" in report
     assert kept not in report and without not in report
 
 
@@ -461,12 +461,22 @@ def test_a_damaged_or_oversized_workbook_creates_no_account(shared, home, tmp_pa
     assert importer.user(login) is None
 
 
-def test_text_in_windows_1252_is_understood_or_refused_with_its_cause(importer):
+def test_text_in_windows_1252_is_refused_with_its_cause(importer):
     ida, jon, kay = new_name(), new_name(), new_name()
-    text = f"login;Prénom;Nom;groupe\n{ida};Ida;Moss;\n{jon};Jon;Ray;Schüler\n{kay};Zoé;Lund;\n"
-    accepted, report = importer("users.csv", text.encode("cp1252"))
+    lines = f"{ida};Ida;Moss;\n{jon};Jon;Ray;Schüler\n{kay};Zoé;Lund;\n"
+    accepted, report = importer("users.csv", f"login;Prénom;Nom;groupe\n{lines}".encode("cp1252"))
+    assert not accepted and "the header is not UTF-8; for a Windows file" in report and importer.user(ida) is None, report
+    accepted, report = importer("users.csv", f"login;First name;Nom;groupe\n{lines}".encode("cp1252"))
     assert not accepted and report.count("is not UTF-8; for a Windows file, try --encoding windows-1252") == 2, report
     assert importer.user(ida)["name"] == "Ida Moss" and importer.user(jon) is None and importer.user(kay) is None
+
+
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be"])
+def test_utf_16_needs_a_byte_order_mark(importer, encoding):
+    login = new_name()
+    accepted, report = importer("users.csv", f"login\n{login}\n".encode(encoding))
+    assert not accepted and "UTF-16 without a byte order mark" in report and importer.user(login) is None, report
+    assert importer("users.csv", f"\ufefflogin\n{login}\n".encode(encoding))[0] and importer.user(login)
 
 
 def test_a_long_heading_is_cut_between_two_characters(importer):

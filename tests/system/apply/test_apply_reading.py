@@ -124,6 +124,7 @@ def test_a_missing_empty_binary_or_huge_file_names_the_cause(site):
     assert re.search("line 2: .* indent with spaces", site.refusal("users:\n\tida:", USAGE))
     assert "starts with @ needs quotes" in site.refusal("groups:\n  @general:", USAGE)
     assert "ansible-vault" in site.refusal("$ANSIBLE_VAULT;1.1;AES256\n6162", USAGE)
+    assert "not plain text in UTF-8" in site.refusal("users:\n  tom:\n".encode("utf-16-le"), USAGE)
     assert "not plain text" in site.refusal(b"PK\3\4" + bytes(100), USAGE)
     assert "the limit is 4 MiB" in site.refusal("#" * (5 << 20), USAGE)
 
@@ -189,7 +190,8 @@ OUTGOING = {"url": "http://127.0.0.1:9/", "webhook-secret": signing_secret("any"
 ACTING = {"scope": "act-as", "token-secret": SECRET}
 SAMPLES = {
     ("users", "user modify"): {
-        **dict.fromkeys(["name", "first-name", "last-name"], ({}, NAMES)), "disabled": ({}, FLAG), "admin": ({}, FLAG[::-1]),
+        "name": ({}, ("one", "One")), **dict.fromkeys(["first-name", "last-name"], ({"name": "One"}, NAMES)),
+        "disabled": ({}, FLAG), "admin": ({}, FLAG[::-1]),
         "email": ({}, ("", "a@a.example")), "email-verified": ({"email": "a@a.example"}, FLAG), "expires": ({}, DATES)},
     ("groups", "group options"): {
         "history": ({}, FLAG), "past": ({}, ("joined", "all")), "max-age": ({}, ("30d", "default")),

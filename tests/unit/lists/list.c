@@ -137,7 +137,12 @@ static void what_a_file_says_of_its_encoding_counts(void **state) {
         assert_int_equal(iconv_close(converter), 0);
         assert_bytes(bytes, sizeof bytes - room, &csv, MAYA JOSE);
         size_t mark = i < 2 ? 2 : i < 4 ? 4 : 3;
-        if (i < 2) assert_bytes(bytes + mark, sizeof bytes - room - mark, &csv, MAYA JOSE);
+        const struct given named = {.format = LIST_CSV, .encoding = encodings[i]};
+        assert_bytes(bytes + mark, sizeof bytes - room - mark, &named, MAYA JOSE);
+        if (i < 4)
+            assert_bytes(bytes + mark, sizeof bytes - room - mark, &csv,
+                         "failed: the file is not UTF-8, because it has NUL bytes; for UTF-16 without a byte "
+                         "order mark, try --encoding utf-16le\n");
     }
 }
 
