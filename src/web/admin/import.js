@@ -421,8 +421,8 @@ export const open = (root, page) => {
     [file] = input.files;
     chosen = {};
     verified.input.checked = true;
-    for (const one of [allow, update, ...refinements]) one.input.checked = false;
-    allow.whole.hidden = refined.hidden = true;
+    for (const one of [allow, ...refinements]) one.input.checked = false;
+    allow.whole.hidden = true;
     settings.hidden = false;
     encoding.value = "";
     encodingChoice.hidden = file.size > MOST || !(await needsEncoding(file));

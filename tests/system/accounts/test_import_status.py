@@ -152,7 +152,8 @@ def test_mattermosts_guests_are_created_disabled(importer):
 def test_a_mattermost_user_without_a_team_is_created_disabled(importer):
     teams = [{"teams": None}, {"teams": []}, {"teams": [{"name": "acme"}]}, {}]
     users = [{"username": new_name(), "roles": "system_user", "delete_at": 0} | fields for fields in teams]
-    logins, text = [user["username"] for user in users], "".join(json.dumps({"type": "user", "user": one}) + "\n" for one in users)
+    logins = [user["username"] for user in users]
+    text = "".join(json.dumps({"type": "user", "user": one}) + "\n" for one in users)
     for preview in ["preview"], []:
         report = importer.report(text, *preview, name="export.jsonl")
         assert sorted(re.findall(r"(\S+) is in no team and is created disabled", report)) == sorted(logins[:2])

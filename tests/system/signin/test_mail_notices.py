@@ -137,12 +137,15 @@ def test_a_new_password_of_a_user_who_has_only_a_passkey_sends_a_notice(site, sm
 
 
 def test_imports_send_no_notices_except_to_admins(site, smtp, home):
+    def exported(*users):
+        return "login,email,uuid,created_at,modified_at,created_from\n" + "".join(
+            f"{user.login},{new_address()},{user.uuid},,,\n" for user in users)
     by_command, by_route, chief, boss = add_user(site), add_user(site), add_user(site), site.add_admin()
     site.control("admin_add", login=chief.login)
-    (home / "list.csv").write_text(f"login,email\n{by_command.login},{new_address()}\n")
+    (home / "list.csv").write_text(exported(by_command))
     done = herald_run(home, "import", home / "list.csv", "--update", "--server", url(site.server), HERALD_TOKEN=site.admin)
     assert done.returncode == 0, done.stderr
-    rows = f"login,email\n{by_route.login},{new_address()}\n{chief.login},{new_address()}\n"
+    rows = exported(by_route, chief)
     assert site.request("POST", "/v1/import?update=true", rows.encode(), user=(boss.login, boss.password)).status == 200
     assert all(site.manage("GET", user.path)["email"] != user.email for user in (by_command, by_route, chief))
     assert [notices(site, smtp, user.email) for user in (by_command, by_route, chief)] == [[], [], [ADDRESS_CHANGED]]

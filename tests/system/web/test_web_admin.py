@@ -65,7 +65,7 @@ def test_the_user_file_of_authelia_is_previewed_and_imported_with_its_identifier
 
 
 @pytest.mark.long
-def test_the_import_names_whom_it_enables_or_disables_and_the_export_has_the_dates(driver, start, tmp_path):
+def test_the_import_names_who_is_disabled_and_the_export_has_the_dates(driver, start, tmp_path):
     server = with_admin(start())
     window, file, saved = signed_in(driver, server), tmp_path / "members.csv", tmp_path / "people.csv"
     ask(server, "POST", "/v1/identities", {"login": "lea", "disabled": True})
@@ -75,16 +75,16 @@ def test_the_import_names_whom_it_enables_or_disables_and_the_export_has_the_dat
     window.type("[type=file]:not([hidden])", str(file))
     window.reads("kit is a bot")
     window.click("[name=update]")
-    window.reads("to enable again:")
+    window.reads("lea stays disabled")
     assert "2999-07-31" not in window.text()
     window.run("""const one = document.querySelectorAll('.picks select')[2];
                   one.value = 'account_expires_at'; one.dispatchEvent(new Event('change'))""")
-    notes = "lea the account is enabled", "gus is a guest and is created disabled", "old has an expiry date in the past"
+    notes = "lea stays disabled", "gus is a guest and is created disabled", "old has an expiry date in the past"
     for text in "2999-07-31", *notes:
         window.reads(text)
     look(window, "import-status")
-    window.press("Import 2 users and update 1")
-    for text in "2 users imported, 1 user updated", *notes:
+    window.press("Import 2 users")
+    for text in "2 users imported", *notes:
         window.reads(text)
     window.tell("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
     window.press("View users")

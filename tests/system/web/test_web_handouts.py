@@ -103,8 +103,8 @@ def test_the_preview_and_the_result_of_a_yearly_list_agree(start, tmp_path):
         assert "new groups: 9c, 9 c" in window.text() and user(server, "bo")["groups"] == ["9 c"]
         for name in "empty.csv", "heading.csv":
             window.type("[type=file]:not([hidden])", str(tmp_path / name))
-            window.wait("document.querySelector('.head .soft').textContent.startsWith(a[0]) && !document.querySelector('[inert]')",
-                        name)
+            window.wait("document.querySelector('.head .soft').textContent.startsWith(a[0])"
+                        " && !document.querySelector('[inert]')", name)
             window.reads("This file has no users.")
         assert not window.run("return document.querySelector('[name=replace_groups]').checked")
 
