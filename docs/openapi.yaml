@@ -5577,7 +5577,7 @@ paths:
       tags: [settings]
       summary: Review the server's privacy
       description: >-
-        Reports whether the server is private, and lists the accounts and servers that keep their access when the setting `herald.private` is turned on.
+        Reports whether the server is private, and lists the accounts that no admin is known to have created, and the federated servers. To end the notice `closed`, put `on` into `/v1/settings/herald.private`.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: Herald-Clock
@@ -9386,8 +9386,8 @@ components:
       required: [private, forced, chosen, self_registered, unknown_origin, federation]
       properties:
         private: {type: boolean}
-        forced: {type: boolean, description: Whether the responding server has the option `private`.}
-        chosen: {type: boolean, description: Whether the setting `herald.private` has a value.}
+        forced: {type: boolean, description: The same as `private`.}
+        chosen: {type: boolean, description: Whether an admin has confirmed this review.}
         self_registered: {$ref: '#/components/schemas/Logins'}
         unknown_origin: {$ref: '#/components/schemas/Logins'}
         federation:

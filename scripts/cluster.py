@@ -11,6 +11,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shlex
 import shutil
 import signal
 import socket
@@ -215,9 +216,16 @@ def up(count: int, data: str, discover: bool, survive: str, options: str) -> Non
     tell()
 
 
+def known_nodes(member: Member) -> list[dict[str, str]]:
+    """Returns the nodes that this node knows, or an empty list if it does not respond."""
+    if not member.pid() or member.is_paused():
+        return []
+    status = herald("cluster", "status", "--json", "--data", str(member.data)).stdout
+    return list(json.loads(status or "{}").get("members", []))
+
+
 def names(member: Member) -> list[str]:
-    """Returns the names of the nodes that this node knows."""
-    return [one["name"] for one in (member.ask("/v1/cluster") or {}).get("members", [])]
+    return [one["name"] for one in known_nodes(member)]
 
 
 def await_named(first: Member, member: Member) -> None:
@@ -230,7 +238,7 @@ def await_voters(member: Member) -> None:
     """Waits until the cluster has three voters, or one or two if it has fewer than three nodes."""
     end = time.monotonic() + PATIENCE
     while True:
-        there = (member.ask("/v1/cluster") or {}).get("members", [])
+        there = known_nodes(member)
         decide = sum(one["role"] == "voter" for one in there)
         if decide in ((3,) if len(members()) >= 3 else (1, 2)):
             return
@@ -245,8 +253,9 @@ def tell() -> None:
     report(f"""
 The {len(members())}-node cluster is ready. All nodes share the same accounts. Open any of these URLs in a browser, or try:
 
+    export HERALD_TOKEN=$(build/herald admin token add trial --data {shlex.quote(str(Member(1).data))})
     export HERALD_SERVERS={servers}
-    build/herald user add alice Alice --password wonder
+    build/herald user add alice Alice --password wonderland
     ./scripts/cluster kill 1
     build/herald user show alice
     ./scripts/cluster status
@@ -272,7 +281,7 @@ def status() -> None:
         report(f"node {member.number}: {member.http}, {state}{', paused' if member.is_paused() else ''}")
     for member in members():
         if member.pid() and not member.is_paused():
-            said = herald("cluster", "status", "--server", member.http)
+            said = herald("cluster", "status", "--data", str(member.data))
             if said.returncode == 0:
                 report(said.stdout.removesuffix("\n"))
                 return

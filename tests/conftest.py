@@ -97,7 +97,15 @@ def pytest_timeout_cancel_timer():
     faulthandler.cancel_dump_traceback_later()
 
 
+# The tests in these folders use clients without accounts, or compare with releases that were open.
+OPEN_FOLDERS = {"conformance", "federation", "stream", "cluster", "upgrades", "soak"}
+
+
+@pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item):
+    os.environ.pop("HERALD_OPEN", None)
+    if item.get_closest_marker("open") or item.path.parent.name in OPEN_FOLDERS:
+        os.environ["HERALD_OPEN"] = "yes"
     if item.get_closest_marker("sanitize"):
         needs.program("clang")
 
@@ -192,7 +200,17 @@ def plain():
 
 
 @pytest.fixture(scope="module")
-def shared_server(tmp_path_factory):
+def access():
+    """A module's server requests this fixture, so that the tests with their own marker `open` get another server."""
+
+
+def pytest_generate_tests(metafunc):
+    if "access" in metafunc.fixturenames and any(mark.name == "open" for mark in metafunc.definition.own_markers):
+        metafunc.parametrize("access", ["open"], indirect=True, scope="module")
+
+
+@pytest.fixture(scope="module")
+def shared_server(tmp_path_factory, access):
     server = Server(tmp_path_factory.mktemp("shared") / "data")
     yield server
     server.finish()

@@ -25,6 +25,9 @@ subdir('sim')
 shared_module('cheap_hash', 'herald_harness/cheap_hash.c', name_prefix: '', override_options: ['b_sanitize=none'],
   dependencies: [dependency('libsodium')])
 
+# Lists the routes and commands for tests that must cover all of them.
+executable('list_requests', 'herald_harness/list_requests.c', dependencies: daemon)
+
 # heraldd with allocations that fail on request (herald_harness/failing_allocations.py).
 if get_option('b_sanitize').contains('address')
   wrapped = fault_link_args

@@ -26,7 +26,7 @@ class Members:
         self.folder, self.prefix = folder, prefix
         self.environment = os.environ | {"CLUSTER_FOLDER": str(folder), "CLUSTER_PORT": str(port),
                                          "HERALDD": program, "HERALD_REGISTERS_PER_MINUTE": "0",
-                                         "HERALD_CONNECTIONS_PER_ADDRESS": "0"}
+                                         "HERALD_CONNECTIONS_PER_ADDRESS": "0", "HERALD_OPEN": "yes"}
         self.logins = itertools.count()
 
     def do(self, *words: str) -> float:

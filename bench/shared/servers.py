@@ -42,7 +42,9 @@ class Heraldd:
         command += ["--connect", parent.address] if parent else []
         self.command = shlex.join(command)
         self.secret = secret_file.read_text().strip() if secret_file else None
-        self.process = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+        # Most load generators register or stay anonymous. Unlike the flag, the variable also suits an earlier release.
+        environment = os.environ | {"HERALD_OPEN": "no" if "--private" in command else "yes"}
+        self.process = subprocess.Popen(command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                                         stderr=subprocess.PIPE, text=True, errors="backslashreplace",
                                         process_group=0)  # Ctrl-C is for us: we stop it, and see that it was well
         self.pid = self.process.pid

@@ -16,7 +16,6 @@ services:
     read_only: true
     cap_drop: [ALL]
     environment:
-      HERALD_PRIVATE: "yes"
       HERALD_ADDRESS: https://${DOMAIN:?write DOMAIN=herald.example.org into the file .env}
       HERALD_BACKUP_DIR: /backups
       HERALD_BACKUP_FILES: shared # Copy the whole volume, because a single backup does not contain the uploaded files.

@@ -1,7 +1,6 @@
 # The users and applications of a home lab, for `herald apply site.yaml`. See docs/admin/site-file.md.
 settings:
   herald.name: Home
-  herald.private: on
 
 users:
   ida:

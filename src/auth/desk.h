@@ -21,7 +21,7 @@ struct desk_settings {
     uint64_t login_delay_ms;       // the first delay; doubles with each further failure
     uint64_t login_delay_max_ms;
     unsigned password_min; // characters in a new password
-    bool forces_private;   // the option `private`
+    bool is_private;       // The server lacks the option `open`.
 };
 
 // The servers with which names are shared.

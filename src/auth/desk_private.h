@@ -53,7 +53,7 @@ static inline struct request *job_request(struct job *job) {
 
 // A private server creates no account for a registration, even for one that a federated server has accepted.
 static inline bool desk_is_private(const struct desk *desk) {
-    return desk->settings.forces_private || proposer_is_private(desk->proposer);
+    return desk->settings.is_private;
 }
 
 // Neither an application nor a private server admits a login that is only reserved.

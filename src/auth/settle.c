@@ -131,10 +131,6 @@ static void settle_hashed(struct mail *mail, void *context) {
         settle_end(settle, OUTCOME_TAKEN);
         return;
     }
-    if (desk_is_private(settle->desk)) {
-        settle_end(settle, OUTCOME_FORBIDDEN);
-        return;
-    }
     if (settle->hashed && !settle->desk->stopping) {
         settle_propose(settle);
         return;

@@ -43,7 +43,7 @@
     X(RELOAD, "reload", "the server rejected its changed configuration")                                     \
     X(RESTART, "restart", "changed options take effect only after a restart")                                \
     X(BACKUP, "backup", "the scheduled backup has failed, is late or lacks the files")                       \
-    X(OPEN, "open", "this server is open to anyone who can reach it")                                        \
+    X(CLOSED, "closed", "the server has become private, and its accounts need a review")                     \
     X(TWO_NODES, "two_nodes", "two nodes cannot keep their quorum through every failure")                    \
     X(RECIPIENTS, "recipients", "no admin gets e-mails about problems")
 
@@ -58,7 +58,7 @@ enum listed_id {
 #define LISTED_BIT(id) (UINT64_C(1) << (id))
 // Notices are only advice to admins. They are not in `trouble` or the metrics, and cause no e-mail.
 #define LISTED_NOTICES                                                                                       \
-    (LISTED_BIT(LISTED_OPEN) | LISTED_BIT(LISTED_TWO_NODES) | LISTED_BIT(LISTED_RECIPIENTS))
+    (LISTED_BIT(LISTED_CLOSED) | LISTED_BIT(LISTED_TWO_NODES) | LISTED_BIT(LISTED_RECIPIENTS))
 // These problems concern a cluster as a whole, so every node lists them.
 #define LISTED_SHARED                                                                                        \
     (LISTED_BIT(LISTED_QUORUM) | LISTED_BIT(LISTED_OFFLINE) | LISTED_BIT(LISTED_EVICTION) |                  \

@@ -36,7 +36,7 @@ enum config_discover { DISCOVER_NO, DISCOVER_YES };
 enum config_voters { VOTERS_1, VOTERS_2, VOTERS_3, VOTERS_5 };
 enum config_plaintext { PLAINTEXT_NO, PLAINTEXT_YES };
 enum config_confine { CONFINE_NO, CONFINE_YES };
-enum config_private { PRIVATE_NO, PRIVATE_YES };
+enum config_open { OPEN_NO, OPEN_YES };
 
 enum config_wish { CONFIG_RUN, CONFIG_CHECK, CONFIG_PRINT, CONFIG_HELP, CONFIG_VERSION };
 
@@ -67,8 +67,8 @@ struct config {
     char tls_certificate[CONFIG_PATH_MAX + 1], tls_key[CONFIG_PATH_MAX + 1];
     enum config_plaintext plaintext;
     enum config_confine confine;
-    enum config_private forces_private; // The options that it overrides keep their given values here.
-    size_t account_cache;               // bytes; 0: none
+    enum config_open open; // The options that a private server overrides keep their given values here.
+    size_t account_cache;  // bytes; 0: none
     unsigned workers;
     struct visitor_limits visitors;
     struct desk_settings desk;
@@ -88,6 +88,9 @@ struct config {
     struct config_backup backup;
     enum log_level log_level;
     enum log_format log_format;
+    struct {
+        unsigned is_private, addresses; // the index of the given word
+    } retired;
 
     char file[CONFIG_PATH_MAX + 1]; // -c; empty: none
     enum config_wish wish;
@@ -127,7 +130,7 @@ struct settings {
     bool serves_http; // else there is only the control socket
 };
 
-// A server secret for a root server that was given none; also in what was decided.
+// Generates a server secret for a server that was given none, and also writes it to `settings`.
 void config_make_secret(struct config *config, struct settings *settings);
 
 // What this process may use.

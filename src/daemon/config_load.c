@@ -9,6 +9,7 @@
 // steps, but keeps the values that flags and the environment set at startup.
 #include "daemon/config.h"
 
+#include "base/secret.h"
 #include "daemon/parts.h"
 #include "daemon/privacy.h"
 #include "net/smtp.h"
@@ -324,7 +325,7 @@ static int finish(struct config *config, struct complaints *complaints) {
     check_together(config, complaints);
     warn(config, complaints);
     warn_backup_dir(config, complaints);
-    privacy_warn(config, complaints);
+    privacy_check(config, complaints);
     return complaints->count == 0 ? 0 : -1;
 }
 
@@ -364,11 +365,13 @@ int config_reload(const struct config *old, struct config *fresh, struct complai
         fresh->origin[i] = old->origin[i];
     }
     if (fresh->file[0]) file_parse(fresh, fresh->file, complaints);
-    // If a reload configures no federation secret, keep the current one, provided that it was generated or
-    // the server has no parent server to connect to.
+    // A server without a parent needs no configured secret. It keeps the current one, except that a private server
+    // must stop accepting a secret that the admin has removed.
     bool given = fresh->origin[OPTION_secret].kind != ORIGIN_DEFAULT || fresh->secret_file[0];
     if (!given && (old->secret_made || fresh->stream.tree.connect_count == 0)) {
         option_copy(fresh, old, OPTION_secret);
+        if (!old->secret_made && old->stream.tree.secret[0] && old->open == OPEN_NO)
+            secret_token(fresh->stream.tree.secret);
         fresh->secret_made = true;
     }
     return finish(fresh, complaints);

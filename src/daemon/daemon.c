@@ -327,9 +327,15 @@ static void say_listening(const struct daemon *daemon, const struct settings *se
     address_format(&address, text);
     say_few_files(daemon, settings);
     say_no_admin(daemon, settings);
-    // Members of a cluster know each other by its own papers: what they have to be given is cluster.token.
-    if (daemon->config->secret_made && !daemon->member)
-        say_secret(daemon->config, &settings->stream, &address);
+    bool is_open = daemon->config->open == OPEN_YES;
+    log_info(L_MSG(is_open ? "this server is open" : "this server is private"));
+    // The nodes of a cluster authenticate with certificates. A private server shows its generated secret to nobody,
+    // so it accepts no link.
+    bool lacks_secret = daemon->config->secret_made && !daemon->member;
+    if (lacks_secret && is_open) say_secret(daemon->config, &settings->stream, &address);
+    if (lacks_secret && !is_open)
+        log_info(L_MSG("federation is off"),
+                 L_STR("cure", "set secret_file if other servers need to connect"));
     log_info(L_MSG("listening"), L_STR("address", text), L_STR("id", stream_id(daemon->stream)));
 }
 

@@ -132,25 +132,32 @@ static void print_list(const struct config *config, const struct option *option,
     if (option->type == TYPE_NETWORKS) print_networks(config, option, out);
 }
 
+static void print_value(const struct config *config, enum option_id id, struct buf *out) {
+    struct buf value = {0};
+    buf_printf(out, "%s =", option_of(id)->key);
+    option_print(config, id, &value);
+    if (value.len > 0) buf_append_text(out, " ");
+    config_quote(out, buf_str(&value));
+    buf_append_text(out, "\n");
+    buf_free(&value);
+}
+
+// A default is commented out, so that the file keeps no choice that nobody has made. No list has several defaults.
 void config_print(const struct config *config, struct buf *out) {
+    struct config defaults;
+    config_defaults(&defaults);
     for (unsigned section = 0; section < SECTION_COUNT; section++) {
         buf_printf(out, "%s[%s]\n", section > 0 ? "\n" : "", section_name((enum option_section)section));
         for (unsigned i = 0; i < OPTION_COUNT; i++) {
             enum option_id id = (enum option_id)i;
             const struct option *option = option_of(id);
             if (option->section != section) continue;
-            buf_printf(out, "# %s\n", option->help);
-            if (option_is_list(id)) {
+            bool is_default = config->origin[id].kind == ORIGIN_DEFAULT && option_same(config, &defaults, id);
+            buf_printf(out, "# %s\n%s", option->help, is_default || option->type == TYPE_SECRET ? "#" : "");
+            if (option_is_list(id))
                 print_list(config, option, out);
-                continue;
-            }
-            buf_printf(out, "%s%s =", option->type == TYPE_SECRET ? "# " : "", option->key);
-            struct buf value = {0};
-            option_print(config, id, &value);
-            if (value.len > 0) buf_append_text(out, " ");
-            config_quote(out, buf_str(&value));
-            buf_append_text(out, "\n");
-            buf_free(&value);
+            else
+                print_value(config, id, out);
         }
     }
 }

@@ -6,7 +6,6 @@
 #include "daemon/crash.h"
 #include "daemon/daemon.h"
 #include "daemon/data_owner.h"
-#include "daemon/privacy.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -35,10 +34,7 @@ static bool grant(struct config *config) {
     switch (config->wish) {
     case CONFIG_RUN: return false;
     case CONFIG_CHECK: buf_append_text(&text, "configuration ok\n"); break;
-    case CONFIG_PRINT:
-        if (config->forces_private == PRIVATE_YES) privacy_tighten(config);
-        config_print(config, &text);
-        break;
+    case CONFIG_PRINT: config_print(config, &text); break;
     case CONFIG_HELP: config_help(&text); break;
     case CONFIG_VERSION: buf_append_text(&text, "heraldd " HERALD_VERSION "\n"); break;
     }

@@ -36,41 +36,37 @@ static const char *const more[OPTION_COUNT] = {
     [OPTION_http] =
         "`auto` always uses loopback, regardless of `listen`. If `http` is not set and that port is in use, "
         "the server logs a warning and runs without the HTTP API.",
-    [OPTION_private] = "It raises the options from `registration` to `password_min`, except `speakers`, to "
-                       "the values of a private server. "
-                       "A stricter value still counts, and a looser value gets a warning. The replicated "
-                       "setting `herald.private` does the same "
-                       "on every node.",
+    [OPTION_open] =
+        "Without it the server is private: visitors see only the sign-in page, and only admins add or "
+        "invite users. No setting, backup or other option opens a server. The options from "
+        "`registration` to `password_min` can only tighten. Use the same value on all nodes of a cluster.",
     [OPTION_registration] = "With `admin`, creating an account requires an admin token or an admin account. "
                             "`stream_registration` controls registration over the TCP protocol.",
     [OPTION_stream_registration] =
         "With `closed`, this server rejects REGISTER. An account registered on another federated server is "
-        "still created here, unless the server is `private`.",
+        "still created here.",
     [OPTION_anonymous] =
         "With `accept`, clients without an account can subscribe, and can post over the TCP protocol but not "
         "over HTTP. With `refuse`, subscribing over HTTP requires an account, nobody can log in or post as "
         "`anonymous`, and existing anonymous connections are closed. The option applies only to this "
         "server's clients, not to those of federated servers.",
     [OPTION_directory] =
-        "`authenticated` requires an account with a password. `admin` requires an admin token or an admin "
-        "account. Users can always look up their own account.",
-    [OPTION_addresses] =
-        "With `public`, anyone who may look up an account sees the address. With `admin`, only admins (by "
-        "token or account) and the account's owner see it, and `created_from` is empty for everyone else.",
+        "This includes the change feed. On a private server, `public` means `authenticated`, which requires "
+        "an account. `admin` requires an admin token or an admin account. Users can always look up their own "
+        "account.",
     [OPTION_metrics] =
-        "With `authenticated`, Prometheus can use an ordinary account (`basic_auth`). With `admin`, it needs "
-        "an admin's account or an admin token, for which the scope `metrics` is enough. Both also remove "
-        "the numbers of accounts and connections "
+        "With `admin`, and on a private server, Prometheus needs an admin token with the scope `metrics`. "
+        "With `authenticated`, any account will do. Both also remove the numbers of accounts and connections "
         "from `/v1/about`. `/health/live` and `/health/ready` always stay open for load balancers.",
     [OPTION_self_service] =
         "With `password`, users can set a new password and end their sessions, but only an admin can change "
         "their username, full name, avatar, status text or e-mail address, remove their password, or delete "
-        "their account.",
+        "their account. With `all`, a private server adds only the avatar and the status text.",
     [OPTION_password_min] =
-        "It applies to everybody, including admins, wherever a password is set: over HTTP, by a password "
-        "link, in an import and by REGISTER. Existing passwords keep working. Imported hashes and "
-        "registrations at federated servers are not checked. The web UI always asks for at least 8 "
-        "characters.",
+        "It applies to everybody, including admins, wherever a password is set. Every server demands at "
+        "least "
+        "8 characters, except that REGISTER on an open server takes shorter passwords. Existing passwords "
+        "keep working. Imported hashes and registrations at federated servers are not checked.",
     [OPTION_address] =
         "This URL is the OpenID Connect issuer, names the site for passkeys, and starts the links in "
         "e-mails and from `herald user link`. Set the same URL on all nodes. Without it, that command uses "
@@ -104,7 +100,8 @@ static const char *const more[OPTION_COUNT] = {
         "limits, logs, sessions and `created_from` use the client's address. List only proxies that set or "
         "append to the header.",
     [OPTION_secret] =
-        "Prefer `secret_file`. A server without a configured secret generates and prints one at each start. "
+        "Prefer `secret_file`. Without a secret, a private server accepts no link, and an open server "
+        "prints a new one at each start. "
         "A server that uses `connect` needs its parent's secret. After a change, new links must use the new "
         "secret, and existing links stay up.",
     [OPTION_secret_file] =

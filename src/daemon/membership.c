@@ -41,6 +41,7 @@ int membership_open(const struct config *config, const char *token, struct membe
                                        .address = config->cluster.address,
                                        .token = token,
                                        .url = config->http.address,
+                                       .is_open = config->open == OPEN_YES,
                                        .etcd = config->cluster.etcd,
                                        .discovers = config->cluster.discover == DISCOVER_YES,
                                        .strands_proxy = strands_proxy(config),

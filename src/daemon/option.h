@@ -14,7 +14,8 @@ enum option_section {
 #define OPTION_SECTION_ENUM(section, name, title) SECTION_##section,
     OPTION_SECTIONS(OPTION_SECTION_ENUM)
 #undef OPTION_SECTION_ENUM
-        SECTION_COUNT
+        SECTION_COUNT,
+    SECTION_RETIRED
 };
 
 struct option {

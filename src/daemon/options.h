@@ -30,7 +30,8 @@
 // key (the flag has `-` for `_`), type, field of struct config, default, least, most, also, what SIGHUP does,
 // section, help. Values are texts in the user's own notation. Of a CHOICE, `least` lists the words; of TEXT,
 // PLACE and SECRET, `least` and `most` are bytes. A default of NULL is computed (config_defaults). `also` is a
-// value outside least..most that means something of its own, told in the help.
+// value outside least..most that means something of its own, told in the help. An option of the section RETIRED has
+// no effect and appears in no help. It is still read, because configuration files contain it.
 #define OPTIONS(X)                                                                                           \
     X(data, PATH, data, NULL, "1", "4000", NULL, RESTART, SERVER,                                            \
       "directory for the database and message buffers")                                                      \
@@ -46,26 +47,24 @@
       "address of the read-only LDAP server, such as 0.0.0.0:636")                                           \
     X(ldap_base, TEXT, ldap.base, "dc=herald", "1", "255", NULL, RESTART, SERVER,                            \
       "base DN of the LDAP directory, such as dc=example,dc=org")                                            \
-    X(private, CHOICE, forces_private, "no", "no|yes", NULL, NULL, RELOAD, SERVER,                           \
-      "keep visitors out, regardless of the setting herald.private")                                         \
+    X(open, CHOICE, open, "no", "no|yes", NULL, NULL, RESTART, SERVER,                                       \
+      "run a public server, on which anybody may register and read")                                         \
     X(registration, CHOICE, http.registration, "open", "open|admin", NULL, NULL, RELOAD, SERVER,             \
-      "who may create accounts over HTTP")                                                                   \
+      "on an open server: registration over HTTP")                                                           \
     X(stream_registration, CHOICE, stream.registration, "open", "open|closed", NULL, NULL, RELOAD, SERVER,   \
-      "allow account registration over the TCP protocol")                                                    \
+      "on an open server: registration over TCP")                                                            \
     X(anonymous, CHOICE, stream.anonymous, "accept", "accept|refuse", NULL, NULL, RELOAD, SERVER,            \
-      "allow clients without an account")                                                                    \
+      "on an open server: allow clients without an account")                                                 \
     X(speakers, TEXT, stream.speakers, "", "0", "256", NULL, RELOAD, SERVER,                                 \
       "only members of this group may post to the public stream")                                            \
     X(directory, CHOICE, http.directory, "public", "public|authenticated|admin", NULL, NULL, RELOAD, SERVER, \
-      "who may read accounts, settings and the change feed")                                                 \
-    X(addresses, CHOICE, http.addresses, "public", "public|admin", NULL, NULL, RELOAD, SERVER,               \
-      "who may see the IP address that created an account")                                                  \
+      "readers of accounts and settings; visitors only if open")                                             \
     X(metrics, CHOICE, http.metrics, "public", "public|authenticated|admin", NULL, NULL, RELOAD, SERVER,     \
-      "clients that may read /metrics")                                                                      \
-    X(self_service, CHOICE, http.self_service, "all", "all|password", NULL, NULL, RELOAD, SERVER,            \
-      "what users may change in their own account")                                                          \
+      "on an open server: clients that may read /metrics")                                                   \
+    X(self_service, CHOICE, http.given_self_service, "all", "all|password", NULL, NULL, RELOAD, SERVER,      \
+      "what users may change; their names and address only if open")                                         \
     X(password_min, COUNT, desk.password_min, "1", "1", "64", NULL, RELOAD, SERVER,                          \
-      "minimum number of characters in a new password")                                                      \
+      "minimum password length; below 8 only for REGISTER")                                                  \
     X(address, TEXT, http.address, "", "0", "255", NULL, RELOAD, SERVER,                                     \
       "public URL of the web UI, such as https://herald.example.org")                                        \
     X(smtp, TEXT, smtp.url, "", "0", "511", NULL, RELOAD, SERVER,                                            \
@@ -181,4 +180,6 @@
     X(log_level, CHOICE, log_level, "info", "error|warn|info|debug", NULL, NULL, RELOAD, LOG,                \
       "minimum level of log messages")                                                                       \
     X(log_format, CHOICE, log_format, "text", "text|json", NULL, NULL, RELOAD, LOG,                          \
-      "log format: key=value text, or one JSON object per line")
+      "log format: key=value text, or one JSON object per line")                                             \
+    X(private, CHOICE, retired.is_private, "no", "no|yes", NULL, NULL, RELOAD, RETIRED, "")                  \
+    X(addresses, CHOICE, retired.addresses, "admin", "public|admin", NULL, NULL, RELOAD, RETIRED, "")

@@ -1,15 +1,11 @@
-// Defines a private server. This is the only module that knows which values the option `private` and the setting
-// herald.private give to the other options.
-//
-// The setting can change at any commit, so each protocol gets both sets of values in its settings, and chooses
-// between them by proposer_is_private.
+// Defines a private server, which every server is unless it has the option `open`. This is the only module that knows
+// which values a private server gives to the other options.
 #pragma once
 
 #include "daemon/config.h"
 
-// Raises each option to its value on a private server. A stricter value stays.
-void privacy_tighten(struct config *config);
-// With the option `private`, adds a warning for each option that was given a looser value.
-void privacy_warn(const struct config *config, struct complaints *complaints);
-// Fills in what the protocols need to know about privacy. Call it when the rest of `settings` is complete.
+// Refuses `private` beside `open`, and warns of options that have no effect. The lines of a file get those warnings
+// only with --check, because older releases printed every default into the file.
+void privacy_check(const struct config *config, struct complaints *complaints);
+// Raises each option in `settings` to its value on a private server, unless the server is open. A stricter value stays.
 void privacy_decide(const struct config *config, struct settings *settings);

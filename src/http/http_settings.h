@@ -12,25 +12,8 @@
 
 enum registration { REGISTRATION_OPEN, REGISTRATION_ADMIN };
 enum directory { DIRECTORY_PUBLIC, DIRECTORY_AUTHENTICATED, DIRECTORY_ADMIN };
-enum addresses { ADDRESSES_PUBLIC, ADDRESSES_ADMIN };
 enum self_service { SELF_SERVICE_ALL, SELF_SERVICE_PASSWORD };
 enum web { WEB_NO, WEB_YES };
-
-// What the HTTP server needs in order to become private, and to tell admins that it is not (daemon/privacy.h).
-struct http_privacy {
-    bool forced; // the option `private`
-    // On a private server, these fields replace the fields of struct http_settings that have the same names.
-    enum registration registration;
-    enum directory directory, metrics;
-    enum addresses addresses;
-    enum self_service self_service;
-    unsigned password_min;
-    bool anonymous;
-    char open[128];       // the options that are looser than on a private server; empty if there are none
-    char overridden[128]; // the same, but without those that have their default
-    char exposure
-        [288]; // why other machines can reach the server; empty if the configuration does not show that
-};
 
 struct http_settings {
     struct address listen;
@@ -38,9 +21,9 @@ struct http_settings {
     struct networks forwarded_from;          // reverse proxies whose X-Forwarded-For is trusted
     enum registration registration;          // permission to create accounts
     enum directory directory;                // permission to look up users
-    enum addresses addresses;                // permission to see the IP address that created an account
     enum directory metrics;                  // the clients that may read /metrics
     enum self_service self_service;          // what users may change in their own account
+    enum self_service given_self_service;    // the option, which alone restricts avatars and status texts
     unsigned password_min;                   // minimum characters in a new password
     enum web web;                            // whether the web UI is served
     char allow_origin[CORS_ORIGINS_MAX + 1]; // origins allowed by CORS; empty for none
@@ -59,7 +42,6 @@ struct http_settings {
     bool tls_self_signed;       // whether the certificate comes from tls = auto
     bool counts_registrations;  // whether new accounts are rate limited per client address
     unsigned resets_per_client; // "forgot password" requests in ten minutes; 0 for no limit
-    struct http_privacy privacy;
     char push_origins[PUSH_ORIGINS_MAX + 1]; // the permitted push services; empty if push is off
-    bool is_private; // The values of `privacy` are in force, because of the option or the setting.
+    bool is_private;                         // The server lacks the option `open`.
 };

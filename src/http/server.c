@@ -13,7 +13,6 @@
 #include "http/mail/invitations.h"
 #include "http/mail/missed_routes.h"
 #include "http/ops/load_history.h"
-#include "http/ops/privacy.h"
 #include "http/ops/problem_monitor.h"
 #include "http/proto/conn.h"
 #include "http/routes.h"
@@ -161,7 +160,6 @@ struct http_server *http_server_open(const struct serving *on, const struct http
     }
     server->on = *on;
     server->settings = *settings;
-    privacy_apply(&server->when_private, settings);
     server->stream = stream;
     server->member = member;
     secret_random(&server->local_key, sizeof server->local_key);
@@ -241,7 +239,6 @@ void http_server_reload(struct http_server *server, const struct http_settings *
     struct address listen = server->settings.listen;
     server->settings = *settings;
     server->settings.listen = listen;
-    privacy_apply(&server->when_private, &server->settings);
     member_note_url(server->member, settings->address);
     problem_monitor_reload(server->monitor);
     http_server_send_logouts(server);

@@ -15,8 +15,7 @@ struct invitations;
 struct signed_in;
 
 struct http_server {
-    struct http_settings settings, when_private; // For the options in force, call privacy_settings.
-    atomic_bool proxied;                         // A request has evidently come through a reverse proxy.
+    struct http_settings settings;
     struct serving on;
     struct stream *stream;
     struct mailbox *mailbox; // receives closed connections from the workers

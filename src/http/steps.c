@@ -33,7 +33,7 @@
 
 #define CLOCK_WAIT_MS 5000u // maximum wait for the database to reach a client's revision
 
-static step_function step_learn_privacy, step_who_or_retry, step_tell, step_import_result;
+static step_function step_restricts_metrics, step_who_or_retry, step_tell, step_import_result;
 
 // --- the standard lists of steps. steps.h describes the shared steps ---------------------------------------
 
@@ -44,9 +44,7 @@ static const struct step read_steps[] = {
     STEP(step_look),
 };
 
-// These are for public routes that show less on a private server.
-static const struct step about_steps[] = {STEP(step_learn_privacy), STEP(step_look)};
-static const struct step monitor_steps[] = {STEP_OR(step_learn_privacy, read_steps), STEP(step_look)};
+static const struct step monitor_steps[] = {STEP_OR(step_restricts_metrics, read_steps), STEP(step_look)};
 
 const struct step write_result_steps[] = {STEP(step_copies), STEP(step_audit), STEP(step_tell)};
 
@@ -87,7 +85,6 @@ const struct step import_steps[] = {
 
 // Runs the request's steps until one of them waits or responds.
 static void take_steps(struct call *call) {
-    privacy_follow(call->worker);
     for (;;) {
         const struct step *step = call->step;
         enum step_result result = step->run != NULL ? step->run(call) : STEP_JUMP;
@@ -111,9 +108,8 @@ static void on_again(struct mail *mail, void *context) {
 void steps_request(struct conn *conn) {
     const struct route *route = conn->route;
     const struct step *standard = route->prepare ? write_steps : read_steps;
-    if (route->who == WHO_ANYONE) standard = route->handle == about_get ? about_steps : public_steps;
+    if (route->who == WHO_ANYONE) standard = public_steps;
     if (route->who == WHO_MONITOR) standard = monitor_steps;
-    if (!route->relayed) privacy_notice_proxy(conn);
     steps_begin(conn, route->steps != NULL ? route->steps : standard);
 }
 
@@ -214,10 +210,19 @@ static enum step_result be_certain(struct call *call) {
     return step_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
 }
 
+// Returns whether the route works without credentials, which it does only on an open server.
+static bool admits_visitors(const struct call *call) {
+    const struct http_settings *settings = &call->worker->settings;
+    enum who who = call->route->who;
+    return (who == WHO_READER && permit_readers(settings, ASKER_NOBODY, false)) ||
+           (who == WHO_LISTENER && permit_listeners(settings, ASKER_NOBODY)) ||
+           (who == WHO_CREATOR && settings->registration == REGISTRATION_OPEN);
+}
+
 // A node that is starting does not know which credentials were revoked while it was down. A request with
 // credentials therefore waits until the node has caught up with the replicated log, for at most
-// REPLICA_FATE_MS. So does a visitor's request, because the cluster may have become private. After that time, a
-// visitor can read what the node's own database allows, as on any node that is behind. The later steps of such a
+// REPLICA_FATE_MS. So does a visitor's request, because the database may still be empty. After that time, a
+// visitor reads the node's own database, as on any node that is behind. The later steps of such a
 // request do not wait for a missing quorum again.
 enum step_result step_started(struct call *call) {
     // A public route has this step only if it reads credentials in its own way.
@@ -227,7 +232,7 @@ enum step_result step_started(struct call *call) {
         if (end_mark(call)) return STEP_DONE;
         call->timed_out = true;
     }
-    if (!member_is_starting(call->worker->server->member) || (!authenticates && !privacy_would_refuse(call)))
+    if (!member_is_starting(call->worker->server->member) || (!authenticates && !admits_visitors(call)))
         return STEP_DONE;
     if (is_stopping(call)) return STEP_OVER;
     if (!call->timed_out && submit_barrier(call, 0, on_marked)) return STEP_WAITING;
@@ -236,17 +241,8 @@ enum step_result step_started(struct call *call) {
     return step_refuse(call, PROBLEM_BUSY, REFUSAL_STARTING, NULL);
 }
 
-// Waits like step_started, but never fails, so that a node can be monitored while it starts. Jumps if the metrics
-// need credentials.
-static enum step_result step_learn_privacy(struct call *call) {
-    const struct http_worker *worker = call->worker;
-    if (call->mark != NULL)
-        (void)end_mark(call);
-    else if (!worker->settings.is_private && !worker->draining &&
-             member_is_starting(worker->server->member) && submit_barrier(call, 0, on_marked))
-        return STEP_WAITING;
-    return call->route->who == WHO_MONITOR && worker->settings.metrics != DIRECTORY_PUBLIC ? STEP_JUMP
-                                                                                           : STEP_DONE;
+static enum step_result step_restricts_metrics(struct call *call) {
+    return call->worker->settings.metrics != DIRECTORY_PUBLIC ? STEP_JUMP : STEP_DONE;
 }
 
 void steps_park(struct call *call, uint64_t clock, uint64_t timeout_ms) {

@@ -9,7 +9,6 @@
 #include "http/messaging/follow.h"
 #include "http/messaging/websocket.h"
 #include "http/oauth/provider.h"
-#include "http/ops/privacy.h"
 #include "http/routes.h"
 #include "http/server.h"
 #include "http/server_private.h"
@@ -119,16 +118,8 @@ static void on_turned(void *context) {
     worker->has_published = false;
 }
 
-static void apply_settings(struct http_worker *worker) {
-    privacy_follow(worker);
-    if (!worker->recheck_followers) return;
-    worker->recheck_followers = false;
-    follow_reload(worker);
-}
-
 static void on_told(uint64_t clock, const struct ended *ended, void *context) {
     struct http_worker *worker = context;
-    apply_settings(worker);
     if (clock != worker->told && !signed_in_is_empty(worker->server->signed_in))
         signed_in_shorten(worker->server->signed_in, worker_store(worker));
     worker->told = clock;
@@ -185,8 +176,7 @@ int worker_open(struct http_worker *worker, struct http_server *server, unsigned
                                    .stream = server->stream,
                                    .proposer = on->proposer,
                                    .loop = workers_loop(on->workers, index),
-                                   .configured = server->settings};
-    privacy_follow(worker);
+                                   .settings = server->settings};
     if (worker_init(worker, on->directory, err) == 0)
         worker->mailbox = mailbox_open(worker->loop, worker, err);
     if (worker->mailbox != NULL) worker->timer = timer_open(worker->loop, on_tick, worker, err);
@@ -248,9 +238,8 @@ static void give_order(struct http_worker *worker, struct order order) {
 static void on_reload(struct mail *mail, void *context) {
     (void)context;
     struct order *order = (struct order *)mail;
-    order->worker->configured = order->settings;
-    order->worker->privacy_state = 0;
-    apply_settings(order->worker);
+    order->worker->settings = order->settings;
+    follow_reload(order->worker);
     free(order);
 }
 

@@ -36,14 +36,11 @@ struct http_worker {
     struct mailbox *mailbox;
     struct stream *stream;
     struct proposer *proposer;
-    struct http_settings configured; // the worker's own copy
-    struct http_settings settings;   // the options in force; see privacy_follow
-    unsigned privacy_state;          // what privacy_follow saw last, or 0 if it must start afresh
-    bool recheck_followers;          // `settings` has changed since the followers' permissions were checked
-    struct store *store;             // read-only database connection; use worker_store
-    uint64_t held_clock;             // the database revision on disk when the read snapshot was opened
-    uint64_t held_commits;           // proposer_commits at that time
-    bool holds;                      // whether a read snapshot is open in this loop iteration
+    struct http_settings settings; // the worker's own copy
+    struct store *store;           // read-only database connection; use worker_store
+    uint64_t held_clock;           // the database revision on disk when the read snapshot was opened
+    uint64_t held_commits;         // proposer_commits at that time
+    bool holds;                    // whether a read snapshot is open in this loop iteration
     struct parser *parser;
     struct timer *timer;
     bool ticking;

@@ -94,7 +94,7 @@ static int begin(struct decode *decode, struct err *err) {
     if (!decode->encoding && text.len >= 2 && memchr(text.ptr, '\0', 2))
         return err_set(err, ERR_INVALID,
                        "the file is not UTF-8, because it has NUL bytes; for UTF-16 without a byte order "
-                       "mark, try --encoding utf-16le");
+                       "mark, try --encoding utf-16le or utf-16be");
     return 0;
 }
 

@@ -149,8 +149,7 @@ static int write_identity(struct reading *reading, struct json_writer *json, con
     struct buf text = {0};
     int found = store_find_uuid(reading->store, uuid, &account, NULL, reading->err);
     if (found == 1)
-        json->failed |=
-            identity_write(&text, &account, &(struct identity_more){.address = true, .own = true}) != 0;
+        json->failed |= identity_write(&text, &account, &(struct identity_more){.own = true}) != 0;
     json_put_raw(json, "identity", found == 1 ? buf_str(&text) : STR("null"));
     buf_free(&text);
     return found < 0 ? -1 : 0;

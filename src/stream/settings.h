@@ -14,11 +14,7 @@ struct tls_context;
 enum anonymous { ANONYMOUS_ACCEPT, ANONYMOUS_REFUSE };
 enum stream_registration { STREAM_REGISTRATION_OPEN, STREAM_REGISTRATION_CLOSED };
 
-// The options that differ on a private server.
-struct stream_access {
-    enum anonymous anonymous;
-    enum stream_registration registration;
-};
+#define PRIVATE_REFUSAL "this server is private; sign in, or start heraldd with --open for a public server"
 
 // A private server refuses anonymous clients and the accounts of other servers. It adds this number to the load that
 // it announces, so that no federated server redirects clients to it, whichever product that server runs.
@@ -38,8 +34,7 @@ struct stream_settings {
     struct tree_settings tree;            // its secret: wipe
     enum anonymous anonymous;             // who has no account
     enum stream_registration registration;
-    struct stream_access when_private;  // replaces the two fields above while the server is private
-    bool forces_private;                // the option `private`
+    bool is_private;                    // The server lacks the option `open`.
     bool private_directory;             // Only admins may look up users.
     char speakers[LOGIN_MAX_BYTES + 1]; // the group whose members alone speak to everybody; empty: all do
 

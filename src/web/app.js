@@ -161,7 +161,7 @@ async function watchAbout(page, left) {
   if (herald.me) return;
   let wasOffline = false;
   const changed = () => {
-    // A server that has become private ends a guest's subscription.
+    // A server that no longer admits guests ends their subscriptions.
     if (herald.offline && !wasOffline) load();
     wasOffline = herald.offline;
     if (admitsGuests(page.about)) return;

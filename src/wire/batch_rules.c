@@ -21,4 +21,6 @@ void batch_choose_rules(struct change *change, bool in_cluster) {
 void batch_choose_new_rules(struct change *change, uint8_t level) {
     uint8_t needed = change_extension_level(&(struct change_extension){.tracks_secrets = true});
     change->extension.tracks_secrets = level >= needed && change_can_track_secrets(change);
+    change->extension.ignores_private =
+        level >= needed && change->kind == CHANGE_CREATE && change->creator == CREATOR_SELF;
 }

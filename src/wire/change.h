@@ -144,7 +144,7 @@ struct change {
     struct str value; // any bytes, at most CHANGE_VALUE_MAX; borrowed: stays whose it is, and must outlive
                       // the change (for a proposal: until it is answered)
     // propose() sets `guarded` on every change of PRIVATE_SETTING. Such a change can
-    // turn the setting off only with `may_open`, which stands for the control socket or an admin's recent sign-in.
+    // turn the setting off only with `may_open`, which an open server sets.
     bool guarded, may_open;
 
     // RESERVE; it and RELEASE have a uuid and login.fold, too

@@ -44,7 +44,7 @@ enum change_audience {
     AUDIENCE_NO_EVENT, // Such a change cannot use change.request, and merge_advise never sees it.
     AUDIENCE_NOBODY,   // The feed omits its event. Conflicts list only user rooms and Unix entries.
     AUDIENCE_ADMINS,
-    AUDIENCE_OWNER,    // Admins, and the account in the event's `member`.
-    AUDIENCE_MEMBERS,  // The same, and the current members of the event's `group`.
-    AUDIENCE_EVERYONE, // Every client that may read the feed. By default that includes anonymous clients.
+    AUDIENCE_OWNER,   // Admins, and the account in the event's `member`.
+    AUDIENCE_MEMBERS, // The same, and the current members of the event's `group`.
+    AUDIENCE_EVERYONE, // Every client that may read the feed. On an open server, that includes anonymous clients.
 };

@@ -145,6 +145,7 @@ void change_extension_code(struct coder *coder, struct change *change) {
     }
     if (extension->sets_expiry || extension->expired) code_expiry(coder, change);
     code_thread(coder, change);
+    if (extension->ignores_private) coder_require(coder, change->kind == CHANGE_CREATE);
     if (extension->tracks_secrets) {
         coder_require(coder, change_can_track_secrets(change));
         extension->keeps_secret = code_flag(coder, extension->keeps_secret);

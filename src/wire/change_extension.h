@@ -39,6 +39,7 @@
 //             (store/signin/former_logins.c).
 //   tracks_secrets  The change records the secret that it revokes, and cannot bring a revoked secret back
 //             (store/signin/revoked_secrets.h). Its field is `keeps_secret`.
+//   ignores_private  A visitor's CREATE succeeds although herald.private is on, because the option `open` has decided.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -58,7 +59,8 @@
     X(reads_thread, 26)                                                                                      \
     X(after_visit, 26)                                                                                       \
     X(remembers_login, 28)                                                                                   \
-    X(tracks_secrets, 30)
+    X(tracks_secrets, 30)                                                                                    \
+    X(ignores_private, 30)
 // clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`

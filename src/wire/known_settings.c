@@ -20,7 +20,6 @@ static const struct known_setting table[] = {
     // The server checks the tag, because only it has the list (languages/languages.h).
     {"herald.language", KNOWN_LINE, false, 0, 256, "the tag of a built-in language, such as en or de", "en",
      "the language of e-mails and pushes"},
-    {"herald.private", KNOWN_SWITCH, false, 0, 0, "on or off", "off", "whether the server is private"},
     {"herald.setup", KNOWN_LINE, false, 0, 256, "a line of UTF-8 text of up to 256 bytes", "",
      "the progress of the web UI's setup guide"},
     {"herald.general", KNOWN_SWITCH, false, 0, 0, "on or off", "on", "General, the room of all users"},

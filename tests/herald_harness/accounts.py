@@ -3,7 +3,7 @@
 import contextlib
 import sqlite3
 
-from .http import control
+from .http import control, local_token
 from .names import new_name, new_secret
 
 HERE = {"Sec-Fetch-Site": "same-origin"}
@@ -11,7 +11,8 @@ HERE = {"Sec-Fetch-Site": "same-origin"}
 
 def make(http, token=None, **more):
     user = new_name("user"), new_secret()
-    answer = http.post("/v1/identities", {"login": user[0], "password": user[1]} | more, token=token)
+    answer = http.post("/v1/identities", {"login": user[0], "password": user[1]} | more,
+                       token=token or local_token(http.server))
     assert answer.status == 201, answer
     return answer.json, user
 

@@ -5,7 +5,7 @@ import pathlib
 
 from .http import Http, admin, control
 
-ADMIN = ("mara", "harbour")
+ADMIN = ("mara", "harbour at dawn")
 # A page may arrange itself in the frames after a change of size.
 PAGE_HEIGHT = """const frame = () => new Promise(requestAnimationFrame);
     return frame().then(frame).then(frame).then(() => document.documentElement.scrollHeight)"""

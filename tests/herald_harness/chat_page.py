@@ -5,7 +5,7 @@ import json
 import re
 
 from .clock import eventually
-from .http import Http, control
+from .http import Http, control, metrics
 from .rooms import School
 from .server import reserve_port
 
@@ -103,8 +103,7 @@ class Team(School):
 
     @staticmethod
     def subscriptions(server):
-        with Http(server) as http:
-            return int(re.search(r"(?m)^herald_stream_listeners (\d+)", http.request("GET", "/metrics").body.decode())[1])
+        return int(re.search(r"(?m)^herald_stream_listeners (\d+)", metrics(server))[1])
 
     def await_subscriptions(self, count):
         eventually(lambda: self.subscriptions(self.server) == count, f"exactly {count} subscriptions")

@@ -15,7 +15,7 @@ from email.utils import parsedate_to_datetime
 
 from . import needs
 from .clock import Deadline, eventually
-from .http import Http, admin
+from .http import Http, admin, local_token
 from .server import membership, reserve_port
 
 needs_etcd = needs.mark(needs.etcd)
@@ -150,7 +150,9 @@ class Cluster:
         return self.members[number]
 
     def status(self, server=None):
-        return ask(server or self.living()[0], "GET", "/v1/cluster")[1]
+        server = server or self.living()[0]
+        token = local_token(server)
+        return ask(server, "GET", "/v1/cluster", headers=token and {"Authorization": f"Bearer {token}"})[1]
 
     def elect(self, rule, token=None):
         """Sets the rule that chooses the coordinator, at the first running node, and returns the response."""
@@ -202,7 +204,7 @@ class Cluster:
         self._await_clocks(lambda clocks: min(clocks) >= now, f"all members have come to {now}", 30)
 
     def _clocks(self):
-        return [ask(server, "GET", "/v1/cluster")[1]["clock"] for server in self.living()]
+        return [self.status(server)["clock"] for server in self.living()]
 
     def _await_clocks(self, good, what, seconds):
         clocks = []

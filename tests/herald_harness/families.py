@@ -191,9 +191,7 @@ def write_lost_factors(site: WritingSite) -> None:
 def write_privacy(site: WritingSite) -> None:
     login = new_name()
     assert site.request("POST", "/v1/identities", {"login": login}).status == 201
-    assert login in site.control("private", value="on")["privacy"]["self_registered"]["logins"]
-    assert site.request("DELETE", "/v1/settings/herald.private", token=site.admin).status == 403
-    site.control("private", value="off")
+    assert login in site.control("private", value="off")["privacy"]["self_registered"]["logins"]
 
 
 def write_application_extension(site: WritingSite) -> None:

@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from .clock import eventually
-from .http import Http
+from .http import metrics
 from .server import Server
 
 ID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
@@ -32,9 +32,7 @@ def await_files(server: Server, expected: dict[str, bytes]) -> None:
 
 
 def count_missing(server: Server) -> int:
-    with Http(server, host=server.host) as http:
-        text = http.request("GET", "/metrics").body.decode()
-    return int(re.findall(r"(?m)^herald_files_missing (\d+)$", text)[0])
+    return int(re.findall(r"(?m)^herald_files_missing (\d+)$", metrics(server))[0])
 
 
 def await_missing(server: Server, count: int) -> None:

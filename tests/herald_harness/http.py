@@ -74,6 +74,7 @@ class Http:
         if tls is not None:
             self.sock = tls.wrap_socket(self.sock, server_hostname="localhost", suppress_ragged_eofs=False)
         self.held = b""
+        self.server = server
 
     def close(self):
         self.sock.close()
@@ -295,6 +296,17 @@ def control(server, **question):
 def admin(server):
     """A new admin token."""
     return control(server, command="token_add", label="a test")["token"]
+
+
+def local_token(server):
+    """Returns the control socket's token if the server is private, and otherwise None. Unlike admin(), it changes no data."""
+    return control(server, command="local_token")["result"]["token"] if getattr(server, "is_private", False) else None
+
+
+def metrics(server):
+    """Returns the text of /metrics."""
+    with Http(server, host=server.host if server.host.startswith("10.") else "127.0.0.1") as http:
+        return http.get("/metrics", token=local_token(server)).body.decode()
 
 
 def basic(user):

@@ -7,14 +7,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from .directory import BASE
-from .http import control
 from .machine import Machine
 from .pages import ROOT, blocks_of
-from .server import Server
 from .veil import make_certificate
 
 NAME = "herald.example.org"
-NEW_SECRET = "bash herald-login.sh --secret FILE"
 SSH = "ssh", "-oStrictHostKeyChecking=no", "-oLogLevel=error", "-oNumberOfPasswordPrompts=1"
 
 
@@ -27,10 +24,6 @@ def documented(text: str) -> str:
 
 def disconnect_command() -> str:
     return documented("disable --now").strip()
-
-
-def host_problem(server: Server) -> dict[str, str] | None:
-    return next((one for one in control(server, command="status")["status"]["problems"] if one["name"] == "linux_hosts"), None)
 
 
 class LinuxHost(Machine):

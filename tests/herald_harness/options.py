@@ -15,7 +15,7 @@ def options_in_force():
     for line in run("--print-config").stdout.splitlines():
         if match := re.fullmatch(r"\[(\w+)\]", line):
             section = match[1]
-        elif match := re.fullmatch(r"(?:# )?(\w+) =(?: (.*))?", line):
+        elif match := re.fullmatch(r"#?(\w+) =(?: (.*))?", line):
             options[match[1]] = (section, match[2] or "", said)
         elif line:
             said = line.removeprefix("# ")
@@ -47,5 +47,5 @@ def reloads():
     """{key: whether SIGHUP takes it over}, from the table that the server is built from."""
     table = (ROOT / "src/daemon/options.h").read_text().split("#define OPTIONS(X)")[1]
     table = table.replace("\\\n", " ")
-    rows = re.findall(r'X\((\w+),(?:[^()"]|"(?:[^"\\]|\\.)*")*?\b(RELOAD|RESTART)\b', table)
-    return {key: how == "RELOAD" for key, how in rows}
+    rows = re.findall(r'X\((\w+),(?:[^()"]|"(?:[^"\\]|\\.)*")*?\b(RELOAD|RESTART),\s*(\w+)', table)
+    return {key: how == "RELOAD" for key, how, section in rows if section != "RETIRED"}

@@ -195,7 +195,7 @@ class ProtectedSites:
         self.front_port = reserve_port()
         self.port = self.front_port if self.front == proxy else reserve_port()
         self.herald = f"https://{HOST}:{self.front_port}{prefix}"
-        self.server_options = {"address": self.herald, "forwarded_from": "127.0.0.1", "private": "yes"}
+        self.server_options = {"address": self.herald, "forwarded_from": "127.0.0.1", "open": "no"}
         self.tv, self.files = self.origins = [f"https://{host}:{self.port}" for host in HOSTS.values()]
         self.tls = make_certificate(folder, names=",".join(f"DNS:{host}" for host in (HOST, *HOSTS.values())))
         self.backend: Backend = start.keep(Backend())

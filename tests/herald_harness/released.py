@@ -83,6 +83,7 @@ def perform(release, session, place, programs, clients=None):
         clock, ahead = WallClock(place), int(unpack(release / data[0], place) + 60 - time.time())
         clock.jump(ahead)
         env = clock.env
+    env = env | {"HERALD_OPEN": "yes" if session.says("private") is None else "no"}
     if backup:
         shutil.rmtree(place / "data")
         subprocess.run([programs["herald"], "restore", *backup, "--data", "data"], cwd=place, env=env, check=True)

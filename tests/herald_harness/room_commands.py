@@ -16,7 +16,7 @@ class School:
         self.server = start(listen=f"127.0.0.1:{reserve_port()}", **options)
         self.token = admin(self.server)
         for name in ("tina", "carla", "otto"):
-            assert self.server.registers(name, self.secret)
+            self.server.register(name=name, secret=self.secret)
         for words in (("7b", "tina", "carla"), ("8a", "tina", "otto"), ("teachers", "tina")):
             self.group("add", *words)
 

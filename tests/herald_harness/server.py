@@ -25,6 +25,7 @@ from . import data_names, needs
 from .clock import Deadline, eventually
 from .connection import Client
 from .freezer import halt
+from .http import Http, local_token
 from .names import SECRET_MARK, new_name, new_secret
 from .veil import Veil
 
@@ -365,6 +366,10 @@ class Server:
         """Where its HTTP API is."""
         return int(self.wait_log(msg="listening for HTTP").fields["address"].rsplit(":", 1)[1])
 
+    @functools.cached_property
+    def is_private(self):
+        return self.count_log(msg="this server is private") > 0
+
     # --- connecting -----------------------------------------------------------------------------------------
     @property
     def address(self):
@@ -390,9 +395,13 @@ class Server:
         """A client logged in as anonymous."""
         return self.client().login()
 
-    def register(self, stem="user"):
-        """A new account made over a connection of its own: (name, secret)."""
-        name, secret = new_name(stem), new_secret()
+    def register(self, stem="user", name=None, secret=None):
+        """A new account: (name, secret). It registers itself on an open server, and an admin creates it on a private one."""
+        name, secret = name or new_name(stem), secret or new_secret()
+        if self.is_private:
+            with Http(self, host=self.host if self.host.startswith("10.") else "127.0.0.1") as http:
+                assert http.post("/v1/identities", {"login": name, "password": secret}, token=local_token(self)).status == 201
+            return name, secret
         client = self.client().register(name, secret)
         client.close()
         return name, secret

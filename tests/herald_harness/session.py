@@ -5,6 +5,7 @@
     # data NAME                      with what an earlier session has left
     # restores FILE                  the server starts from this backup file of that data
     # leaves NAME FILES              what is kept of it with the release, under this name
+    # private                        its servers lack the option `open`, which the others get
     # killed                         the server is, at the end
     functions for the shell          $RELEASE is the recording's folder, $CLIENTS has the client libraries, and a
                                      session whose server has --cluster gets $ETCD

@@ -58,10 +58,8 @@ class Reader:
         self.enter(admin, "Your full name", from_page("Ada Anchor"))
         self.enter(admin, "Site name", from_page("Harbour School"))
         self.choose(admin, "Save")
-        admin.reads("1 of 6 steps")
+        admin.reads("1 of 5 steps")
         self.camera(admin, "setup")
-        self.choose(admin, "Private", "Save choice")
-        admin.reads("This server is private.")
         return admin
 
     def invite(self, admin: Window) -> str:
@@ -121,7 +119,7 @@ class Reader:
     def follow(self) -> None:
         server = self.checkout.terminal(self.blocks.pop(0), tty=True)
         output = read_until(server, "#link=")
-        assert len(output) < 15 and seen(f"…\n{self.blocks.pop(0)}", output), output
+        assert len(output) < 16 and seen(f"…\n{self.blocks.pop(0)}", output), output
         admin = self.create_admin(output[-1].strip())
         self.use_application(admin, self.chat(admin, self.invite(admin)))
         assert not self.labels and not self.blocks, "the tutorial has further steps"

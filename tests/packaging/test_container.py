@@ -27,6 +27,7 @@ BUILD = ["build", "--format=docker", "--isolation=chroot", "--network=host", "--
          "--ulimit=nofile=1024:1024"]
 
 
+OPEN = "-e", "HERALD_OPEN=yes"  # for tests whose clients have no credentials
 # What podman works in: a mount namespace with cgroups as Debian 13 has them, whatever the kernel was started with.
 SPACE = "mount -t cgroup2 cgroup2 /sys/fs/cgroup && echo ready && exec cat"
 
@@ -96,8 +97,8 @@ def test_it_runs_as_any_user_with_a_volume_as_it_is(podman, run, tmp_path, user)
     name, url = run("-v", f"data-{user.split(':')[0]}:/data", "-v", f"backups-{user.split(':')[0]}:/backups",
                     "-e", "HERALD_BACKUP_DIR=/backups", f"--user={user}")
     assert json.loads(podman("inspect", name))[0]["State"]["Status"] == "running"
-    done = herald_run(tmp_path, "create", "alice", "-p", "wonder", HERALD_SERVERS=url)
-    assert done.returncode == 0, done.stderr
+    assert "this server is private" in herald_run(tmp_path, "create", "alice", "-p", "wonderland", HERALD_SERVERS=url).stderr
+    podman("exec", name, "herald", "user", "add", "alice", "--password", "wonderland")
     check_confined(podman.logs(name))
     podman("healthcheck", "run", name)
     assert "/#link=" in podman("exec", name, "herald", "admin", "link")
@@ -110,12 +111,12 @@ def test_it_runs_as_any_user_with_a_volume_as_it_is(podman, run, tmp_path, user)
 
 
 def test_its_data_outlive_it(podman, run, tmp_path):
-    _, url = run("-v", "roll:/data")
+    _, url = run("-v", "roll:/data", *OPEN)
     assert herald_run(tmp_path, "create", "alice", HERALD_SERVERS=url).returncode == 0
-    _, url = run("-v", "other:/data")
+    _, url = run("-v", "other:/data", *OPEN)
     assert herald_run(tmp_path, "lookup", "alice", HERALD_SERVERS=url).returncode == 1
     podman("kill", "--signal", signal.SIGKILL.name, podman("ps", "-q", "--filter=volume=roll"))
-    _, url = run("-v", "roll:/data")
+    _, url = run("-v", "roll:/data", *OPEN)
     assert herald_run(tmp_path, "lookup", "alice", HERALD_SERVERS=url).returncode == 0
 
 
@@ -124,19 +125,19 @@ def test_a_folder_of_this_machine_may_be_the_data_directory(podman, run, tmp_pat
     folder = tmp_path / "data"
     folder.mkdir(mode=0o755)
     os.chown(folder, 10000, 10000)
-    _, url = run("-v", f"{folder}:/roll", "-e", "HERALD_DATA=/roll")
+    _, url = run("-v", f"{folder}:/roll", "-e", "HERALD_DATA=/roll", *OPEN)
     assert herald_run(tmp_path, "create", "alice", HERALD_SERVERS=url).returncode == 0
     assert (folder / "state.db").stat().st_mode & 0o777 == 0o600
 
 
 def test_it_reads_a_mounted_configuration_and_a_podman_secret(podman, run, tmp_path):
     file = tmp_path / "herald.conf"
-    file.write_text("private = true\ntls = off\nsmtp = smtps://herald@127.0.0.1\nmail_from = herald@example.org\n"
+    file.write_text("name = mounted\ntls = off\nsmtp = smtps://herald@127.0.0.1\nmail_from = herald@example.org\n"
                     "smtp_password_file = /run/secrets/smtp\n")
     file.chmod(0o644)
     podman("secret", "create", "smtp", "-", input="password")
     name, _ = run("-v", f"{file}:/etc/herald/herald.conf:ro", "--secret=smtp")
-    assert ", private" in podman("exec", name, "herald", "status")
+    assert "mounted, " in podman("exec", name, "herald", "status")
     assert "HERALD_TLS overrides this line" in podman.logs(name)
 
 
@@ -151,7 +152,7 @@ def test_folders_of_root_are_refused_with_a_remedy_that_works(podman, run, tmp_p
     assert "create the directory and run chown 10000 on it" in refusal("data", f"{tmp_path}:/data")
     (tmp_path / "herald").mkdir(mode=0o755)
     shutil.chown(tmp_path / "herald", 10000)
-    name, _ = run("-v", f"{tmp_path}:/data", "-v", f"{tmp_path}:/etc/herald", "-e", "HERALD_PRIVATE=true")
+    name, _ = run("-v", f"{tmp_path}:/data", "-v", f"{tmp_path}:/etc/herald")
     assert ", private" in podman("exec", name, "herald", "status")
 
 
@@ -163,7 +164,7 @@ class Member:
         self.url = f"https://{machine.address}:3781"
         place = machine.under[1].removeprefix("--net=")
         podman("run", "-d", f"--name={self.name}", f"--network=ns:{place}", "--cgroups=disabled", "--ulimit=host", *LITTLE,
-               "-v", f"{self.name}:/data", "-e", f"HERALD_CLUSTER={machine.address}", *words, "herald")
+               "-v", f"{self.name}:/data", "-e", f"HERALD_CLUSTER={machine.address}", *OPEN, *words, "herald")
 
     def ask(self, home, *words):
         """herald, until it is done; its output."""
@@ -280,7 +281,7 @@ def test_the_demonstration_runs_twice_beside_a_default_server(podman, start, tmp
     """The first run omits the final `stop`, so it leaves its containers and volumes to the second run."""
     first, *steps = sections()["Containers"]
     with network(0):
-        server, compose = start(listen="127.0.0.1:3780"), Compose(podman, tmp_path)
+        server, compose = start(listen="127.0.0.1:3780", open=True), Compose(podman, tmp_path)
         reader = Reader(tmp_path, tmp_path / "home", path=[compose.program.parent])
         try:
             for rest in (steps[:-1], steps):
@@ -329,7 +330,6 @@ def test_the_production_page_works_with_containers(podman, tmp_path):
             visitor = Visitor(machine.under[1].removeprefix("--net="), machine.address, HOME, authority)
             visitor.check_private()
             assert not podman("port", herald)
-            follow(dataclasses.replace(define, text="herald admin private on"))
             assert not backups()
             visitor.check_streams(visitor.open_admin_link(follow(steps[3][0])))
             application = follow(steps[4][0])

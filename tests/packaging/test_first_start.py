@@ -104,12 +104,14 @@ class System:
             server.wait()
 
 
-def assert_a_user_can_chat(system, user, herald, address, url):
+def assert_a_user_can_chat(system, user, herald, address, url, data):
     with urllib.request.urlopen(url, timeout=60) as response:
         assert "<title>Herald" in response.read().decode()
-    system.run(user, f"{herald} register erin --save --server {address}")
+    system.run(user, f"{herald} user add erin --password 'north gate key' --data {data}")
+    system.run(user, f"{herald} login erin --password 'north gate key' --save --server {address}")
     system.run(user, f"{herald} post -u erin --server {address} The north gate opens at six.")
-    assert "erin: The north gate opens at six." in system.run(user, f"{herald} follow --since 1h -n 1 --server {address}")
+    heard = system.run(user, f"{herald} follow -u erin --since 1h -n 1 --server {address}")
+    assert "erin: The north gate opens at six." in heard
 
 
 def assert_a_legacy_encoding_can_be_imported(system, user, herald, url, data):
@@ -117,7 +119,7 @@ def assert_a_legacy_encoding_can_be_imported(system, user, herald, url, data):
     (system.home / "users.csv").write_bytes("login,name\nzoe,Zoë Š\n".encode("windows-1252"))
     system.run(user, f"HERALD_TOKEN=$({herald} admin token add test --data {data}) "
                      f"{herald} import users.csv --encoding windows-1252 --server {url}")
-    assert "Zoë Š" in system.run(user, f"{herald} lookup zoe --server {url}")
+    assert "Zoë Š" in system.run(user, f"{herald} lookup zoe --data {data}")
 
 
 def forbid_namespaces(system):
@@ -195,7 +197,7 @@ def test_scripts_run_serves_from_a_fresh_clone(clone, tmp_path, release, change,
             shell('tar -c -C "$1" --format=posix --exclude=run-data --exclude=build/lib build | tar -x -C "$2"',
                   system.home / "herald", clone)
 
-        assert_a_user_can_chat(system, user, "herald/build/herald", address, url)
+        assert_a_user_can_chat(system, user, "herald/build/herald", address, url, "herald/build/run-data")
         assert_a_legacy_encoding_can_be_imported(system, user, "herald/build/herald", url, "herald/build/run-data")
         installs_packages = (release, user) == (13, ROOT_USER)
         assert (system.run(user, "dpkg-query --show") != packages_before) == installs_packages
@@ -261,7 +263,7 @@ def test_the_tarball_runs_on_a_bare_debian_12(packages, tmp_path):
         system.run(ORDINARY_USER, "mkdir 'any folder'; tar -xzf *.tar.gz -C any*; ln -s any*/*/bin/herald any*/*/bin/heraldd .")
 
         address, url = system.serve(ORDINARY_USER, "./heraldd --data data", ready="msg=listening")
-        assert_a_user_can_chat(system, ORDINARY_USER, "./herald", address, url)
+        assert_a_user_can_chat(system, ORDINARY_USER, "./herald", address, url, "data")
         assert_a_legacy_encoding_can_be_imported(system, ORDINARY_USER, "./herald", url, "data")
 
         node = f"./heraldd --data node --cluster 127.0.0.1:{reserve_ports(3)}"

@@ -27,7 +27,7 @@ def test_the_service_runs_when_it_is_installed(machine):
     now = status(machine)
     journal = machine.run("journalctl", "-u", "herald").stdout
     assert (now["ActiveState"], now["SubState"], now["User"]) == ("active", "running", "herald"), journal
-    done = machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonder")
+    done = machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonderland")
     assert re.match("created alice: ", done.stdout)
     assert machine.run("stat", "-c", "%U %a", "/var/lib/herald", "/var/lib/herald/state.db").stdout == "herald 700\nherald 600\n"
 
@@ -49,14 +49,14 @@ def test_it_reads_its_configuration_again(machine):
     conf = machine.path("/etc/herald/herald.conf")
     text = conf.read_text()
     assert machine.run("heraldd", "-c", "/etc/herald/herald.conf", "--check").stdout == "configuration ok\n"
-    conf.write_text(text.replace("#registration = open", "registration = admin"))
+    conf.write_text(text.replace("#password_min = 1", "password_min = 20"))
     machine.run("systemctl", "reload", "herald")
     assert status(machine)["ActiveState"] == "active"
-    register = "herald", "create", "bob", "--server", "http://127.0.0.1:3781"  # Without --server, root acts as an admin.
-    assert machine.run(*register, check=False).returncode == 1
+    add = "herald", "user", "add", "bob", "--password", "under twenty"
+    assert machine.run(*add, check=False).returncode == 1
     conf.write_text(text)
     machine.run("systemctl", "reload", "herald")
-    machine.run(*register)
+    machine.run(*add)
 
 
 def test_backups_are_off_until_their_directory_is_set(machine):

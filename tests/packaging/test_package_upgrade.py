@@ -76,18 +76,21 @@ def install(machine, name, *options):
 
 
 def edit(machine):
-    text = machine.path(CONF).read_text() + "private = yes\n"
+    """Adds a name, and the lines of the previous release's production recipe."""
+    recipe = "private = yes\naddress = https://herald.example.org\nforwarded_from = 127.0.0.1\n"
+    text = f"{machine.path(CONF).read_text()}name = edited\n{recipe}"
     machine.path(CONF).write_text(text)
     machine.path(CONF).chmod(0o640)
     machine.run("chgrp", "herald", CONF)
     return text
 
 
-def check_running(machine, private):
+def check_running(machine, edited):
     """The service must run the installed program, with the options of herald.conf."""
     pid = machine.run("systemctl", "show", "--value", "-p", "MainPID", "herald").stdout.strip()
     assert machine.run("readlink", f"/proc/{pid}/exe").stdout == "/usr/bin/heraldd\n"  # A replaced file is marked "(deleted)".
-    assert machine.run("herald", "settings", "list", "--server", "127.0.0.1", check=False).returncode == (1 if private else 0)
+    assert machine.run("herald", "settings", "list", "--server", "127.0.0.1", check=False).returncode == 1  # It is private.
+    assert ("edited" in machine.run("herald", "status", "--data", "/var/lib/herald", check=False).stdout) == edited
 
 
 def configuration_files(machine):
@@ -104,14 +107,15 @@ def test_the_packages_have_no_conffiles(packages):
 @pytest.mark.parametrize("release", [*RELEASES, "current"])
 def test_upgrades_keep_an_edited_file(machine, release):
     install(machine, release)
-    machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonder")
+    machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonderland")
     text = edit(machine)
+    machine.run("herald", "admin", "private", "on", "--data", "/var/lib/herald")
     for name in ("current", "next"):
         if name != release:
             install(machine, name)
             assert configuration_files(machine) == {"herald.conf": text}
             assert machine.run("stat", "-c", "%U:%G %a", CONF).stdout == "root:herald 640\n"
-            check_running(machine, private=True)
+            check_running(machine, edited=True)
             assert "Alice Liddell" in machine.run("herald", "user", "show", "alice", "--data", "/var/lib/herald").stdout
 
 
@@ -121,7 +125,7 @@ def test_an_upgrade_keeps_an_unedited_file(machine, release):
     before = configuration_files(machine)
     install(machine, "current")
     assert configuration_files(machine) == before
-    check_running(machine, private=False)
+    check_running(machine, edited=False)
 
 
 @each_release
@@ -141,12 +145,12 @@ def test_an_upgrade_completes_one_that_stopped_at_the_question_of_0_4_0(machine)
     assert stopped.returncode != 0 and "What would you like to do about it ?" in stopped.stdout + stopped.stderr
     install(machine, "current")
     assert machine.path(CONF).read_text() == text
-    check_running(machine, private=True)
+    check_running(machine, edited=True)
 
 
 def test_the_documented_rollback_keeps_the_file_and_restores_the_accounts(machine):
     install(machine, "previous")
-    machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonder")
+    machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonderland")
     machine.run("herald", "backup", "/srv/before-upgrade.backup")
     install(machine, "current")
     text = edit(machine)
@@ -158,7 +162,7 @@ def test_the_documented_rollback_keeps_the_file_and_restores_the_accounts(machin
     section = (ROOT / "docs/admin/backup.md").read_text().split("### Restore in place")[1]
     recipe = section.split("```sh")[1].split("```")[0]
     machine.run("sh", "-ec", recipe.replace("/var/backups/herald/FILE", "/srv/before-upgrade.backup"))
-    check_running(machine, private=True)
+    check_running(machine, edited=True)
     assert "Alice Liddell" in machine.run("herald", "user", "show", "alice", "--data", "/var/lib/herald").stdout
 
 
@@ -166,15 +170,15 @@ def test_the_first_installation_creates_the_file(machine):
     install(machine, "current")
     assert configuration_files(machine) == {"herald.conf": machine.path(DEFAULTS).read_text()}
     assert machine.run("stat", "-c", "%U:%G %a", CONF).stdout == "root:root 644\n"
-    check_running(machine, private=False)
+    check_running(machine, edited=False)
 
 
 def test_the_first_installation_keeps_a_prepared_file(machine):
     machine.path("/etc/herald").mkdir()
-    machine.path(CONF).write_text("private = yes\n")
+    machine.path(CONF).write_text("name = edited\n")
     install(machine, "current")
-    assert configuration_files(machine) == {"herald.conf": "private = yes\n"}
-    check_running(machine, private=True)
+    assert configuration_files(machine) == {"herald.conf": "name = edited\n"}
+    check_running(machine, edited=True)
 
 
 @pytest.mark.parametrize("first", ["0.4.0", "current"])

@@ -11,11 +11,10 @@ static const struct cli_row subcommands[] = {
     {"add", "LOGIN [FULL NAME]", 1, -1, "create a user account", .run = account_add,
      .options = "--name --group --email --email-verified --first-name --last-name --new-password "
                 "--new-password-file --expires",
-     .more =
-         "Run it on the server, or use an admin token or an admin's --user, unless registration is open.\n"
-         "--new-password sets the new user's password. Without --user, --password does the same. With "
-         "--user, --password is the admin's password.\n"
-         "If the new user gets no password, the command shows how to create a link for choosing one.",
+     .more = "Run it on the server, or use an admin token or an admin's --user, unless the server is open.\n"
+             "--new-password sets the new user's password. Without --user, --password does the same. With "
+             "--user, --password is the admin's password.\n"
+             "If the new user gets no password, the command shows how to create a link for choosing one.",
      .manual = "The full name defaults to the first and last name, or is empty. Only an admin can change or "
                "delete an account that has no password. The command fails if the login is taken, whereas "
                "`user import` skips existing users. --group needs an admin, and the group must exist.",

@@ -45,7 +45,6 @@ struct proposer {
     atomic_bool database_fails; // The last turn could not commit, sync or checkpoint.
     atomic_bool congested;      // a copy of queue_is_congested
     atomic_bool lifts_rates;    // see proposer_lift_rates
-    atomic_bool holds_private;  // see proposer_hold_private
     _Atomic uint8_t level;      // see proposer_agree; written under the mutex
     _Atomic uint64_t outcomes[OUTCOME_UNKNOWN + 1];
     _Atomic uint64_t log_bytes;       // see proposer_note_log_size

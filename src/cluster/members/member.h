@@ -20,6 +20,7 @@ struct member_settings {
     const char *etcd;    // the etcd executable; NULL to search PATH
     const char *version; // version of this Herald
     const char *url;     // the initial value for member_note_url
+    bool is_open;        // the option `open`, which the nodes compare
     bool discovers;      // also look for other nodes by multicast discovery (beacon.h)
     bool strands_proxy;  // A local reverse proxy probably cannot reach the HTTP port.
     uint64_t survive_ms; // recover automatically after this long without quorum; 0 for never

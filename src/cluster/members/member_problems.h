@@ -32,6 +32,7 @@ enum member_trouble {
     TROUBLE_DISK,    // this node's disk is slow
     TROUBLE_LINKS,   // messages from some online nodes do not reach this node
     TROUBLE_CLOCK,   // this node's clock is wrong, or that of another node is ahead
+    TROUBLE_OPEN,    // another node has a different `open`
     TROUBLE_URL,     // another node has a different `address`
     TROUBLE_MAIL,    // another node has the option `smtp`, and this node lacks it
     TROUBLE_VERSION, // another node runs a different release

@@ -81,6 +81,7 @@ void member_send_report(struct member *member, struct proposer *proposer, uint64
     now.wall_ms = (uint64_t)clock_system_ms();
     now.roll = member_roll(member);
     now.number = member->number;
+    now.is_open = member->settings.is_open;
     now.fitness = member->fitness.reported;
     now.space = file_volume_latest().space;
     // Only a voting node reports a slow disk. Any other node must remain eligible for promotion.

@@ -117,6 +117,11 @@ static bool has_other_url(const struct roster_member *own, const struct roster_m
     return own->wall_ms != 0 && other->wall_ms != 0 && strcmp(other->url, own->url) != 0;
 }
 
+// An older release does not report the option.
+static bool has_other_openness(const struct roster_member *own, const struct roster_member *other) {
+    return own->wall_ms != 0 && strcmp(other->version, own->version) == 0 && other->is_open != own->is_open;
+}
+
 // The reports say only whether mail is configured, so no credential leaves its machine.
 static bool has_mail_only_there(const struct roster_member *own, const struct roster_member *other) {
     return own->ready && own->mail.mailer == ROSTER_MAILER_OFF && other->mail.mailer != ROSTER_MAILER_OFF;
@@ -139,6 +144,18 @@ static bool has_lasted(const struct roster_member *different, uint64_t *since_ms
     if (different == NULL) *since_ms = 0;
     if (different != NULL && *since_ms == 0) *since_ms = now_ms;
     return different != NULL && now_ms - *since_ms >= DIFFERENCE_MS;
+}
+
+static void check_openness(struct member *member) {
+    const struct roster_member *other = find_different(member, has_other_openness);
+    char text[ROSTER_TROUBLE] = "";
+    if (other != NULL)
+        (void)snprintf(text, sizeof text,
+                       "%s is open and %s is private, so visitors can register and read the whole cluster's "
+                       "users: give the option open the same value on all nodes, and restart them",
+                       other->is_open ? other->name : member->state.name,
+                       other->is_open ? member->state.name : other->name);
+    (void)member_trouble(member, TROUBLE_OPEN, text);
 }
 
 // The address is the issuer of ID tokens. As long as no application exists, each node may have its own.
@@ -180,6 +197,7 @@ void member_check_setup(struct member *member, uint64_t now_ms) {
     check_addresses(member);
     check_voters(member, now_ms);
     check_etcd(member, now_ms);
+    check_openness(member);
     check_urls(member);
     check_mail(member, now_ms);
     check_versions(member, now_ms);

@@ -3,7 +3,6 @@
 
 #include "http/apps/app_fields.h"
 #include "http/apps/app_reading.h"
-#include "http/ops/privacy.h"
 #include "http/server_private.h"
 
 #include <stdio.h>
@@ -13,7 +12,7 @@ struct app_server app_server_describe(const struct http_server *server, struct s
                                       char issuer[HTTP_HOME_SIZE]) {
     issuer[0] = '\0';
     if (server->listener != NULL || server->settings.address[0] != '\0') http_server_home(server, issuer);
-    return (struct app_server){.store = store, .settings = privacy_settings(server), .issuer = issuer};
+    return (struct app_server){.store = store, .settings = &server->settings, .issuer = issuer};
 }
 
 static void put_lines(struct json_writer *json, const char *name, struct str rest) {

@@ -82,11 +82,9 @@ static void warn_of_server(struct warnings *out, const struct app_server *server
     warn_if(out, settings->tls_self_signed,
             "applications will not trust the certificate of tls = auto; use a certificate from a certificate "
             "authority, or a reverse proxy that has one");
-    warn_if(
-        out, flags & APP_EVERYONE && settings->registration == REGISTRATION_OPEN,
-        "registration is open, so anybody can create an account, claim any unused name and get into this "
-        "application; let only a group sign in, or make the server private under Settings in the web UI or "
-        "with herald admin private on");
+    warn_if(out, flags & APP_EVERYONE && settings->registration == REGISTRATION_OPEN,
+            "registration is open, so anybody can create an account, claim any unused name and get into this "
+            "application; let only a group sign in, or remove the option open");
     warn_if(out, flags & (APP_DIRECTORY | APP_UNIX) && settings->ldap_port == 0,
             "this server does not listen for LDAP; set the option ldap, such as 0.0.0.0:636");
     warn_if(out, flags & APP_UNIX && settings->tls == NULL,

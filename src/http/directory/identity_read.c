@@ -18,8 +18,7 @@
 // The visible fields depend on the credentials, so a cache must not share the response between clients.
 static void begin_response(struct call *call) {
     call_fresh(call);
-    bool varies = call->asker != ASKER_NOBODY || call->worker->settings.addresses != ADDRESSES_PUBLIC;
-    if (varies && buf_append_text(&call->worker->header, "Vary: Authorization, Cookie\r\n") != 0)
+    if (buf_append_text(&call->worker->header, "Vary: Authorization, Cookie\r\n") != 0)
         call->conn->doomed = true;
 }
 
@@ -41,8 +40,7 @@ static bool add_group_name(struct str name, void *context) {
 static int put_account(const struct call *call, const struct account *account,
                        const struct identity_fields *fields) {
     struct store *store = call->worker->store;
-    struct identity_more more = {.address = permit_address(call, account),
-                                 .own = permit_private(call, &account->uuid),
+    struct identity_more more = {.own = permit_private(call, &account->uuid),
                                  .has_password = fields->has_password};
     struct group_names groups = {0};
     struct credential credential;

@@ -7,6 +7,7 @@
 #include "http/directory/setting_value.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
+#include "http/ops/privacy.h"
 #include "http/server_private.h"
 #include "languages/languages.h"
 #include "store/messages/rooms.h"
@@ -89,7 +90,6 @@ static int add_in_force(struct http_worker *worker, struct page *page, struct er
     json_put_text(&json, "herald.direct", direct_policy_name(rooms.direct));
     json_put_text(&json, ROOM_CREATORS_SETTING, anyone ? "anyone" : "admins");
     if (rooms.files.size == 0) json_put_text(&json, "herald.files.size", "0");
-    if (worker->settings.privacy.forced) json_put_text(&json, "herald.private", "on");
     page->rc |= json_end(&json);
     page->rc |= buf_append_text(page->out, ",");
     return 0;
@@ -155,6 +155,7 @@ int setting_value_accept(const struct http_server *server, struct change *change
         return election_read(change->value, &election, err);
     if (strcmp(change->setting, LANGUAGE_SETTING) == 0 && language_find(change->value) == NULL)
         return err_set(err, ERR_INVALID, LANGUAGE_SETTING " must be one of: %s", language_tags);
+    if (change_is_of_private_setting(change)) return privacy_accept_value(change, err);
     const char *intended = known_setting_nearest(str_of(change->setting));
     if (intended != NULL) return err_set(err, ERR_ABSENT, KNOWN_SETTING_MISSPELLED, intended);
     if (!known || known_setting_accept(known, change->value, spelling, &change->value)) return 0;

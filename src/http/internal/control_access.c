@@ -2,7 +2,6 @@
 #include "http/internal/control_private.h"
 
 #include "base/clock.h"
-#include "http/ops/privacy.h"
 #include "http/server_private.h"
 #include "http/signin/local_token.h"
 #include "net/tls_certificate.h"
@@ -31,7 +30,7 @@ static void put_http(struct json_writer *json, const struct http_server *server)
     json_put_text(json, "address", server->listener_url);
     json_put_text(json, "token", token);
     json_put_bool(json, "proxy_protocol", expects_proxy_header(server));
-    put_anonymous_rights(json, privacy_settings(server));
+    put_anonymous_rights(json, &server->settings);
     secret_wipe(token, sizeof token);
 }
 

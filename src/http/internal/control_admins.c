@@ -19,8 +19,8 @@ struct admin_list {
 static bool add_admin(const struct account *account, void *context) {
     struct admin_list *list = context;
     list->rc |= buf_append_text(list->out, list->begun ? "," : "");
-    list->rc |= identity_write(list->out, account,
-                               &(struct identity_more){.address = true, .own = true, .has_password = true});
+    list->rc |=
+        identity_write(list->out, account, &(struct identity_more){.own = true, .has_password = true});
     list->begun = true;
     return list->rc == 0;
 }

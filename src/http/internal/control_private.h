@@ -79,7 +79,7 @@ void control_health(struct talk *talk, const struct value *line);
 void control_status(struct talk *talk, const struct value *line);
 
 // --- control_privacy.c -------------------------------------------------------------------------------------
-// Sets herald.private if the line has a `value`, and responds with the report of GET /v1/privacy.
+// Responds with the report of GET /v1/privacy, and records that an admin has seen it.
 void control_private(struct talk *talk, const struct value *line);
 
 // --- control_tokens.c --------------------------------------------------------------------------------------

@@ -2,7 +2,6 @@
 #include "http/internal/control_private.h"
 
 #include "base/problem_list.h"
-#include "http/ops/privacy.h"
 #include "http/ops/status.h"
 #include "http/server_private.h"
 
@@ -10,7 +9,7 @@ void control_status(struct talk *talk, const struct value *line) {
     const struct http_server *server = talk->control->server;
     (void)line;
     if (buf_append_text(&talk->out, "{\"ok\":true,\"status\":") != 0 ||
-        status_write(server, privacy_settings(server), talk->control->store, true, &talk->out) != 0 ||
+        status_write(server, &server->settings, talk->control->store, true, &talk->out) != 0 ||
         buf_append_text(&talk->out, "}\n") != 0)
         talk->over = true;
 }

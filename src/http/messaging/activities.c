@@ -90,8 +90,6 @@ static void close_lapped(struct conn *conn) {
 
 static void hear_more(struct conn *conn, size_t most) {
     struct http_worker *worker = conn->worker;
-    // The notification that closes this subscription may arrive after the next message.
-    if (conn->follow->asker == ASKER_NOBODY && proposer_is_private(worker->proposer)) return;
     if (conn->follow->asker != ASKER_NOBODY && worker->told < proposer_ended(worker->proposer)) {
         conn->follow->awaits_revocation = worker->has_paused_followers = true;
         return;

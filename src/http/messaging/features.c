@@ -29,7 +29,7 @@ bool features_has_uploads(struct http_worker *worker) {
 
 static bool is_turned_off(struct http_worker *worker, const char *feature) {
     if (strcmp(feature, "files") == 0) return !features_has_uploads(worker);
-    if (strcmp(feature, "own_avatar") == 0) return worker->configured.self_service != SELF_SERVICE_ALL;
+    if (strcmp(feature, "own_avatar") == 0) return worker->settings.given_self_service != SELF_SERVICE_ALL;
     return strcmp(feature, "push") == 0 && worker->settings.push_origins[0] == '\0';
 }
 

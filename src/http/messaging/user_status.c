@@ -119,7 +119,7 @@ static enum step_result step_permit(struct call *call) {
         return step_refuse(call, PROBLEM_FORBIDDEN, "only the user can set a status; an admin can delete it",
                            "Authorization");
     if (status.text[0] != '\0' && !call_is_admins(call) &&
-        call->worker->configured.self_service != SELF_SERVICE_ALL)
+        call->worker->settings.given_self_service != SELF_SERVICE_ALL)
         return step_refuse(
             call, PROBLEM_FORBIDDEN,
             TRANSLATABLE("on this server you can pause notifications, but cannot set a status text"), "text");

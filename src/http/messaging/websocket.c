@@ -145,9 +145,6 @@ static bool say_line(struct websocket *socket, struct str line) {
                             .paid_us = &conn->paid_us,
                             .subscriber = follow->listen};
     uint64_t wait_ms = 0;
-    // The notification that closes this connection may not have arrived yet.
-    conn->rests = follow->asker == ASKER_NOBODY && proposer_is_private(worker->proposer);
-    if (conn->rests) return false;
     if (follow->asker == ASKER_ACCOUNT) sender.account = follow->principal.id;
     enum publish_progress progress =
         stream_publish_line(worker->stream, worker->index, &sender, line, &wait_ms);

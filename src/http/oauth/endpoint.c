@@ -233,7 +233,7 @@ enum step_result step_oauth_begin(struct call *call) {
     const char *issuer = provider_issuer(call->worker);
     if (strncmp(issuer, "https://", strlen("https://")) != 0 && !oauth_uri_is_loopback(str_of(issuer)))
         return step_refuse(
-            call, PROBLEM_STORAGE,
+            call, PROBLEM_BUSY,
             "OpenID Connect needs HTTPS; set the option `address` to this server's public https:// URL",
             NULL);
     call->kept = calloc(1, sizeof(struct oauth_call));

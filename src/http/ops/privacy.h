@@ -1,30 +1,24 @@
-// Makes the HTTP server private while the option `private` or the setting herald.private says so, and tells admins
-// about it. daemon/privacy.h decides the values of the options.
+// The review of a private server: who got an account while the server was open.
+//
+// The option `open` alone decides whether a server is private (daemon/privacy.h). The key herald.private only records
+// when an admin has last seen the review, and a write of that key must agree with the option. The nodes of older releases
+// still obey the key.
 #pragma once
 
 #include "http/api_section.h"
 #include "http/call.h"
 
-// --- privacy.c: enforcing ---------------------------------------------------------------------------------
+// --- privacy.c --------------------------------------------------------------------------------------------
 
-// Copies `configured` to `settings`, with the options of a private server.
-void privacy_apply(struct http_settings *settings, const struct http_settings *configured);
-// Returns the options in force. Only the main thread may call it.
-const struct http_settings *privacy_settings(const struct http_server *server);
-// Brings worker->settings and the notice `open` up to date. It costs a few atomic loads if nothing has changed, and
-// runs before each series of a request's steps, so no request that follows an acknowledged write sees old options.
-void privacy_follow(struct http_worker *worker);
-// Raises the notice `open` if the request shows that a reverse proxy publishes an open server.
-void privacy_notice_proxy(const struct conn *conn);
-// Returns true if the route is open to visitors now, but would not be on a private server.
-bool privacy_would_refuse(const struct call *call);
+// Replaces the value of a write of herald.private with "on" or "off". Returns -1 if it means neither.
+int privacy_accept_value(struct change *change, struct err *err);
+// Returns NULL if a write or the deletion of herald.private agrees with the option `open`, and otherwise the refusal.
+const char *privacy_check_change(const struct http_settings *settings, struct change *change);
 // Runs just before a write is proposed. Records the creator of a new account, checks a registration again, and checks
-// an attempt to turn off herald.private. Returns false after it has sent an error response.
+// a change of herald.private. Returns false after it has sent an error response.
 bool privacy_permit_write(struct call *call);
-
-#define PRIVATE_IS_FORCED                                                                                    \
-    "the option private keeps this server private; remove the option from its configuration, reload the "    \
-    "server, and try again"
+// Sets or clears the notice `closed`.
+void privacy_check_review(const struct http_settings *settings, struct store *store);
 
 // --- privacy_report.c: GET /v1/privacy --------------------------------------------------------------------
 

@@ -29,12 +29,11 @@ static int put_accounts(struct json_writer *json, const char *name, struct store
 
 int privacy_write(const struct http_settings *settings, struct store *store, struct str federation,
                   struct buf *out, struct err *err) {
-    struct setting setting;
-    int chosen = store_setting(store, PRIVATE_SETTING, &setting, NULL, err);
+    int chosen = store_is_private(store, err);
     if (chosen < 0) return -1;
     struct json_writer json = json_begin(out);
     json_put_bool(&json, "private", settings->is_private);
-    json_put_bool(&json, "forced", settings->privacy.forced);
+    json_put_bool(&json, "forced", settings->is_private);
     json_put_bool(&json, "chosen", chosen == 1);
     if (put_accounts(&json, "self_registered", store, CREATOR_SELF, err) != 0 ||
         put_accounts(&json, "unknown_origin", store, CREATOR_UNKNOWN, err) != 0)
@@ -91,9 +90,10 @@ static void privacy_get(struct call *call) {
 static const struct route routes[] = {
     {METHOD_GET, "/v1/privacy", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = privacy_get,
      .operation = "getPrivacy", .tag = "settings", .summary = "Review the server's privacy",
-     .about =
-         "Reports whether the server is private, and lists the accounts and servers that keep their access "
-         "when the setting `herald.private` is turned on.",
+     .about = "Reports whether the server is private, and lists the accounts that no admin is known to have "
+              "created, "
+              "and the federated servers. To end the notice `closed`, put `on` into "
+              "`/v1/settings/herald.private`.",
      .gives = "200 Privacy"},
 };
 
@@ -103,8 +103,8 @@ static const char *const schemas[] = {
     "      required: [private, forced, chosen, self_registered, unknown_origin, federation]",
     "      properties:",
     "        private: {type: boolean}",
-    "        forced: {type: boolean, description: Whether the responding server has the option `private`.}",
-    "        chosen: {type: boolean, description: Whether the setting `herald.private` has a value.}",
+    "        forced: {type: boolean, description: The same as `private`.}",
+    "        chosen: {type: boolean, description: Whether an admin has confirmed this review.}",
     "        self_registered: {$ref: '#/components/schemas/Logins'}",
     "        unknown_origin: {$ref: '#/components/schemas/Logins'}",
     "        federation:",

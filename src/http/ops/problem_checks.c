@@ -8,6 +8,7 @@
 #include "cluster/log/propose_health.h"
 #include "cluster/log/propose_space.h"
 #include "cluster/members/member.h"
+#include "http/ops/privacy.h"
 #include "http/server_private.h"
 #include "http/webhooks/webhook_problems.h"
 #include "languages/languages.h"
@@ -523,6 +524,7 @@ void problem_checks_run(struct problem_checks *checks) {
     check_push(checks);
     check_nodes(checks);
     check_two_nodes(checks);
+    privacy_check_review(&checks->server->settings, checks->store);
     logout_health_check(checks->store, clock_wall_ms());
     webhook_problems_check(checks->store);
     problem_checks_refresh(checks->server, checks->store);

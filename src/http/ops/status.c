@@ -8,6 +8,7 @@
 #include "cluster/merge/saved.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
+#include "http/ops/privacy.h"
 #include "http/ops/problem_checks.h"
 #include "http/server_private.h"
 #include "store/backup/image.h"
@@ -141,6 +142,7 @@ int status_write(const struct http_server *server, const struct http_settings *s
         member_look(server->member, view);
     }
     problem_checks_refresh(server, store);
+    privacy_check_review(settings, store);
     size_t count = problem_list_read(problems);
     struct json_writer json = json_begin(out);
     json_put_text(&json, "name", settings->name);

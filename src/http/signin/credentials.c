@@ -263,10 +263,6 @@ bool permit_private(const struct call *call, const struct uuid *account) {
            (is_account(call, account) && (call->principal.limits & PRINCIPAL_MESSAGING_ONLY) == 0);
 }
 
-bool permit_address(const struct call *call, const struct account *account) {
-    return call->worker->settings.addresses == ADDRESSES_PUBLIC || permit_private(call, &account->uuid);
-}
-
 int call_find_by_own_address(const struct call *call, struct str text, struct account *account,
                              struct err *err) {
     struct email email;
@@ -355,6 +351,9 @@ static const char *cure(const struct call *call) {
     };
     if (call->lacks_factor) return LACKS_FACTOR;
     if (call->lapsed) return TRANSLATABLE("your session has ended; sign in again");
+    if (call->route->who == WHO_CREATOR && call->asker == ASKER_NOBODY && call->worker->settings.is_private)
+        return "this server is private; send an admin token (Bearer), or start heraldd with --open for a "
+               "public server";
     if (call->route->who == WHO_READER && call->worker->settings.directory == DIRECTORY_ADMIN)
         return "users can look up only their own account on this server; send an admin token (Bearer)";
     if (call->asker == ASKER_ACCOUNT && call->route->method != METHOD_GET &&
@@ -525,10 +524,11 @@ bool permit_self_service(struct call *call) {
     if (call->route->who != WHO_OWNER || call->edit == NULL || call_is_admins(call)) return true;
     const struct change *change = &call->edit->proposal.change;
     // A private server restricts what applications rely on, and they never receive avatars.
-    const struct http_settings *settings =
-        change->kind == CHANGE_AVATAR_PUT ? &call->worker->configured : &call->worker->settings;
-    if (settings->self_service == SELF_SERVICE_ALL) return signup_permit_rename(call);
-    if (call->worker->configured.self_service == SELF_SERVICE_ALL && signup_corrects_address(call))
+    const struct http_settings *settings = &call->worker->settings;
+    if ((change->kind == CHANGE_AVATAR_PUT ? settings->given_self_service : settings->self_service) ==
+        SELF_SERVICE_ALL)
+        return signup_permit_rename(call);
+    if (settings->given_self_service == SELF_SERVICE_ALL && signup_corrects_address(call))
         return signup_permit_address(call);
     // Users who remove their password lock themselves out, so that is treated like deleting the account.
     bool sets_password = change->sets == CHANGE_SETS_SECRET && call->edit->hashes;
@@ -537,7 +537,7 @@ bool permit_self_service(struct call *call) {
     if (change->kind != CHANGE_DELETE && !edits_profile) return true;
     return call_refuse(
         call, PROBLEM_FORBIDDEN,
-        call->worker->configured.self_service == SELF_SERVICE_ALL
+        settings->given_self_service == SELF_SERVICE_ALL
             ? TRANSLATABLE("on this server you can only change your password and avatar; ask an admin for "
                            "other changes")
             : TRANSLATABLE(

@@ -125,7 +125,6 @@ static bool plan_present(struct site_entry *entry, const struct app *before, str
     struct change change = {.kind = CHANGE_APP_ADD};
     bool has_secret = value_member(entry->body, "client_secret") != NULL;
     server.planned = &plan->planned;
-    if (plan->makes_private) server.settings = &plan->server->when_private;
     (void)str_copy(entry->name, edit->app.name, sizeof edit->app.name);
     if (!check_account(entry, before) || !app_prepare(&server, &request, edit, &change, entry->refusal))
         return false;

@@ -4,7 +4,7 @@
 #include "base/nearest.h"
 #include "http/directory/setting_value.h"
 #include "http/ops/privacy.h"
-#include "store/directory/privacy.h"
+#include "http/server_private.h"
 
 #include <stdio.h>
 
@@ -21,7 +21,7 @@ static const char *intended_key(struct str key) {
     return intended;
 }
 
-// A run is often unattended, so a slip in the file must neither delete history nor open the server.
+// A run is often unattended, so a slip in the file must not delete history.
 static bool permit(struct site_entry *entry, const struct known_setting *known, struct str before,
                    struct str after) {
     if (known->retains && known_setting_limit(known, after) < known_setting_limit(known, before))
@@ -31,12 +31,7 @@ static bool permit(struct site_entry *entry, const struct known_setting *known, 
             "herald settings %s %s%s%.*s",
             entry->absent ? "delete" : "set", known->key, entry->absent ? "" : " ", (int)after.len,
             after.ptr);
-    if (strcmp(known->key, PRIVATE_SETTING) != 0 || private_value_is_on(after)) return true;
-    if (!entry->absent && privacy_settings(entry->plan->server)->privacy.forced)
-        return SITE_REFUSE(entry, "", PRIVATE_IS_FORCED);
-    return !private_value_is_on(before) || SITE_REFUSE(entry, "",
-                                                       "a file cannot make a private server open; if you "
-                                                       "mean it, first run: herald admin private off");
+    return true;
 }
 
 static bool plan_value(struct site_entry *entry, struct change *change, struct buf *before) {
@@ -48,9 +43,11 @@ static bool plan_value(struct site_entry *entry, struct change *change, struct b
     if (known != NULL && !permit(entry, known, buf_str(before), change->value)) return false;
     if (str_equal_text(entry->name, "herald.history.age"))
         plan->history_age_ms = known_setting_limit(known, change->value);
-    if (str_equal_text(entry->name, PRIVATE_SETTING))
-        plan->makes_private = private_value_is_on(change->value);
-    if (entry->absent ? found == 0 : found == 1 && str_equal(buf_str(before), change->value)) return true;
+    if (entry->absent && found == 0) return true;
+    const char *refusal =
+        change_is_of_private_setting(change) ? privacy_check_change(&plan->server->settings, change) : NULL;
+    if (refusal != NULL) return SITE_REFUSE(entry, "", "%s", refusal);
+    if (!entry->absent && found == 1 && str_equal(buf_str(before), change->value)) return true;
     change->expects = true;
     change->expected = found == 1 ? stored.version : 0;
     // The settings of other programs may hold secrets.
@@ -65,7 +62,8 @@ bool site_plan_setting(struct site_entry *entry) {
     struct err err;
     if (!setting_key_valid(entry->name)) return SITE_REFUSE(entry, "", SETTING_KEY_RULE);
     (void)str_copy(entry->name, change.setting, sizeof change.setting);
-    const char *intended = known_setting_find(entry->name) == NULL ? intended_key(entry->name) : NULL;
+    bool is_known = known_setting_find(entry->name) != NULL || change_is_of_private_setting(&change);
+    const char *intended = is_known ? NULL : intended_key(entry->name);
     if (intended != NULL) return SITE_REFUSE(entry, "", KNOWN_SETTING_MISSPELLED, intended);
     if (!entry->absent) {
         change.kind = CHANGE_SETTING_PUT;

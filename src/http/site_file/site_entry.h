@@ -18,7 +18,6 @@ struct site_plan {
     // These fields describe the database after the writes so far.
     struct planned planned;
     struct line_forecast forecast;
-    bool makes_private;
     int admins; // enabled admins who have a password
     int apps, webhooks;
     uint64_t history_age_ms; // UINT64_MAX if there is no limit

@@ -66,7 +66,7 @@ int identity_write(struct buf *out, const struct account *account, const struct 
     if (account->modified_ms != account->created_ms) clock_rfc3339(account->modified_ms, time);
     rc |= put_time(out, "modified_at", time);
     rc |= buf_append_text(out, ",\"created_from\":") |
-          value_write_text(out, str_of(more->address ? account->created_from : ""));
+          value_write_text(out, str_of(more->own ? account->created_from : ""));
     if (account->avatar != 0)
         rc |= buf_append_text(out, ",\"avatar\":") | buf_append_u64(out, account->avatar);
     if (account->bot) rc |= buf_append_text(out, ",\"bot\":true");

@@ -8,9 +8,8 @@ struct last_active;
 
 // Selects the restricted fields that are written in addition to the public fields of an account.
 struct identity_more {
-    bool address;      // whether to fill in created_from, which is otherwise empty
-    bool own;          // whether to include e-mail, disabled and admin (for the user and admins)
-    bool has_password; // whether to include the field has_password
+    bool own; // whether to include created_from, e-mail, disabled and admin (for the user and admins)
+    bool has_password;                     // whether to include the field has_password
     const struct credential *credential;   // the password hash to include, or NULL
     struct str groups;                     // a JSON array of group names to include, or empty
     const struct last_active *last_active; // the last activity to include, or NULL

@@ -27,7 +27,8 @@ int store_is_private(struct store *store, struct err *err) {
 
 enum outcome privacy_permit(struct store *store, const struct change *change, struct answer *answer,
                             struct err *err) {
-    bool registers = change->kind == CHANGE_CREATE && change->creator == CREATOR_SELF;
+    bool registers = change->kind == CHANGE_CREATE && change->creator == CREATOR_SELF &&
+                     !change->extension.ignores_private;
     bool stays_on = change->kind == CHANGE_SETTING_PUT && private_value_is_on(change->value);
     if (!registers && (!change->guarded || change->may_open || stays_on)) return OUTCOME_DONE;
     int on = store_is_private(store, err);
@@ -41,6 +42,18 @@ int store_creator(struct store *store, const struct uuid *account, enum creator 
     int found = uuid_owner(store, STATEMENT_CREATOR, account, &number, err);
     if (found == 1) *creator = number <= CREATOR_LINK ? (enum creator)number : CREATOR_UNKNOWN;
     return found;
+}
+
+int store_count_unreviewed(struct store *store, uint64_t *count, struct err *err) {
+    struct setting review = {0};
+    int reviewed = store_is_private(store, err);
+    if (reviewed < 0 || (reviewed == 1 && store_setting(store, PRIVATE_SETTING, &review, NULL, err) < 0))
+        return -1;
+    struct row row = ROW_BEGIN(store, STATEMENT_CREATOR_VISITORS, AS_NATURAL(review.version));
+    int found = row_next(&row, err);
+    *count = found == 1 ? row_natural(&row, 0) : 0;
+    row_end(&row);
+    return found < 0 ? -1 : 0;
 }
 
 int store_created_by(struct store *store, enum creator creator, uint64_t *count, unsigned limit,

@@ -217,7 +217,6 @@ static enum session_result client_message(struct client *client, const struct me
         return SESSION_AGAIN;
     bool enters = message->command == COMMAND_LOGIN || message->command == COMMAND_REGISTER;
     if (enters && !atomic_load(&client->shard->hub->logins)) return SESSION_AGAIN;
-    if (shard_privacy_is_stale(client->shard)) return SESSION_AGAIN;
     if (message->command == COMMAND_LOGIN && client_note_subscription(client, message, line) != 0)
         shard_doom(client->shard, client, CLOSE_MEMORY);
     if (command_needs_rooms(message->command) && client->session.entered && !client->in_rooms) {

@@ -12,8 +12,9 @@ size_t client_read_size(const struct client *client) {
 
 size_t client_line_max(const struct client *client) {
     size_t most = client->shard->settings.max_message;
-    return client->shard->is_private && !client->session.entered && most > LOGIN_LINE_MAX ? LOGIN_LINE_MAX
-                                                                                          : most;
+    return client->shard->settings.is_private && !client->session.entered && most > LOGIN_LINE_MAX
+               ? LOGIN_LINE_MAX
+               : most;
 }
 
 void client_charge_input(struct client *client) {

@@ -129,6 +129,11 @@ static bool refuses_anonymous(const struct session *session) {
     return session->settings->anonymous == ANONYMOUS_REFUSE;
 }
 
+// Returns why a visitor is refused: `reason` on an open server, and otherwise a text that names the option.
+static const char *refusal(const struct session *session, const char *reason) {
+    return session->settings->is_private ? PRIVATE_REFUSAL : reason;
+}
+
 // --- handlers -------------------------------------------------------------------------------------------
 
 // The user is logged in. LOGIN_SUCCESS goes first: a REDIRECT follows it (seed 004, LOGIN_SUCCESS).
@@ -147,7 +152,7 @@ static void enter(struct session *session) {
 static enum session_result take_login(struct session *session, const struct message *message) {
     if (names_anonymous(message->username)) {
         if (refuses_anonymous(session)) {
-            refuse(session, COMMAND_LOGIN_FAILED, NOBODY);
+            refuse(session, COMMAND_LOGIN_FAILED, refusal(session, NOBODY));
             return SESSION_TAKEN;
         }
         session->anonymous = true;
@@ -176,7 +181,7 @@ static enum session_result take_register(struct session *session, const struct m
         refuse(session, COMMAND_REGISTER_FAILED, "anonymous is reserved");
     } else if (session->settings->registration == STREAM_REGISTRATION_CLOSED) {
         refuse(session, COMMAND_REGISTER_FAILED,
-               "registration is disabled on this server; ask an admin for an account");
+               refusal(session, "registration is disabled on this server; ask an admin for an account"));
     } else if (message->secret.ptr == NULL) {
         refuse(session, COMMAND_INVALID_MESSAGE, "REGISTER needs a secret");
     } else {
@@ -194,7 +199,7 @@ static enum session_result take_activity(struct session *session, const struct m
         return SESSION_TAKEN;
     }
     if (refuses_anonymous(session) && str_equal_text(user, LOGIN_ANONYMOUS)) {
-        refuse(session, COMMAND_AUTHENTICATION_FAIL, NOBODY);
+        refuse(session, COMMAND_AUTHENTICATION_FAIL, refusal(session, NOBODY));
         return SESSION_TAKEN;
     }
     return session->ops->publish(session->context, message, user) ? SESSION_TAKEN : SESSION_AGAIN;

@@ -164,29 +164,6 @@ static void shard_let_go(struct shard *shard) {
     while (shard_may_let_go(shard)) client_depart(shard->departing->client);
 }
 
-// --- privacy -----------------------------------------------------------------------------------------------
-
-static bool should_be_private(const struct shard *shard) {
-    return shard->settings.forces_private || proposer_is_private(shard->hub->proposer);
-}
-
-bool shard_privacy_is_stale(const struct shard *shard) {
-    return shard->is_private != should_be_private(shard);
-}
-
-// Chooses the options that are in force, and closes the connections that they no longer allow.
-static void shard_apply_access(struct shard *shard) {
-    struct client *client;
-    shard->is_private = should_be_private(shard);
-    const struct stream_access *access =
-        shard->is_private ? &shard->settings.when_private : &shard->when_open;
-    shard->settings.anonymous = access->anonymous;
-    shard->settings.registration = access->registration;
-    DL_FOREACH2(shard->all, client, all_next) {
-        if (client->phase == CLIENT_OPEN && !client->doomed) session_settings_changed(&client->session);
-    }
-}
-
 // --- the turn ----------------------------------------------------------------------------------------------
 
 static void shard_retry_stalled(struct shard *shard) {
@@ -328,7 +305,6 @@ static void shard_close_overdue(struct shard *shard) {
 static void shard_turn(void *context) {
     struct shard *shard = context;
     shard->listeners.now_ms = loop_now(shard->loop);
-    if (shard_privacy_is_stale(shard)) shard_apply_access(shard);
     shard_let_go(shard);
     deadlines_rested(shard);
     shard_beat(shard);
@@ -452,14 +428,12 @@ int shard_open(struct shard *shard, struct hub *hub, struct workers *workers, un
     *shard = (struct shard){.hub = hub,
                             .loop = workers_loop(workers, worker),
                             .seen.participant = worker + 1,
-                            .settings = *settings,
-                            .when_open = {settings->anonymous, settings->registration}};
+                            .settings = *settings};
     secret_wipe(shard->settings.tree.secret, sizeof shard->settings.tree.secret); // not a shard's business
     if (shard_fill(shard, err) != 0) {
         shard_free(shard);
         return -1;
     }
-    shard_apply_access(shard);
     workers_on_turn(workers, worker, shard_turn, shard);
     return 0;
 }
@@ -477,12 +451,14 @@ static void on_reload(struct mail *mail, void *context) {
     shard->settings.publish_limit = reload->settings.publish_limit;
     shard->settings.heartbeat_ms = reload->settings.heartbeat_ms;
     shard->beat_ms = 0;
-    shard->when_open = (struct stream_access){reload->settings.anonymous, reload->settings.registration};
-    shard->settings.when_private = reload->settings.when_private;
-    shard->settings.forces_private = reload->settings.forces_private;
+    shard->settings.anonymous = reload->settings.anonymous;
+    shard->settings.registration = reload->settings.registration;
     shard->settings.private_directory = reload->settings.private_directory;
     memcpy(shard->settings.speakers, reload->settings.speakers, sizeof shard->settings.speakers);
-    shard_apply_access(shard);
+    struct client *client;
+    DL_FOREACH2(shard->all, client, all_next) {
+        if (client->phase == CLIENT_OPEN && !client->doomed) session_settings_changed(&client->session);
+    }
     free(reload);
 }
 

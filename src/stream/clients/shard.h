@@ -100,8 +100,6 @@ struct shard {
     char *input;                     // SHARD_INPUT bytes
     struct veil_scratch veil;        // for those who speak TLS
     struct stream_settings settings; // a copy; the shard's own
-    struct stream_access when_open;  // the configured values of two fields of `settings`
-    bool is_private;                 // `settings` has the values of a private server
     struct input_owner input_owner;
     struct client *all;
     struct client *ready, *blocked; // listeners, by whether their socket takes more
@@ -136,8 +134,6 @@ struct shard {
 // How long who has paid by `paid_us` is to be silent: a flood from one takes no more of the server than a second's
 // share at once, and the others are heard. 0: not at all.
 uint64_t shard_rest_ms(const struct shard *shard, uint64_t paid_us);
-// Returns true if the server has become private or open, and the shard will apply that at the end of this turn.
-bool shard_privacy_is_stale(const struct shard *shard);
 // Has the account changed so since the event clock `as_of`? Also when that is too long ago to be known.
 bool shard_has_ended(const struct shard *shard, const struct uuid *account, uint64_t as_of);
 

@@ -227,8 +227,7 @@ static bool note_change(const struct logged *logged, void *context) {
         if (str_equal_text(logged->name, "herald.general") || str_equal_text(logged->name, "herald.direct") ||
             str_equal_text(logged->name, "herald.public_stream") ||
             str_equal_text(logged->name, "herald.files.size") ||
-            str_equal_text(logged->name, ROOM_CREATORS_SETTING) ||
-            str_equal_text(logged->name, PRIVATE_SETTING))
+            str_equal_text(logged->name, ROOM_CREATORS_SETTING))
             seats->changed = seats->all_changed = logged->clock;
         break;
     case FAMILY_GROUP:

@@ -73,11 +73,9 @@ export const serverOptions = (herald) =>
 /** @param {About} about */
 export const admitsGuests = (about) => about.anonymous === "accept" && about.public_stream !== false;
 
-// Returns whether the user may change their own full name and e-mail address. The options are read only once, so they
-// do not show that the server has become private since.
+// Returns whether the user may change their own full name and e-mail address.
 /** @param {SessionClient} herald */
-export const mayEditProfile = async (herald) =>
-  herald.me?.admin || ((await serverOptions(herald)).self_service !== "password" && !herald.about.private);
+export const mayEditProfile = async (herald) => herald.me?.admin || (await serverOptions(herald)).self_service !== "password";
 
 // Passkeys belong to the host name in the server's address, which must not be an IP address.
 /** @param {About} about */

@@ -82,8 +82,6 @@ interface Logins {
 }
 interface Privacy {
   private: boolean;
-  forced: boolean;
-  chosen: boolean;
   self_registered: Logins;
   unknown_origin: Logins;
   federation: string[];

@@ -13,7 +13,7 @@ const SETTINGS = ["#settings", "Go to Settings"];
 const WEBHOOKS = ["#webhooks", "Go to Webhooks"];
 // What an admin can do here instead of running a command: the command in the server's remedy, the advice, and its link.
 const REMEDIES = [
-  ["admin private on", "Make the server private, unless it is meant to be public.", ...SETTINGS],
+  ["admin private", "Review the accounts, or set the option “open” for a public server.", ...SETTINGS],
   ["settings set herald.history.size", "Raise the size limit, or set an age limit.", ...SETTINGS],
   ["settings set herald.files.size 0", "Free or add space on that disk, delete files, or turn uploads off.", ...SETTINGS],
   ["settings set herald.files.size", "Delete files, raise their size limit, or set an age limit.", ...SETTINGS],
@@ -140,9 +140,6 @@ export class Banner {
     /** @type {ServerStatus} */
     const status = await this.#client.request("GET", "/v1/status");
     this.#problems = status.problems;
-    // If the server becomes open again, that is news.
-    if (status.private && this.#problems.every(({ severity }) => severity !== "notice"))
-      this.#dismissed = this.#dismissed.filter((id) => id === INVITATION.name);
   }
 
   // A new server needs the guide even if nobody has started it, as when `herald admin add` has promoted the first admin.
@@ -181,7 +178,7 @@ export class Banner {
     const shown = this.#problems.filter(({ severity, name: id }) => severity !== "notice" || !this.#dismissed.includes(id));
     const invites = this.#isAlone && !this.#dismissed.includes(INVITATION.name);
     if (!differs(this.#list, [shown, this.#inSetup, this.#requests, invites])) return;
-    const isUrgent = (/** @type {ListedProblem} */ one) => one.severity !== "notice" || one.name === "open";
+    const isUrgent = (/** @type {ListedProblem} */ one) => one.severity !== "notice" || one.name === "closed";
     const item = (/** @type {ListedProblem} */ one) =>
       problemItem(
         one,

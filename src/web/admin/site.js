@@ -6,7 +6,7 @@ import { checkbox } from "../panel.js";
 import { usageMeter } from "../usage.js";
 import { FILE_KEYS, fileSettings, loadFileSettings } from "./file_settings.js";
 import { logoEditor } from "./logo_editor.js";
-import { privacySection } from "./privacy.js";
+import { loadPrivacy, privacySection } from "./privacy.js";
 import { ageOf, AGES, confirmDeletion, dropDown, NO_AGE } from "./room_options.js";
 import { loadSessionSettings, SESSION_KEYS, sessionSettings } from "./session_settings.js";
 import { readText, writeText } from "./settings.js";
@@ -107,14 +107,7 @@ function serverOptions(about) {
   const options = [...(about.private ? [] : access), [`max_message = ${about.max_message}`, "Maximum message size in bytes"]];
   return section(
     "Server options",
-    make(
-      "p",
-      "soft",
-      about.private
-        ? "A private server overrides the options “registration” and “anonymous”. Change other options in the server’s configuration."
-        : "Change these in the server’s configuration.",
-      ` ${SEE_OPTIONS}`,
-    ),
+    make("p", "soft", `Change these in the server’s configuration. ${SEE_OPTIONS}`),
     make(
       "ul",
       "form",
@@ -273,19 +266,14 @@ export const open = (root, page) => {
     heading.focus({ preventScroll: true });
     toast("Saved.");
   };
-  const accessChanged = async () => {
-    fill(options, serverOptions(page.about));
-    const now = await privacySection(page, accessChanged, true);
-    fill(access, now);
-    now.focus();
-  };
   const draw = async () => {
     const [[saved, unset], status, privacy] = await Promise.all([
       load(page),
       page.herald.request("GET", "/v1/status"),
-      privacySection(page, accessChanged),
+      loadPrivacy(page.herald),
     ]);
-    fill(access, privacy);
+    const reviewed = () => save({});
+    fill(access, privacySection(page, privacy, status, reviewed));
     fill(options, serverOptions(page.about));
     // Only an upgraded database has these switches off without anybody having chosen that.
     const offer =

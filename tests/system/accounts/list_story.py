@@ -498,8 +498,9 @@ class Story(Runs):
         return self.random.choice([group for group in GROUPS if group not in account["groups"]] or GROUPS)
 
     def app(self, groups: list[str]) -> Entry:
-        """Only a change makes a run warn about an application, so each entry has a new URI."""
-        return {"redirect": [f"https://board.example/{next(self.numbers)}"], "client-secret": secret(APP),
+        """Only a change makes a run warn about an application, and a deleted one's secret stays revoked, so each entry is new."""
+        number = next(self.numbers)
+        return {"redirect": [f"https://board.example/{number}"], "client-secret": secret(f"{APP}{number}-"),
                 **({"group": groups} if self.chance(0.7) else {"everyone": True})}
 
     def add_to_file(self, file: dict[str, Any], account: Account, sign: str, gain: str) -> None:

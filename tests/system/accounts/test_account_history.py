@@ -35,7 +35,7 @@ class Remote(Site):
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory):
+def site(tmp_path_factory, access):
     server = Server(tmp_path_factory.mktemp("history") / "data", **OPTIONS)
     yield Site(server, ADDRESS)
     server.finish()
@@ -168,6 +168,7 @@ def test_a_link_names_its_issuer_and_its_holder_but_a_strangers_request_is_not_r
         ("link_made", "token", None), ("password_changed", "link", INTRUDER), ("signed_in", "user", INTRUDER)]
 
 
+@pytest.mark.open
 def test_every_way_to_create_an_account_names_its_actor(site):
     group, logins = site.add_group(), [new_name() for _ in range(4)]
     Link(site, groups=[group["uuid"]], approve=False).use(logins[0])

@@ -1,8 +1,11 @@
 """The account commands and the messaging commands of `herald` accept the same options for a server and a password."""
 
+import pytest
 from herald_harness import admin, new_name, new_secret, reserve_port
 from herald_harness.apart import apart
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, Command, herald_run, url
+
+pytestmark = pytest.mark.open
 
 
 def succeeds(home, *words, **more):

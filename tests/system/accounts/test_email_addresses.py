@@ -7,6 +7,8 @@ from herald_harness import Http, admin, new_name
 from herald_harness.accounts import make, sign_in
 from herald_harness.command import DONE, herald_run, url
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture
 def http(shared):

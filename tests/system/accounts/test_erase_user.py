@@ -141,9 +141,10 @@ def test_only_a_recently_signed_in_admin_erases_and_never_an_admin(shared):
         for account in target, other:
             assert "disabled" not in http.get(f"/v1/identities/{account['uuid']}", user=credentials).json
         assert statuses(target, headers=browser(http, shared, credentials, 1)) == [200, 200]
-        assert http.get(f"/v1/identities/{target['uuid']}").status == 404
+        assert http.get(f"/v1/identities/{target['uuid']}", user=credentials).status == 404
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_federated_namesake_keeps_public_messages_and_the_other_server_deletes_ours(start, home):
     school, other = SchoolWithLeaver(start(), home), School(start(), {}, LEAVER, "ann")
@@ -163,6 +164,7 @@ def test_a_federated_namesake_keeps_public_messages_and_the_other_server_deletes
     assert "from the namesake" in str(replayed(school, "?last=100"))
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_an_erasure_that_kill_9_interrupts_has_disabled_the_user_and_can_be_repeated(start, home):
     school = SchoolWithLeaver(start(publish_limit=0), home)

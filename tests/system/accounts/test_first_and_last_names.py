@@ -9,6 +9,7 @@ from herald_harness.command import DONE, REFUSED, USAGE, herald_run, url
 from herald_harness.directory import BASE, OPTIONS, Ldap
 from herald_harness.openid import Provider
 
+pytestmark = pytest.mark.open
 NORA = {"first_name": "Nora", "last_name": "van der Veen"}
 NORA_NAMES = ("Nora van der Veen", "Nora", "van der Veen")
 

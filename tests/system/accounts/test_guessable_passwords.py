@@ -12,7 +12,7 @@ GOOD = "seven green kettles"
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
-    server = Server(tmp_path_factory.mktemp("guessable") / "data", "--private")
+    server = Server(tmp_path_factory.mktemp("guessable") / "data")
     yield Provider(server)
     server.finish()
 
@@ -79,4 +79,4 @@ def test_admins_cannot_choose_one_for_themselves(site):
 
 
 def test_an_open_server_accepts_them(start):
-    assert password_link(Provider(start()), new_user())("password").status == 201
+    assert password_link(Provider(start(open=True)), new_user())("password").status == 201

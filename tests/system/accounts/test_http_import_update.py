@@ -10,6 +10,8 @@ from herald_harness import Http, admin, control, eventually, new_name
 from herald_harness.command import DONE, herald_run
 from herald_harness.importer import Importer
 
+pytestmark = pytest.mark.open
+
 
 class Api:
     """Sends requests with an admin token."""

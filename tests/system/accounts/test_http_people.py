@@ -5,6 +5,8 @@ import pytest
 from herald_harness import Http, Server, admin, control, new_name, new_secret
 from herald_harness.http import basic
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture(scope="module")
 def roll(tmp_path_factory):
@@ -88,17 +90,18 @@ def test_what_only_admins_say_is_refused_from_others(http, member):
 def test_a_login_that_looks_like_another_is_given_by_admins_alone(http, roll, looks_like):
     login = looks_like + new_name("")
     _, other = make(http)
-    refused = http.post("/v1/identities", {"login": login, "password": "wonder"})
+    refused = http.post("/v1/identities", {"login": login, "password": "wonderland"})
     assert (refused.status, refused.json["field"]) == (422, "login")
     client = roll.client()
-    client.send_register(login, "wonder")
+    client.send_register(login, "wonderland")
     assert client.expect("REGISTER_FAILED")["info"] == (
         "a username must not mix letters of different scripts or contain look-alike characters")
-    made = http.post("/v1/identities", {"login": login, "password": "wonder"}, token=http.token)
+    made = http.post("/v1/identities", {"login": login, "password": "wonderland"}, token=http.token)
     assert made.status == 201
-    assert http.get(f"/v1/identities/{made.json['uuid']}", user=(login, "wonder")).status == 200
-    assert patch(http, made.json, user=(login, "wonder"), name="Ida Moss").status == 200
-    assert http.request("PATCH", f"/v1/identities/{made.json['uuid']}", {"login": login}, user=(login, "wonder")).status == 200
+    assert http.get(f"/v1/identities/{made.json['uuid']}", user=(login, "wonderland")).status == 200
+    assert patch(http, made.json, user=(login, "wonderland"), name="Ida Moss").status == 200
+    assert http.request("PATCH", f"/v1/identities/{made.json['uuid']}", {"login": login},
+                        user=(login, "wonderland")).status == 200
 
 
 @pytest.mark.parametrize("body, field", [

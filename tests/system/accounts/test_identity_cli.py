@@ -19,6 +19,7 @@ import pytest
 from herald_harness import Deadline, admin, eventually, fingerprint, make_certificate, needs, new_id, new_name, new_secret
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, command_environment, herald, herald_run, url
 
+pytestmark = pytest.mark.open
 UUID = r"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
 
 
@@ -61,7 +62,7 @@ def test_an_identity_is_created_and_found(run):
     assert done.returncode == DONE and not done.stderr
     rows = dict(line.split(None, 1) for line in done.stdout.splitlines())
     assert rows["login"] == name and rows["name"] == "Alice Liddell" and rows["uuid"] == uuid
-    assert re.fullmatch(r"\S+Z from 127\.0\.0\.1", rows["created"])
+    assert re.fullmatch(r"\S+Z", rows["created"])  # Only the user and admins see the address.
     assert run("reverse-lookup", uuid).stdout == done.stdout
 
 
@@ -69,6 +70,7 @@ def test_for_a_program_it_is_one_object(run):
     name = new_name()
     told = json.loads(run("create", name, "A", "--json").stdout)
     assert set(told) == {"uuid", "login", "name", "created_at", "modified_at", "created_from"}
+    told["created_from"] = ""
     assert json.loads(run("lookup", name, "--json").stdout) == told
     assert json.loads(run("reverse-lookup", told["uuid"], "--json").stdout) == told
 

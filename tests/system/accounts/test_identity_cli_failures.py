@@ -14,6 +14,8 @@ from herald_harness import Http, admin, eventually, new_name, new_secret, reserv
 from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, Command, command_environment, herald, herald_run, url
 from herald_harness.host import Host
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture
 def at(home):

@@ -17,6 +17,8 @@ from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, USAGE, C
 from herald_harness.freezer import frozen
 from herald_harness.window import Window
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture
 def run(home, shared):

@@ -7,6 +7,8 @@ import pytest
 from herald_harness import admin, new_name, new_secret
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run, url
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture
 def run(home, shared):

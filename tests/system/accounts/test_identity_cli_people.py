@@ -12,6 +12,8 @@ import pytest
 from herald_harness import admin, eventually, new_name, new_secret
 from herald_harness.command import DONE, REFUSED, USAGE, Command, herald_run, url
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture
 def run(home, shared):
@@ -80,7 +82,7 @@ def test_columns_are_named_by_a_person_where_others_have_their_own(run, bring):
 
 def test_who_was_deleted_or_renamed_since_is_made_again(run, bring):
     logins = [new_name() for _ in range(4)]
-    text = "login,name,password\n" + "".join(f"{login},Ann,hush\n" for login in logins)
+    text = "login,name,password\n" + "".join(f"{login},Ann,hush hush\n" for login in logins)
     assert bring(text)[0] == (4, 0, 0)
     assert run("delete", logins[0]).returncode == run("modify", logins[1], "--login", new_name()).returncode == DONE
     assert run("delete", logins[2]).returncode == run("create", logins[2], "Somebody Else").returncode == DONE
@@ -88,14 +90,14 @@ def test_who_was_deleted_or_renamed_since_is_made_again(run, bring):
     assert counts == (2, 1, 1) and f'line 4: {logins[2]}, "Somebody Else" to "Ann"' in said
     assert all(name_of(run, login) == "Ann" for login in (logins[0], logins[1], logins[3]))
     run("delete", logins[0])
-    assert bring(text)[0] == (1, 2, 1) and logs_in(run, logins[0], "hush")
+    assert bring(text)[0] == (1, 2, 1) and logs_in(run, logins[0], "hush hush")
 
 
 def test_a_login_that_is_there_twice_is_named_with_both_lines(run, bring):
     login = new_name()
-    counts, said = bring(f"login,name,password\n{login},A. Smith,Fir-1\n{login.upper()},A. Smith,Yew-2\n")
+    counts, said = bring(f"login,name,password\n{login},A. Smith,Fir-tree-1\n{login.upper()},A. Smith,Yew-tree-2\n")
     assert counts == (1, 0, 1) and "herald: line 3: same login as line 2, which takes precedence\n" in said
-    assert logs_in(run, login, "Fir-1")
+    assert logs_in(run, login, "Fir-tree-1")
 
 
 def test_what_stands_for_a_password_lets_nobody_in(run, bring):
@@ -107,7 +109,7 @@ def test_what_stands_for_a_password_lets_nobody_in(run, bring):
 
 def test_a_password_is_the_same_however_its_letters_are_composed(run, bring, shared):
     """As logins are: a Mac writes them in pieces, a keyboard does not."""
-    pieces, whole = "Gru\u0308n-88", "Gr\u00fcn-88"
+    pieces, whole = "Gru\u0308n-8888", "Gr\u00fcn-8888"
     logins = [new_name(), new_name()]
     assert bring(f"login,password\n{logins[0]},{pieces}\n{logins[1]},{whole}\n")[0] == (2, 0, 0)
     for login in logins:
@@ -125,12 +127,12 @@ def test_a_password_is_the_same_however_its_letters_are_composed(run, bring, sha
 def test_who_is_blocked_elsewhere_cannot_log_in_here_and_who_is_deleted_is_left_out(run, bring):
     logins = [new_name() for _ in range(3)]
     counts, said = bring("username,password,firstname,lastname,email,deleted,suspended\n"
-                         f"{logins[0]},Fir-1,Ann,Lee,ann@example.org,0,0\n{logins[1]},Fir-1,Bob,Ray,,0,1\n"
-                         f"{logins[2]},Fir-1,Cid,Fox,,1,0\n")
+                         f"{logins[0]},Fir-tree-1,Ann,Lee,ann@example.org,0,0\n{logins[1]},Fir-tree-1,Bob,Ray,,0,1\n"
+                         f"{logins[2]},Fir-tree-1,Cid,Fox,,1,0\n")
     assert counts == (2, 0, 0)
     assert "herald: line 3: the user is disabled in the file" in said
     assert "herald: line 4: the user is marked as deleted in the file and is skipped\n" in said
-    assert logs_in(run, logins[0], "Fir-1") and not logs_in(run, logins[1], "Fir-1") and name_of(run, logins[2]) is None
+    assert logs_in(run, logins[0], "Fir-tree-1") and not logs_in(run, logins[1], "Fir-tree-1") and name_of(run, logins[2]) is None
 
 
 def test_a_name_that_a_spreadsheet_would_compute_goes_there_and_back(run, bring, tmp_path):
@@ -144,14 +146,14 @@ def test_a_name_that_a_spreadsheet_would_compute_goes_there_and_back(run, bring,
 
 def test_who_comes_from_keycloak_keeps_the_password(run, bring):
     login, salt = new_name(), b"sixteen bytes of"
-    value = hashlib.pbkdf2_hmac("sha512", b"Fir-1", salt, 210000, 64)
+    value = hashlib.pbkdf2_hmac("sha512", b"Fir-tree-1", salt, 210000, 64)
     secret = {"value": base64.b64encode(value).decode(), "salt": base64.b64encode(salt).decode()}
     how = {"hashIterations": 210000, "algorithm": "pbkdf2-sha512"}
     credential = {"type": "password", "secretData": json.dumps(secret), "credentialData": json.dumps(how)}
     user = {"username": login, "credentials": [credential]}
     counts, said = bring(json.dumps({"realm": "x", "users": [user]}, indent=2), name="realm.json")
     assert counts == (1, 0, 0) and "not used" not in said
-    assert not logs_in(run, login, "Fir-2") and logs_in(run, login, "Fir-1")
+    assert not logs_in(run, login, "Fir-tree-2") and logs_in(run, login, "Fir-tree-1")
 
 
 def test_a_dry_run_tells_what_would_be_done_and_does_nothing(run, tmp_path):
@@ -172,13 +174,13 @@ def test_a_dry_run_tells_what_would_be_done_and_does_nothing(run, tmp_path):
 
 def test_an_update_changes_what_is_other_and_nothing_else(run, bring, tmp_path):
     logins = [new_name() for _ in range(3)]
-    assert bring("login,name,password\n" + "".join(f"{login},Ann,Fir-1\n" for login in logins[:2]))[0] == (2, 0, 0)
-    people = f"login,name,password\n{logins[0]},Ann,Yew-2\n{logins[1]},ANN,Yew-2\n{logins[2]},Cid,\n"
+    assert bring("login,name,password\n" + "".join(f"{login},Ann,Fir-tree-1\n" for login in logins[:2]))[0] == (2, 0, 0)
+    people = f"login,name,password\n{logins[0]},Ann,Yew-tree-2\n{logins[1]},ANN,Yew-tree-2\n{logins[2]},Cid,\n"
     (tmp_path / "people.csv").write_text(people)
     done = run("import", tmp_path / "people.csv", "--update")
     assert done.returncode == DONE and done.stdout.startswith("created 1, changed 1, unchanged 1, refused 0; "), done
     assert [name_of(run, login) for login in logins] == ["Ann", "ANN", "Cid"]
-    assert logs_in(run, logins[0], "Fir-1") and logs_in(run, logins[1], "Fir-1")  # a password is its owner's
+    assert logs_in(run, logins[0], "Fir-tree-1") and logs_in(run, logins[1], "Fir-tree-1")  # a password is its owner's
 
 
 def test_passwords_are_made_for_new_accounts_and_listed(run, tmp_path):
@@ -220,7 +222,7 @@ def test_a_list_of_passwords_is_whole_after_its_import_was_killed(start, home, t
 def test_who_is_missing_is_told_and_disabled_only_when_that_is_confirmed(start, home, tmp_path):
     server, people = start(), tmp_path / "people.csv"
     more = {"HERALD_SERVERS": url(server), "HERALD_TOKEN": admin(server)}
-    people.write_text("login,name,password\nann,Ann,Fir-1\nbob,Bob,Fir-1\n")
+    people.write_text("login,name,password\nann,Ann,Fir-tree-1\nbob,Bob,Fir-tree-1\n")
     assert herald_run(home, "import", people, **more).returncode == DONE
     people.write_text("login,name\nAnn,Ann\n")
     done = herald_run(home, "import", people, "--disable-missing", **more)
@@ -233,7 +235,7 @@ def test_who_is_missing_is_told_and_disabled_only_when_that_is_confirmed(start, 
     path.write_text("login,name\n")
     done = herald_run(home, "import", path, "--disable-missing", "--yes", **more)
     assert "no user was disabled: the file contains no users" in done.stderr
-    changes = ["modify", "bob", "--name", "Bob", "-p", "Fir-1"]
+    changes = ["modify", "bob", "--name", "Bob", "-p", "Fir-tree-1"]
     assert herald_run(home, *changes, HERALD_SERVERS=url(server)).returncode == DONE
     done = herald_run(home, "import", people, "--disable-missing", "--yes", **more)
     assert done.returncode == DONE and "disabled 1\n" in done.stderr
@@ -315,8 +317,8 @@ def test_groups_of_ldif_are_read_from_a_file_and_told_of_in_a_pipe(run, bring):
 
 
 def test_a_dry_run_tells_of_a_wrong_address_and_of_what_may_be_a_hash(bring):
-    digest = hashlib.sha1(b"Fir-1").hexdigest()
-    counts, said = bring(f"login,email,password\n{new_name()},nobody,Yew-2\n{new_name()},,{digest}\n", "--dry-run")
+    digest = hashlib.sha1(b"Fir-tree-1").hexdigest()
+    counts, said = bring(f"login,email,password\n{new_name()},nobody,Yew-tree-2\n{new_name()},,{digest}\n", "--dry-run")
     assert counts == (1, 0, 1) and "line 2: an e-mail address must look like" in said
     assert "line 3: the password looks like a hash" in said
 

@@ -11,6 +11,7 @@ from herald_harness import Http, Server, admin, control, eventually, needs, new_
 from herald_harness.command import DONE, REFUSED, Command, herald_run, url
 from herald_harness.server import ROOT
 
+pytestmark = pytest.mark.open
 OLD, NEW = "old owner's password", "new owner's password"
 SAME_ORIGIN = {"Sec-Fetch-Site": "same-origin"}
 

@@ -9,6 +9,7 @@ from herald_harness.command import DONE, herald_run, url
 from herald_harness.importer import Importer
 from herald_harness.workbooks import inline, ods, paragraphs, xlsx
 
+pytestmark = pytest.mark.open
 HEADING = "login,account_expires_at\n"
 PAST, FUTURE = "2020-07-31", "2999-07-31"
 END_OF_DAY = "T23:59:59.000Z"

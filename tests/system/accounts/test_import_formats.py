@@ -25,14 +25,14 @@ def ldif_entry(login, more=""):
 
 
 def test_a_placeholder_in_ldif_does_not_become_the_password(importer):
-    values = {new_name(): value for value in ("{crypt}x", "{SASL}ida@EXAMPLE.ORG", "{CLEARTEXT}Fir-1")}
+    values = {new_name(): value for value in ("{crypt}x", "{SASL}ida@EXAMPLE.ORG", "{CLEARTEXT}Fir-tree-1")}
     accepted, report = importer("users.ldif", "".join(
         ldif_entry(login, f"userPassword:: {base64.b64encode(value.encode()).decode()}\n") for login, value in values.items()))
     assert accepted, report
     assert importer.way == "http" or "line 1 and 1 more: " in report
     for login, value in values.items():
         assert importer.user(login) and not importer.signs_in(login, value)
-    assert importer.signs_in(list(values)[-1], "Fir-1")
+    assert importer.signs_in(list(values)[-1], "Fir-tree-1")
 
 
 def test_a_locked_hash_creates_a_disabled_account(importer):
@@ -51,9 +51,9 @@ def test_a_locked_hash_creates_a_disabled_account(importer):
 
 
 def test_a_column_of_digests_stops_the_import_until_it_is_confirmed(importer):
-    sha1, des = hashlib.sha1(b"Fir-1"), "Kp4/tWn8.xZbM"
+    sha1, des = hashlib.sha1(b"Fir-tree-1"), "Kp4/tWn8.xZbM"
     first, second = new_name(), new_name()
-    for digest in (sha1.hexdigest(), hashlib.sha512(b"Fir-1").hexdigest(), "*" + sha1.hexdigest().upper(), des,
+    for digest in (sha1.hexdigest(), hashlib.sha512(b"Fir-tree-1").hexdigest(), "*" + sha1.hexdigest().upper(), des,
                    base64.b64encode(sha1.digest()).decode(), base64.b64encode(b"\0" + bytes(range(48))).decode()):
         text = f"login,password\n{first},\n{second},{digest}\n"
         accepted, report = importer("users.csv", text)
@@ -67,7 +67,7 @@ def test_a_column_of_digests_stops_the_import_until_it_is_confirmed(importer):
 
 
 def test_a_password_with_a_clear_text_scheme_may_look_like_a_digest(importer):
-    password = hashlib.sha1(b"Fir-1").hexdigest()
+    password = hashlib.sha1(b"Fir-tree-1").hexdigest()
     for name, header, separator in (("a.csv", "login,password_hash\n", ","), ("a.htpasswd", "", ":"),
                                     ("a.csv", "login,password\n", ",")):
         login = new_name()
@@ -77,8 +77,9 @@ def test_a_password_with_a_clear_text_scheme_may_look_like_a_digest(importer):
 
 def test_a_chosen_field_that_no_record_has_creates_no_account(importer):
     login = new_name()
-    for name, text in (("a.json", json.dumps([{"login": login, "password": "Fir-1"}])),
-                       ("a.ldif", ldif_entry(login, "userPassword: Fir-1\n")), ("a.htpasswd", f"{login}:{{PLAIN}}Fir-1\n")):
+    for name, text in (("a.json", json.dumps([{"login": login, "password": "Fir-tree-1"}])),
+                       ("a.ldif", ldif_entry(login, "userPassword: Fir-tree-1\n")),
+                       ("a.htpasswd", f"{login}:{{PLAIN}}Fir-tree-1\n")):
         for field in ("clear_password", "password", "password_hash", "disabled", "groups", "email"):
             accepted, report = importer(name, text, f"{field}=typo")
             assert not accepted and 'there is no column "typo"' in report, (name, field)
@@ -111,7 +112,8 @@ def test_a_record_without_the_field_that_would_enable_it_is_refused(importer, fi
 def test_a_chosen_htpasswd_column_is_used(importer):
     login, locked = new_name(), new_name()
     assert importer("a.htpasswd", f"{locked}:*LK*\n", "clear_password=password_hash")[0] and importer.user(locked)["disabled"]
-    assert importer("a.htpasswd", f"{login}:Fir-1\n", "clear_password=password_hash")[0] and importer.signs_in(login, "Fir-1")
+    assert importer("a.htpasswd", f"{login}:Fir-tree-1\n", "clear_password=password_hash")[0]
+    assert importer.signs_in(login, "Fir-tree-1")
 
 
 def test_a_digest_after_the_checked_records_stops_the_import_at_its_line(importer):
@@ -125,7 +127,7 @@ def test_a_digest_after_the_checked_records_stops_the_import_at_its_line(importe
 
 def test_a_pipe_stops_at_the_first_digest_unless_an_ordinary_password_came_first(shared, home, tmp_path):
     importer, des = Importer("command", shared, home, tmp_path), "Kp4/tWn8.xZbM"
-    for earlier, stops in ("", True), ("Fir-1", False):
+    for earlier, stops in ("", True), ("Fir-tree-1", False):
         ida, jon = new_name(), new_name()
         done = importer.command("-", "--format", "csv", input=f"login,password\n{ida},{earlier}\n{jon},{des}\n")
         assert ("line 3: the passwords look like hashes" in done.stderr) == stops

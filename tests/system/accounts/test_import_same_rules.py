@@ -19,6 +19,7 @@ from herald_harness.dice import new_dice
 from herald_harness.importer import flags_of
 from list_story import GAINS, NAMESAKES, Story, as_csv, by_login, play_round
 
+pytestmark = pytest.mark.open
 PASSWORD = "a long password"
 NAMES = [("Jon", "Lee"), ("Jade", "Lin"), ("Åsa", "Öst")]
 PAST = "2020-07-31"

@@ -9,6 +9,7 @@ import pytest
 from herald_harness import Http, admin, new_secret
 from herald_harness.command import DONE, REFUSED, herald_run, url
 
+pytestmark = pytest.mark.open
 FLAG = "--allow-self-registered"
 
 

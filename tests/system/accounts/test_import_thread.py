@@ -58,6 +58,7 @@ def each_format():
             "htpasswd": "LOGIN:$apr1$pepper12$Xj4T3bTugGHJgrFdwjKiw/\n"}.items()}
 
 
+@pytest.mark.open
 def test_requests_and_password_checks_are_served_while_files_are_parsed(imports):
     with frozen(imports.server, "import"):
         waiting = [imports.send(f"file=users.{extension}&{mode}", content)

@@ -115,6 +115,7 @@ def test_secrets_outlive_an_admin_until_they_are_replaced(firm, demoted):
     assert firm.access(ivo) == usual | {"app_secrets": ["wiki"], "incoming_webhooks": ["alerts"]}
 
 
+@pytest.mark.open
 def test_only_admins_read_the_remaining_access_and_the_tokens(firm):
     user, admin = firm.add_user(), firm.add_admin()
     scoped = firm.control("scoped_token_add", label="probe", scopes=["metrics", "backup"])["token"]

@@ -22,6 +22,7 @@ from herald_harness.http import Http
 from herald_harness.places import Tmpfs
 from herald_harness.server import ROOT
 
+pytestmark = pytest.mark.open
 ACCOUNTS = ["accounts.csv", "accounts.jsonl"]
 
 
@@ -46,7 +47,7 @@ class Roll:
                                         HERALD_TOKEN=self.token, **more))
 
     def run(self, *words, **more):
-        return herald_run(self.home, "mirror", *words, **{"HERALD_SERVERS": url(self.server), **more})
+        return herald_run(self.home, "mirror", *words, **{"HERALD_SERVERS": url(self.server), "HERALD_TOKEN": self.token, **more})
 
     def accounts(self):
         """What herald export writes: the two files."""

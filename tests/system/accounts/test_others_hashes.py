@@ -11,6 +11,8 @@ from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.foreign_hashes import AUTHELIA_HASHES, HASHES, PASSWORD, let_in, move
 from herald_harness.rooms import Person, Pupil
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture
 def run(home, shared):
@@ -78,7 +80,7 @@ def test_a_column_of_passwords_with_hashes_in_it_is_refused_by_its_lines(run, sh
     """Else whoever has seen the hash could log in with it."""
     logins = [new_name() for _ in range(4)]
     path = tmp_path / "people.csv"
-    path.write_text(f"login,password\n{logins[0]},{HASHES['bcrypt']}\n{logins[1]},Fir-1\n{logins[2]},{HASHES['LDAP']}\n"
+    path.write_text(f"login,password\n{logins[0]},{HASHES['bcrypt']}\n{logins[1]},Fir-tree-1\n{logins[2]},{HASHES['LDAP']}\n"
                     f"{logins[3]},x\n")
     done = run("import", path)
     assert done.returncode == REFUSED and done.stdout.startswith("created 2, unchanged 0, refused 2;"), done
@@ -122,7 +124,7 @@ def test_only_admins_say_what_an_account_was_elsewhere(shared):
 
 
 @pytest.mark.parametrize("more, why", [
-    ({"password_hash": HASHES["Unix"], "password": "Fir-1"}, "password_hash, not both"),
+    ({"password_hash": HASHES["Unix"], "password": "Fir-tree-1"}, "password_hash, not both"),
     ({"password_hash": HASHES["Unix"], "password": None}, "password_hash, not both"),
     ({"password_hash": "5f4dcc3b5aa765d61d8327deb882cf99"}, "unsupported password hash; use bcrypt"),
     ({"password_hash": HASHES["Unix"][:-1]}, "truncated"),
@@ -161,12 +163,12 @@ def test_a_new_password_takes_the_place_of_a_hash_and_ends_sessions(shared):
     token = admin(shared)
     user, path = move(shared, token)
     with Http(shared) as http:
-        assert http.request("PATCH", path, {"password": "Fir-1"}, user=user).status == 200
-        assert not let_in(shared, user) and let_in(shared, (user[0], "Fir-1"))
-        session = shared.client().login(user[0], "Fir-1")
+        assert http.request("PATCH", path, {"password": "Fir-tree-1"}, user=user).status == 200
+        assert not let_in(shared, user) and let_in(shared, (user[0], "Fir-tree-1"))
+        session = shared.client().login(user[0], "Fir-tree-1")
         assert http.request("PATCH", path, {"password_hash": HASHES["LDAP"]}, token=token).status == 200
     session.read_to_close()
-    assert let_in(shared, user) and not let_in(shared, (user[0], "Fir-1"))
+    assert let_in(shared, user) and not let_in(shared, (user[0], "Fir-tree-1"))
 
 
 @pytest.mark.long
@@ -191,7 +193,7 @@ def test_a_school_moves_house(start, home, tmp_path):
     tokens = {old: admin(old)}
     user, _ = move(old, tokens[old], "LDAP", "maya")
     with Http(old) as http:
-        assert http.post("/v1/identities", {"login": "José", "name": "José, Núñez", "password": "Fir-1"}).status == 201
+        assert http.post("/v1/identities", {"login": "José", "name": "José, Núñez", "password": "Fir-tree-1"}).status == 201
         assert http.post("/v1/identities", {"login": "nobody"}).status == 201
 
     def herald(server, *words, **more):
@@ -211,8 +213,8 @@ def test_a_school_moves_house(start, home, tmp_path):
         done = herald(new, "import", path)
         assert done.returncode == DONE and done.stdout.startswith("created 3, unchanged 0, refused 0;"), done
         assert herald(new, "export", "--with-secrets").stdout == everything
-        assert let_in(new, user) and let_in(new, ("josé", "Fir-1")) and not let_in(new, ("nobody", ""))
-        assert not let_in(new, (user[0], "Fir-1")) and not let_in(new, ("josé", PASSWORD))
+        assert let_in(new, user) and let_in(new, ("josé", "Fir-tree-1")) and not let_in(new, ("nobody", ""))
+        assert not let_in(new, (user[0], "Fir-tree-1")) and not let_in(new, ("josé", PASSWORD))
         for login in ("maya", "José", "nobody"):
             assert herald(new, "delete", login).returncode == DONE
 
@@ -227,7 +229,7 @@ def test_the_time_of_a_wrong_password_does_not_tell_whose_hash_came_from_elsewhe
 
     def seconds(login):
         began = time.monotonic()
-        assert not let_in(server, (login, "Fir-1"))
+        assert not let_in(server, (login, "Fir-tree-1"))
         return time.monotonic() - began
 
     used = server.cpu()

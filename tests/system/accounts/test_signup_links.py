@@ -22,11 +22,10 @@ from herald_harness.signups import PASSWORD, REQUESTS, Link, members, waiting
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory):
+def site(tmp_path_factory, access):
     server = Server(tmp_path_factory.mktemp("signup") / "data", registers_per_minute=1, password_min=10)
     site = Provider(server)
     site.chief = site.add_admin()
-    site.manage("PUT", "/v1/settings/herald.private", b"on")
     yield site
     server.finish()
 
@@ -141,6 +140,7 @@ def test_thirty_users_sign_up_and_sign_in_at_once_with_real_hashes_and_the_defau
         assert all(pool.map(lambda _: site.is_signed_in(site.sign_in(User("", link.use().json["login"], PASSWORD))), range(30)))
 
 
+@pytest.mark.open
 def test_a_rename_gives_no_login_that_the_link_refuses(start):
     def rename(user, login):
         return site.request("PATCH", f"/v1/identities/{user.uuid}", {"login": login}, **as_user(user)).status

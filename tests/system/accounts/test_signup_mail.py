@@ -1,6 +1,8 @@
 """The e-mails about sign-ups over real SMTP, the receipt of a sign-up, and signing in while a request waits."""
 
+import contextlib
 import hashlib
+import sqlite3
 import time
 from contextlib import closing
 from uuid import UUID
@@ -77,6 +79,7 @@ def expect_summaries(smtp, address, numbers, quiet=0):
     assert summaries(smtp, address) == numbers
 
 
+@pytest.mark.open
 def test_only_a_link_sends_the_verification_once_and_without_the_visitors_text(site, smtp):
     link = Link(site, uses=9)
     assert site.request("POST", "/v1/identities", {"login": "bob", "password": PASSWORD, "email": "b@example.org"}).status == 201
@@ -94,7 +97,6 @@ def test_only_a_link_sends_the_verification_once_and_without_the_visitors_text(s
 
 def test_the_link_and_the_receipt_recover_a_password_only_together(site, smtp):
     add_admin(site)
-    site.manage("PUT", "/v1/settings/herald.private", b"on")
     link = Link(site, uses=2)
     ann = join(link, "ann")
     token, other = smtp.wait(ann["email"]).token, join(link, email=ann["email"])
@@ -272,8 +274,9 @@ def edit_own(site, user, **fields):
 
 
 def test_a_private_site_lets_a_user_from_a_link_set_the_address_until_it_is_verified(site, smtp):
-    visitor = site.request("POST", "/v1/identities", {"login": "visitor", "password": PASSWORD}).json
-    site.manage("PUT", "/v1/settings/herald.private", b"on")
+    visitor = site.manage("POST", "/v1/identities", {"login": "visitor", "password": PASSWORD})
+    with contextlib.closing(sqlite3.connect(site.server.directory / "state.db", timeout=30)) as database, database:
+        database.execute("UPDATE accounts SET creator = 2 WHERE login = 'visitor'")  # It registered while the server was open.
     added = site.manage("POST", "/v1/identities", {"login": "added", "password": PASSWORD})
     link = Link(site, uses=2)
     nina, paul = join(link), link.use().json
@@ -297,14 +300,14 @@ def test_the_option_self_service_also_fixes_the_address_of_a_sign_up(start):
 
 
 def test_corrected_addresses_share_the_limit_for_the_e_mails_of_sign_ups(start, smtp):
-    site = Provider(start(private="yes", registers_per_minute=2, **smtp.options()))
+    site = Provider(start(open="no", registers_per_minute=2, **smtp.options()))
     nina = join(Link(site))
     addresses = nina["email"], "a@example.org", "b@example.org", "a@example.org", None
     assert [edit_own(site, nina, email=email).status for email in addresses] == [200, 200, 429, 200, 200]
 
 
 def test_one_account_cannot_use_up_the_e_mails_of_sign_ups(start, smtp):
-    site = Provider(start(private="yes", **smtp.options()))
+    site = Provider(start(open="no", **smtp.options()))
     link = Link(site, uses=2)
     nina = join(link)
     responses = [edit_own(site, nina, email=f"nina{number}@example.org") for number in range(101)]
@@ -316,7 +319,7 @@ def test_one_account_cannot_use_up_the_e_mails_of_sign_ups(start, smtp):
 
 
 def test_a_correction_is_refused_if_the_address_is_verified_while_it_waits(start):
-    site = Provider(start(private="yes", shards=1))
+    site = Provider(start(open="no", shards=1))
     nina = Link(site).use(email="nina@example.org").json
     path, cookie = f"/v1/identities/{nina['uuid']}", sign_in(site, nina["login"]).header("Set-Cookie").partition(";")[0]
     verified = {"email": "nina@example.org", "email_verified": True}

@@ -7,6 +7,8 @@ import pytest
 from herald_harness import admin, new_name, new_secret
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run, terminal_lines, url
 
+pytestmark = pytest.mark.open
+
 
 class Site:
     def __init__(self, server, home):
@@ -55,7 +57,7 @@ def test_without_an_admin_either_option_sets_the_new_password(site, option):
 
 
 def test_an_admin_adds_users_to_a_private_server(start, home):
-    site, admins, bobs = Site(start(private="yes"), home), new_secret(), new_secret()
+    site, admins, bobs = Site(start(open="no"), home), new_secret(), new_secret()
     site.run("user", "add", "root", "--password", admins)
     site.run("admin", "add", "root", "--data", site.server.directory)
     assert "--user ADMIN" in site.run("user", "add", "bob", token=False, status=REFUSED).stderr

@@ -227,7 +227,7 @@ def send_all(site, requests):
 
 
 @pytest.fixture(scope="module")
-def crowd(tmp_path_factory):
+def crowd(tmp_path_factory, access):
     """A server with more users than one request examines, and its users in order of creation."""
     dice, site = new_dice(), Site(Server(tmp_path_factory.mktemp("list") / "data"))
     users = {user["login"]: user for user in (random_user(dice, number) for number in range(EXAMINED + 400))}
@@ -290,6 +290,7 @@ def random_query(dice):
             if dice.random() < {"order": 0.7, "email": 0.15}.get(name, 0.4)}
 
 
+@pytest.mark.open
 @pytest.mark.parametrize("rounds", [80, pytest.param(600, marks=pytest.mark.long)])
 def test_random_filters_and_page_sizes_agree_with_a_model(crowd, rounds):
     (site, users), dice = crowd, new_dice()

@@ -4,6 +4,7 @@ import pytest
 
 from herald_harness import Http, Server, admin, new_name
 
+pytestmark = pytest.mark.open
 MOST = 1 << 20  # bytes of a list
 
 
@@ -100,7 +101,7 @@ def test_json_and_ldif_are_read_by_the_name_of_the_file(http):
 
 def test_a_long_list_goes_on_where_the_answer_before_ended(http):
     base = new_name("p")
-    text = "login,name,password\n" + "".join(f"{base}{i},P {i},pw{i}\n" for i in range(400))  # of argon2id, longer than a second
+    text = "login,name,password\n" + "".join(f"{base}{i},P {i},password {i}\n" for i in range(400))  # over a second of argon2id
     first = send(http, text)
     assert 0 < first["made"] < 400 and first["next"]
     second = send(http, text, f"after={first['next']}")

@@ -5,6 +5,7 @@ import signal
 import pytest
 from herald_harness import Http, Server, admin, eventually, new_name, new_secret
 
+pytestmark = pytest.mark.open
 PROXY, UNTRUSTED = "127.0.0.2", "127.0.0.3"
 WARNING = "X-Forwarded-For is ignored"
 

@@ -13,6 +13,8 @@ import pytest
 from herald_harness import Deadline, Http, Server, admin, control, eventually, needs, new_name, new_secret, openapi
 from herald_harness.server import ROOT
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture(scope="module")
 def roll(tmp_path_factory):
@@ -30,12 +32,12 @@ def http(roll):
 
 
 def create(http, password=None, **more):
-    """A new account: (identity, (login, password))."""
+    """A new account as others see it: (identity, (login, password))."""
     login = new_name("user")
     body = {"login": login} | ({"password": password} if password else {})
     answer = http.post("/v1/identities", body, **more)
     assert answer.status == 201, answer
-    return answer.json, (login, password)
+    return answer.json | {"created_from": ""}, (login, password)
 
 
 def path(identity):
@@ -73,7 +75,7 @@ def test_a_created_account_can_be_looked_up_by_uuid_and_by_login_in_any_case(htt
     for where in (path(identity), f"/v1/identities?login={login.upper()}"):
         found = http.get(where)
         assert found.status == 200
-        assert found.json == identity
+        assert found.json == identity | {"created_from": ""}
         assert found.header("etag") == made.header("etag")
     assert "password" not in made.body.decode() and "hash" not in made.body.decode()
 
@@ -241,7 +243,7 @@ def test_an_account_changes_itself(http):
     assert renamed.json["uuid"] == identity["uuid"]
     assert renamed.json["name"] == "New"
     assert renamed.json["modified_at"] >= identity["modified_at"]
-    assert http.get(path(identity)).json == renamed.json
+    assert http.get(path(identity)).json == renamed.json | {"created_from": ""}
     assert http.get(f"/v1/identities?login={identity['login']}").status == 404
     # Its old login is nobody's, and its new one has the old password.
     assert http.request("PATCH", path(identity), {"name": ""}, user=user).code == "credentials_wrong"

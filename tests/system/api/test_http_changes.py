@@ -16,6 +16,7 @@ from herald_harness import Closed, Http, admin, control, eventually, new_name, n
 from herald_harness.connection import wait_for
 from herald_harness.server import MEMBER
 
+pytestmark = pytest.mark.open
 CURL = ["curl", "-sS", "-m", "20"]
 
 
@@ -463,7 +464,7 @@ def test_what_was_answered_survives_a_kill(start):
         with Http(server) as http:
             for identity in made:
                 found = http.get(f"/v1/identities/{identity['uuid']}")
-                assert (found.status, found.json) == (200, identity)
+                assert (found.status, found.json) == (200, identity | {"created_from": ""})
             assert int(found.header("herald-clock").split(".")[1]) >= clock
 
 
@@ -483,7 +484,7 @@ def test_the_api_from_curl(start):
     status, body = curl(*json_type, "-d", f'{{"login":"zoe","password":"{secret}"}}', f"{url}/v1/identities")
     assert status == 201
     uuid = body.split('"uuid":"')[1].split('"')[0]
-    assert curl(f"{url}/v1/identities?login=Zoe") == (200, body)
+    assert curl(f"{url}/v1/identities?login=Zoe") == (200, body.replace("127.0.0.1", ""))
     assert curl("-I", f"{url}/v1/identities/{uuid}")[0] == 200
     assert curl("-X", "PATCH", "-u", f"zoe:{secret}", *json_type, "-d", '{"name":"Zoe"}', f"{url}/v1/identities/{uuid}")[0] == 200
     assert curl("-X", "PUT", "-H", f"Authorization: Bearer {token}", "-H", "Expect: 100-continue", "--data-binary", "v",

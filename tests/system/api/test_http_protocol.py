@@ -12,6 +12,7 @@ from herald_harness import Closed, Deadline, Http, Server, admin, eventually, fr
 from herald_harness.http import basic
 from herald_harness.server import is_sanitized
 
+pytestmark = pytest.mark.open
 NOBODY = "00000000-0000-4000-8000-000000000000"
 GET = "GET /health/live HTTP/1.1\r\nHost: h\r\n\r\n"
 

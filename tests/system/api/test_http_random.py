@@ -6,8 +6,10 @@ import random
 import threading
 import uuid
 
+import pytest
 from herald_harness import Closed, Http, admin
 
+pytestmark = pytest.mark.open
 ROUNDS = int(os.environ.get("HERALD_KILLS", "6"))
 
 

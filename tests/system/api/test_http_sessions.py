@@ -9,6 +9,7 @@ import pytest
 from herald_harness import Deadline, Http, admin, eventually, frozen, new_name, new_secret
 from herald_harness.http import basic
 
+pytestmark = pytest.mark.open
 CHANGES = ["rename", "password", "delete"]
 
 

@@ -10,6 +10,8 @@ from herald_harness import (Deadline, Http, Server, admin, make_certificate, nee
                             trusting)
 from herald_harness.command import herald_run
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
@@ -29,7 +31,7 @@ def test_the_same_answers_under_tls(server, trusted):
         user = (new_name("user"), new_secret())
         identity = http.post("/v1/identities", {"login": user[0], "password": user[1]}).json
         path = f"/v1/identities/{identity['uuid']}"
-        assert http.get(path).json == identity
+        assert http.get(path, user=user).json == identity
         assert http.request("PATCH", path, {"name": "x"}, user=user).status == 200
         http.send("GET /health/live HTTP/1.1\r\nHost: h\r\n\r\n" * 100)
         for _ in range(100):

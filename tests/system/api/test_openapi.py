@@ -147,6 +147,7 @@ export const signIn = () => herald.POST("/v1/sessions", { body: { login: "ida", 
 """
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_generated_typescript_client_compiles_and_publishes_a_message(start, tmp_path):
     (tmp_path / "node_modules").symlink_to(node_modules("client-generator"))

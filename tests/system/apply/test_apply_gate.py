@@ -139,6 +139,7 @@ def test_a_former_login_is_refused_without_an_application(site, command):
     assert site.converge(file) == ["user MWeber: created", "group staff: added MWeber"]
 
 
+@pytest.mark.open
 def test_the_record_stops_only_site_files_and_an_erasure_removes_it(site):
     file = {"users": {"mweber": None}}
     site.by_hand("user", "delete", "mweber")
@@ -148,6 +149,7 @@ def test_the_record_stops_only_site_files_and_an_erasure_removes_it(site):
     assert site.converge(file) == ["user mweber: created"]
 
 
+@pytest.mark.open
 def test_a_user_who_takes_a_former_login_by_a_rename_counts_as_self_registered(site):
     file = {"users": {"tom": {"name": "Tom Berg", "admin": True, "expires": "never"}}}
     site.apply(file)
@@ -185,6 +187,7 @@ def test_a_role_or_status_that_the_entry_lacks_stays_with_a_warning(site):
     assert "user mweber: stays disabled although the entry does not say so" in warnings(site, {"users": {"mweber": None}})
 
 
+@pytest.mark.open
 def test_the_warnings_about_an_application_describe_the_server_after_the_run(site):
     def check(file, *options):
         printed = warnings(site, file, *options).splitlines()
@@ -194,7 +197,6 @@ def test_the_warnings_about_an_application_describe_the_server_after_the_run(sit
         return "\n".join(stored)
     assert site.server.registers("eve", PASSWORD)
     assert "registration is open" in check({"apps": {"board": CLIENT | {"everyone": True, "stream": True, "room": []}}})
-    assert "registration" not in check({"settings": {"herald.private": True}, "apps": {"board": CLIENT | {"everyone": True}}})
     users = {"ann": None, "bob": {"email": "bob@example.org"}, "cat": {"disabled": True}, "dan": None}
     rules = [{"name": "role", "value": 1, "group": "team"}, {"name": "role", "value": 2, "group": "team"}]
     text = check({"users": users, "groups": {"team": {"members": ["ann", "bob", "cat", "eve", "mweber"]}},
@@ -214,6 +216,7 @@ def test_the_warnings_about_an_application_describe_the_server_after_the_run(sit
     assert "same site" not in check({"apps": {"one": {"absent": True}, "two": {"absent": True}, "three": protected}})
 
 
+@pytest.mark.open
 def test_an_account_that_a_doubtful_entry_disables_is_not_said_to_sign_in(site):
     assert site.server.registers("eve", PASSWORD)
     site.by_hand("user", "modify", "eve", "--name", "Eve Lee")

@@ -110,9 +110,9 @@ def test_a_mistake_changes_nothing_and_is_named_with_its_line(site, mistakes, st
 
 
 def test_all_mistakes_in_settings_are_named_in_one_run(site):
-    keys = ["herald.nmae: x", "herlad.private: on", "private: on", "herald.direct: sometimes", "herald.language: xx", "a b: c"]
+    keys = ["herald.nmae: x", "herlad.general: on", "general: on", "herald.direct: sometimes", "herald.language: xx", "a b: c"]
     errors = site.refusal("\n  ".join(["settings:", *keys, "shop/colour: blue"]))
-    assert re.findall(r"line (\d)", errors) == list("234567") and errors.count("did you mean herald.private?") == 2
+    assert re.findall(r"line (\d)", errors) == list("234567") and errors.count("did you mean herald.general?") == 2
     errors = site.refusal("settings:\n  herald.name:\n  herald: {name: Home}\n  x: {}", USAGE)
     assert re.findall(r"line (\d)", errors) == list("234")
 

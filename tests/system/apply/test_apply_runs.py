@@ -125,6 +125,7 @@ def test_a_repeat_completes_a_run_that_was_killed_or_has_lost_its_server(start, 
     assert site.state() == other.state()
 
 
+@pytest.mark.open
 def test_a_visitor_who_registers_a_planned_login_during_the_run_gets_nothing(start, home):
     file = {"settings": {f"key{number}": "x" for number in range(250)}, "users": {"ida": {"admin": True}}}
     site = Site(start(), home)
@@ -171,6 +172,7 @@ def test_it_waits_for_the_server_and_ignores_other_servers_and_tokens(start, hom
     assert command.out == ["user ida: created", "changed 1"]
 
 
+@pytest.mark.open
 def test_it_works_on_each_node_and_on_all_at_once_and_waits_for_quorum(start, home, tmp_path):
     cluster, dice = Cluster.of_three(start, tmp_path), new_dice()
     sites = [Site(node, home) for node in cluster.living()]

@@ -115,6 +115,7 @@ def test_no_account_is_created_with_a_reserved_login(site, command):
     assert f"user {command.split()[1]}: created" in site.apply(file)
 
 
+@pytest.mark.open
 @pytest.mark.parametrize("way", ["registration", "link"])
 def test_a_self_registered_account_needs_the_option_only_to_gain_access(site, way):
     if way == "link":
@@ -143,7 +144,7 @@ def test_an_address_is_verified_only_together_with_the_address(site):
         "user tom: changed email-verified (was yes)")
 
 
-def test_lower_retention_and_an_open_server_need_the_printed_command(site):
+def test_lower_retention_needs_the_printed_command(site):
     def confirm(file):
         site.by_hand(*shlex.split(re.search(r"first run: herald (.*)", site.refusal(file))[1]))
         site.apply(file)
@@ -154,9 +155,12 @@ def test_lower_retention_and_an_open_server_need_the_printed_command(site):
     confirm({"settings": {"herald.history.size": {"absent": True}}})
     for age in "default", "30d":
         confirm({"groups": {"family": {"max-age": age}}})
+
+
+def test_a_file_cannot_open_a_server(site):
+    assert site.converge({"settings": {"herald.private": True}})
     for value in "off", {"absent": True}:
-        site.apply({"settings": {"herald.private": True}})
-        confirm({"settings": {"herald.private": value}})
+        assert "set open = yes" in site.refusal({"settings": {"herald.private": value}})
 
 
 def test_the_last_admin_stays_and_can_hand_over_in_any_order(site):
@@ -172,7 +176,6 @@ def test_a_replaced_or_deleted_secret_stops_working(site):
     def works(hook, token):
         return [provider.request("POST", f"/hooks/{secret(hook)}", {"text": "x"}).status == 200,
                 provider.request("GET", "/metrics", token=secret(token)).status == 200]
-    site.by_hand("admin", "private", "on")  # Otherwise the metrics are public.
     provider, absent = Provider(site.server), {"absent": True}
     hook, token = ALERTS | {"webhook-secret": secret("new")}, PROMETHEUS | {"token-secret": secret("new")}
     assert site.converge({"webhooks": {"alerts": hook}, "tokens": {"prometheus": token}}) == [
@@ -226,5 +229,7 @@ def test_the_warnings_of_the_commands_are_printed(site):
         assert f"warning: user {login}: {warning}" in site.attempt({"users": {login: keys, "new": ADMIN}}).stderr
 
 
+@pytest.mark.open
 def test_a_file_cannot_contradict_the_option_private(start, home):
-    assert "the option private" in Site(start(private="yes"), home).refusal({"settings": {"herald.private": False}})
+    assert "set open = yes" in Site(start(open="no"), home).refusal({"settings": {"herald.private": False}})
+    assert "remove that option" in Site(start(open="yes"), home).refusal({"settings": {"herald.private": True}})

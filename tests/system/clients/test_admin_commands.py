@@ -88,13 +88,13 @@ def test_admins_and_tokens_are_listed_without_an_http_port(start, home):
 
 
 def test_a_terminal_shows_the_settings_in_force(start, home):
-    server = start(private=True)
+    server = start(open="no")
     data = "--data", str(server.directory)
     for key, value in ("herald.name", "Harbour School"), ("herald.direct", "off"), ("app/theme", "dark"):
         assert herald_run(home, "settings", "set", key, value, *data).returncode == DONE
     rows = cells(terminal_lines(home, "settings", "list", *data))
     for row in (["KEY", "SOURCE", "VALUE"], ["herald.name", "set", "Harbour School"], ["herald.files.max", "default", "100MiB"],
-                ["herald.rooms", "default", "admins"], ["herald.private", "option private", "on"],
+                ["herald.rooms", "default", "admins"],
                 ["herald.history.age", "default", "none"], ["cluster.election", "default", "stable"]):
         assert row in rows
     assert rows[-1][::2] == ["app/theme", "(4 bytes)"]

@@ -135,7 +135,7 @@ def test_a_proxy_that_denies_access_ends_only_the_python_subscription(start, tmp
 
 def test_the_bots_answer_for_400_days(start, tmp_path):
     clock = WallClock(tmp_path)
-    setup = Setup(start, "pingbot", private="yes", env=clock.env)
+    setup = Setup(start, "pingbot", open="no", env=clock.env)
     bots = Bots(setup, tmp_path).run(**clock.env)
     bots.await_start()
     bots.check()

@@ -13,6 +13,7 @@ from herald_harness import eventually, new_name, new_secret, reserve_port
 from herald_harness.command import command_environment, herald, herald_run
 from herald_harness.window import Window
 
+pytestmark = pytest.mark.open
 STATUS = r"^ 127\.0\.0\.1:\d+ \| \S+ \(public stream\) \| "
 CONNECTED = STATUS + r"\d+ ms \| "
 

@@ -15,6 +15,7 @@ from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, USAGE, C
 from herald_harness.connection import Client
 from herald_harness.prompts import at_a_terminal
 
+pytestmark = pytest.mark.open
 COMMANDS = ["create", "lookup", "reverse-lookup", "modify", "delete", "list", "import", "export", "settings", "admin", "register",
             "login", "post", "follow", "chat", "logout"]
 

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 from herald import Herald, Refused
 from herald.aio import AsyncHerald
-from herald_harness import eventually
+from herald_harness import admin, eventually
 from herald_harness.client_libraries import Blocking, Setup
 from herald_harness.command import herald_run
 from herald_harness.files import CHUNK, PUT_MAX, Files, bytes_on_disk, contents, path_on_disk
@@ -265,7 +265,7 @@ def test_a_download_never_saves_the_page_of_a_captive_portal(setup, client):
             assert client.get(file) == DATA
 
 
-@pytest.mark.parametrize("setup", [{"private": "yes"}], indirect=True, ids=["private"])
+@pytest.mark.parametrize("setup", [{"open": "no"}], indirect=True, ids=["private"])
 def test_a_transfer_reaches_only_what_its_credentials_cover(setup, client):
     client.post(b"minutes")
     [file] = own(setup).ids()
@@ -277,7 +277,7 @@ def test_a_transfer_reaches_only_what_its_credentials_cover(setup, client):
     with pytest.raises(Failed, match="cannot read a file"):
         client.get(direct)
 
-    client.token = setup.backend  # An admin token acts as no user.
+    client.token = admin(setup.server)  # An admin token acts as no user.
     remedy = "use --user LOGIN" if client.kind == "command" else "login and password"
     with pytest.raises(Failed, match=remedy):
         client.post(b"minutes")

@@ -82,6 +82,7 @@ def on_the_server(site, row):
 NOT_ON_A_RUNNING_SERVER = OFFLINE | CLUSTER | INTERACTIVE
 
 
+@pytest.mark.open
 @beside_another_server
 def test_on_a_terminal_a_change_reports_itself_in_one_line_and_a_list_has_a_header(start, home):
     site = ExampleSite(start, home)
@@ -97,6 +98,7 @@ def test_on_a_terminal_a_change_reports_itself_in_one_line_and_a_list_has_a_head
             assert len(lines) == 1, (row.name, lines)
 
 
+@pytest.mark.open
 @beside_another_server
 def test_json_gives_objects_and_data_overrides_the_environment(start, home):
     site = ExampleSite(start, home)
@@ -110,7 +112,7 @@ def test_json_gives_objects_and_data_overrides_the_environment(start, home):
 
 @beside_another_server
 def test_user_prompts_once_on_a_terminal(start, home):
-    site = ExampleSite(start, home, private="yes")
+    site = ExampleSite(start, home, open="no")
     for row in walk(without=NOT_ON_A_RUNNING_SERVER | NO_PASSWORD):
         if "--user" in row.common:
             status, seen = at_a_terminal(home, [*as_its_user(site, row), "-y"], [("password for .*: ", PASSWORD + "\r")],
@@ -120,7 +122,7 @@ def test_user_prompts_once_on_a_terminal(start, home):
 
 @beside_another_server
 def test_user_takes_the_saved_password_and_a_data_directory_supplies_only_the_address(start, home):
-    site = ExampleSite(start, home, private="yes")
+    site = ExampleSite(start, home, open="no")
     for login in "alice", "boss":
         site.run("login", login, "--password", PASSWORD, "--save")
     local = site.server.count_log("via=control_socket")

@@ -85,6 +85,7 @@ def test_js_publishes_a_message_whose_id_was_used_before(school):
     """) == [[*history, "on", "dim", "zero", "none"], "group_absent"]
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_js_resubscribes_from_its_cursor_after_each_sign_in(school):
     assert run_node(school, """
@@ -105,6 +106,7 @@ def test_js_resubscribes_from_its_cursor_after_each_sign_in(school):
     """) == ["7b before", "7b between", "7b after"]
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_rooms_of_the_web_ui_and_of_another_origin_in_one_browser(school, site, start):
     window = start.keep(Driver()).open(f"{school.address}/#stream?room={school.uuids['7b']}")
@@ -145,6 +147,7 @@ def test_rooms_of_the_web_ui_and_of_another_origin_in_one_browser(school, site, 
     assert found == [[1008, True], True, 401, "mara", True, "Teachers hello", 401]
 
 
+@pytest.mark.open
 def test_no_message_ends_the_python_client_under_a_path(school, site):
     digits, publisher = "1" * 4301, school.server.anonymous()
     publisher.publish(f'{{"n":{digits}}}'.encode(), {"object": {"content": "a \N{SNOWMAN}"}})

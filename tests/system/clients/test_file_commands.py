@@ -265,6 +265,7 @@ def test_an_admin_sees_the_usage_and_deletes_the_files_of_a_user(site):
     assert site.run(None, "file", "usage", "--json", HERALD_TOKEN=site.token).stdout == ""
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_an_avatar_and_the_logo_are_set_and_removed(site):
     (picture := site.folder / "dot.png").write_bytes(PNG)
@@ -315,6 +316,7 @@ def test_history_shows_each_file_once_and_marks_deleted_files(site):
         assert site.run("bob", "history", "--to", "7b").stdout.endswith(f"ann: {shown} [deleted file dot.png]\n")
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_client_with_one_address_learns_the_other_nodes(cluster, tmp_path):
     school, first = School(cluster.members[0], {"7b": ["ann"]}), url(cluster.members[0])

@@ -13,6 +13,8 @@ from herald_harness.cursors import Listener
 from herald_harness.relay import Line
 from herald_harness.window import Window
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture
 def session(start):

@@ -117,6 +117,7 @@ def test_the_console_shows_why_the_client_keeps_retrying(start):
         assert.deepEqual(logged, [why.message, why.message]);""", untrusted=f"https://127.0.0.1:{untrusted.http_port}")
 
 
+@pytest.mark.open
 def test_a_page_of_a_proxy_is_not_taken_for_success(setup):
     setup.node("""
         const ann = await signedIn("ann"), seen = [];

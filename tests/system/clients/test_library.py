@@ -14,6 +14,7 @@ from herald_harness.apart import apart
 from herald_harness.library import compiled
 from herald_harness.server import REPORTS, ROOT, environment, is_sanitized
 
+pytestmark = pytest.mark.open
 DONE, REFUSED, UNREACHABLE, UNKNOWN = 0, 1, 3, 4
 
 

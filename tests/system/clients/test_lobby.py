@@ -10,6 +10,8 @@ from herald_harness.command import url
 from herald_harness.example_site import ExampleSite
 from herald_harness.http import basic
 
+pytestmark = pytest.mark.open
+
 
 def enter(driver, address, login, password, button):
     window = driver.open(address, width=360)

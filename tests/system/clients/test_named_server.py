@@ -18,6 +18,7 @@ from herald_harness.freezer import halt
 from herald_harness.http import admin, control
 from herald_harness.prompts import at_a_terminal
 
+pytestmark = pytest.mark.open
 PASSWORD = "a long password"
 ANN = ("-u", "ann", "--password", PASSWORD)
 PROMPT = [("password for ann: ", PASSWORD + "\r")]
@@ -270,7 +271,7 @@ def test_without_a_terminal_a_command_that_needs_no_credentials_warns_and_contin
 # --- advice ---
 
 def test_a_refused_user_is_not_told_to_create_an_admin_token(start, home):
-    server = start(private="yes")
+    server = start(open="no")
     named = {"HERALD_DATA": str(server.directory)}
     succeeds(home, "user", "add", "ann", "--password", PASSWORD, **named)
     succeeds(home, "user", "add", "bob", **named)

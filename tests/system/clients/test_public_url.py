@@ -23,7 +23,7 @@ class Laptop:
     def __init__(self, start, home, machine):
         self.start, self.home, self.machine = start, home, machine
         self.certificate, self.key = make_certificate(home.parent, names=f"IP:{HOME}")
-        self.options = {"listen": "127.0.0.1:3780", "private": "yes", "address": URL, "forwarded_from": "127.0.0.1"}
+        self.options = {"listen": "127.0.0.1:3780", "address": URL, "forwarded_from": "127.0.0.1"}
         self.variables = {"HERALD_SERVERS": URL, "SSL_CERT_FILE": str(self.certificate)}
 
     def set_up(self, **options):
@@ -147,8 +147,9 @@ def test_the_url_supplies_the_key_of_the_stream_port(laptop, trust):
     assert done.stdout == f"logged in as ida at {HOME}:3780\n" and f"first connection to {HOME}:3780" not in done.stderr
 
 
+@pytest.mark.open
 def test_an_anonymous_user_of_an_open_server_can_follow_and_is_told_why_posting_needs_a_user(laptop):
-    laptop.set_up(private="no")
+    laptop.set_up(open="yes")
     token = laptop.on_server("admin", "token", "add", "laptop").strip()
     assert laptop("login").stdout == f"logged in as anonymous at {URL}\n"
     follow = laptop.background("follow").ready()

@@ -84,6 +84,7 @@ def test_a_room_message_is_stored_once_across_lost_responses_and_a_restart(setup
     assert setup.stored() == [f"ann: {text}" for text in (*faults, "during the restart")]
 
 
+@pytest.mark.open
 def test_publish_raises_when_a_retry_is_unsafe_useless_or_too_late(setup, connect):
     ann = connect("ann")
     setup.proxy.fail_once("POST", "lose", "redirect")
@@ -246,6 +247,7 @@ PROGRAMS = {
 }
 
 
+@pytest.mark.open
 @pytest.mark.parametrize("name", PROGRAMS)
 def test_a_bot_exits_on_ctrl_c_without_warnings(setup, name):
     setup.post("bob", "hello", "")

@@ -103,6 +103,7 @@ def test_subscriptions_continue_after_a_rollback(start, websocket):
         assert "new" in map(text_of, events)
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_running_commands_continue_after_a_rollback_or_report_it(start, home):
     setup = Setup(start)

@@ -11,6 +11,7 @@ import pytest
 from herald_harness import Deadline, admin, new_name, new_secret
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, command_environment, herald, herald_run, url
 
+pytestmark = pytest.mark.open
 QUESTION = "Continue? [y/N]"
 
 

@@ -86,7 +86,7 @@ def test_nothing_acknowledged_is_lost_or_done_twice_while_members_are_killed(clu
 def test_a_single_server_becomes_the_first_member_with_all_that_it_has(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     alone = start(data=tmp_path / "member0", http="127.0.0.1:0")
-    before = [create(alone, f"old{number}", name="Old", password="humbug")["uuid"] for number in range(30)]
+    before = [create(alone, f"old{number}", name="Old", password="bah humbug")["uuid"] for number in range(30)]
     alone.stop()
     cluster.found(tmp_path / "member0")
     writer = Writer(cluster, "new")

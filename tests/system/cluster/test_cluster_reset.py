@@ -162,7 +162,7 @@ def test_the_token_needs_no_data_option_without_http_or_with_a_saved_token(site,
     saved.unlink()
     site.kill(0)
     site.options[0]["http"] = "off"
-    site.back(0, private="yes")
+    site.back(0, open="no")
     eventually(token, "the node creates a token")
 
 

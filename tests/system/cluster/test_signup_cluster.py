@@ -54,7 +54,6 @@ def test_a_merge_ends_all_links_and_keeps_the_accounts_of_both_sides_on_a_privat
         alone.manage("DELETE", f"{REQUESTS}/{rejected}")
         lost = Link(alone, groups=[group["uuid"]], uses=2)
         assert lost.use("direct").status == 201
-        site.manage("PUT", "/v1/settings/herald.private", b"on")
         cluster.status = lambda node: ask(node, "GET", "/v1/cluster", headers={"Authorization": f"Bearer {site.admin}"})[1]
         cluster.come_together()
         await_equal_tables(cluster)

@@ -53,7 +53,7 @@ def beside_a_server(start, home, tmp_path):
         reader = Reader(Path("/mnt"), home, HERALD_SERVERS="http://127.0.0.1:3781,127.0.0.1:3780", HERALD_TOKEN="another token",
                         HERALD_CONNECT="127.0.0.1:3780", HERALD_ANONYMOUS="refuse", HERALD_REGISTRATION="admin",
                         CLUSTER_FOLDER=str(home / "cluster"), CLUSTER_PORT="3770")
-        server = start(listen="127.0.0.1:3780")
+        server = start(listen="127.0.0.1:3780", open=True)
         files, mark = files_in(home), server.log_length()
         try:
             body(reader)

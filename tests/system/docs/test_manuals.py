@@ -162,6 +162,7 @@ def test_heraldd_8_has_every_variable_of_the_environment():
     assert sorted(written) == sorted(set(re.findall(r'getenv\("(\w+)"\)', source)))
 
 
+@pytest.mark.open
 def test_heraldd_8_has_every_file_of_the_data_directory(start, tmp_path):
     data = tmp_path / "data"
     data.mkdir(mode=0o700)
@@ -242,7 +243,7 @@ def test_every_key_of_herald_conf_5_is_taken_in_a_file_and_none_twice(tmp_path):
         lines.append(f"{key} = " + {"data": str(tmp_path / "data"), "name": "gate"}.get(key, default.replace("none", "")))
     path = tmp_path / "herald.conf"
     path.write_text("\n".join(lines).replace("secret = \n", "").replace("secret =\n", ""))
-    done = run("-c", path, "--check")
+    done = run("-c", path, "--open", "--check")
     assert (done.returncode, done.stderr) == (0, "")
     path.write_text("\n".join(f"{key}_ = 1" for key in keys()))
     done = run("-c", path, "--check")
@@ -269,7 +270,7 @@ def test_the_examples_of_herald_conf_5_are_good_files(tmp_path):
 
 
 @pytest.fixture(scope="module")
-def helps(tmp_path_factory):
+def helps(tmp_path_factory, access):
     """Returns the help of every command and subcommand, and of the topic "options", by name."""
     home = tmp_path_factory.mktemp("home")
     commands = [*re.findall(r"(?m)^  ([a-z-]+) ", herald_run(home, "--help").stdout), "link", "token", "options"]

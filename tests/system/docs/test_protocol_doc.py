@@ -29,6 +29,7 @@ from herald_harness import Connection, Deadline, binary, run
 from herald_harness.connection import TO_CLIENT
 from herald_harness.server import ROOT
 
+pytestmark = pytest.mark.open
 PAGES = {name: (ROOT / "docs" / "reference" / name).read_text() for name in ("client-protocol.md", "server-protocol.md")}
 CLIENT, SERVER = PAGES.values()
 PROTOCOL = CLIENT + SERVER
@@ -321,7 +322,7 @@ def number(text):
 def test_the_documented_limits_match_the_source():
     source = "\n".join(path.read_text() for path in sorted((ROOT / "src").rglob("*.h")))
     constants = dict(re.findall(r"(?m)^#define ([A-Z_]+) +(\(?\d[^/\n]*)", source))
-    options = dict(re.findall(r"(?m)^(?:# )?(\w+) = (.*)$", run("--print-config").stdout))
+    options = dict(re.findall(r"(?m)^#?(\w+) = (.*)$", run("--print-config").stdout))
     tables = section("Limits", CLIENT) + section("Limits", SERVER)
     rows = re.findall(r"(?m)^\| [^|]* \| ([^|]*\d[^|]*) \| `(\w+)` \|", tables)
     assert len(rows) > 30
@@ -373,11 +374,12 @@ def test_the_federation_example_works(start, tmp_path):
     shell(make_secret)
     running = []
     for line in servers.splitlines():
-        _, *words = shlex.split(here(line))
+        _, switch, *words = shlex.split(here(line))
+        assert switch == "--open"
         options = {flag[2:].replace("-", "_"): value for flag, value in zip(words[::2], words[1::2])}
         port = int(options.pop("listen").split(":")[1])
         options |= {key: tmp_path / options[key] for key in ("data", "secret_file")}
-        running.append(server := start(secret=None, **options))
+        running.append(server := start(switch, secret=None, **options))
         ports |= {str(port): server.port, str(port + 1): server.http_port}
     root, child = running
     root.wait_log(msg="link up")

@@ -29,7 +29,7 @@ def test_it_links_to_the_index_and_the_index_links_to_every_page():
 
 def test_its_limits_are_the_defaults():
     """The README states a limit as VALUE ... (`option`)."""
-    in_force = dict(re.findall(r"(?m)^(\w+) = (.*)$", run("--print-config").stdout))
+    in_force = dict(re.findall(r"(?m)^#(\w+) = (.*)$", run("--print-config").stdout))
     limits = re.findall(r"(\d+)(?: (\w+))?[^\d()]*\(`(\w+)`\)", README.replace("\n", " "))
     assert len(limits) >= 4
     for number, unit, key in limits:

@@ -241,12 +241,12 @@ def test_a_refused_registration_leaves_nothing_on_linked_servers_and_a_retry_wor
 
 def test_a_private_server_saves_no_lock_and_admits_no_reloaded_one(start, dial):
     server, user = killed_with_locks(start, dial)
-    server = start.restart(server, private=True)
+    server = start.restart(server, open="no")
     request_lock(dial(server))
     assert not server.lets_in(*user)
     server.stop()
     assert list(saved(server.directory)) == [user[0]] and not server.count_log(msg=LOST)
-    server = start.restart(server, private=True, lock_window="1s")
+    server = start.restart(server, open="no", lock_window="1s")
     await_saved(server.directory)
     server.stop()
     assert not start.restart(server).lets_in(*user)

@@ -84,6 +84,7 @@ def test_an_avatar_is_set_replaced_and_removed_and_its_version_appears_beside_th
     assert listed_versions(school) == {"absent"} and avatar(school, "bob", "GET", "ann").code == "avatar_absent"
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_cached_account_is_never_confirmed_after_its_avatar_has_changed(school):
     path = f"/v1/identities/{school['ann'].uuid}"
@@ -109,6 +110,7 @@ def test_only_four_formats_of_at_most_64_kib_are_accepted(school):
         assert ask_as(school, None, "GET", avatar_path(uuid)).code == "avatar_absent"
 
 
+@pytest.mark.open
 @pytest.mark.parametrize("self_service", ["all", "password"])
 def test_an_avatar_needs_the_same_rights_as_the_full_name_on_an_open_server(start, self_service):
     school = school_at(start(self_service=self_service))
@@ -128,7 +130,8 @@ def test_an_avatar_needs_the_same_rights_as_the_full_name_on_an_open_server(star
     assert allowed - {("ann", "ann")} == {("admin token", "ann"), ("chief", "ann"), ("chief", "chief")}
     assert (("ann", "ann") in allowed) == (self_service == "all")
 
-    assert ask_as(school, None, "PUT", "/v1/settings/herald.private", b"on").status < 300
+    school.server.stop()
+    school.server = start.restart(school.server, open="no", self_service=self_service)
     assert ask_as(school, "ann", "PATCH", f"/v1/identities/{school['ann'].uuid}", {"name": "Head"}).status == 403
     for method, body in ("PUT", IMAGE), ("DELETE", None):
         assert avatar(school, "ann", method, "ann", body).status == (204 if self_service == "all" else 403)
@@ -184,7 +187,7 @@ def test_a_user_can_change_the_avatar_20_times_in_an_hour_and_can_always_remove_
 
 
 def test_the_logo_is_public_and_needs_an_admin_but_no_quota(start):
-    school = school_at(start(private="yes"))
+    school = school_at(start(open="no"))
     server = school.server
     school.set("herald.files.size", "0")
     refusal = avatar(school, "chief", "PUT", "ann", IMAGE)

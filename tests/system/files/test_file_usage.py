@@ -7,6 +7,8 @@ from herald_harness import control, eventually
 from herald_harness.files import Files
 from herald_harness.rooms import School
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture
 def school(start):

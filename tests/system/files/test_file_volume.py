@@ -19,6 +19,7 @@ from herald_harness.files import CHUNK, Files, available, contents, path_on_disk
 from herald_harness.replicas import compact_log
 from herald_harness.rooms import School
 
+pytestmark = pytest.mark.open
 DATA = contents(2 * CHUNK)
 long = pytest.mark.long
 CAUSES = {"read_only": "Read-only file system", "unmounted": "is not mounted", "hung": "does not respond",

@@ -40,6 +40,7 @@ def test_a_deletion_unlinks_the_bytes_also_behind_a_link_and_after_a_crash(start
     await_files(start(data=server.directory), {kept: DATA})
 
 
+@pytest.mark.open
 def test_missing_files_are_reported_until_they_are_copied_back_or_deleted(start, ann, tmp_path):
     absent, short, deleted, intact = (ann.upload(DATA) for _ in range(4))
     ann.upload(b"")

@@ -48,6 +48,7 @@ def stored(server, file):
 
 # --- a single server -------------------------------------------------------------------------------------------------
 
+@pytest.mark.open
 def test_a_disk_that_is_short_of_space_refuses_only_uploads_and_loses_nothing(start, tmp_path):
     disk = Tmpfs(tmp_path / "disk", "1056m")
     server = start(data=disk.directory, under=disk.under)

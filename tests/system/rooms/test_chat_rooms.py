@@ -8,6 +8,8 @@ from herald_harness.command import DONE, Command, herald, herald_run
 from herald_harness.room_commands import School
 from herald_harness.window import Window
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture
 def school(start, home):

@@ -9,6 +9,7 @@ from herald_harness.replicas import await_equal_tables
 from herald_harness.room_requests import path_of, publish, request, texts
 from herald_harness.rooms import Pupil, School
 
+pytestmark = pytest.mark.open
 AGE = "herald.history.age"
 STEP = 5000  # REMOVAL_ROWS
 

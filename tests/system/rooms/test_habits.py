@@ -217,6 +217,7 @@ def test_an_application_that_acts_for_the_user_or_is_limited_sees_nothing_saved(
 
 # --- statuses ---
 
+@pytest.mark.open
 def test_only_signed_in_users_who_know_the_user_and_are_not_blocked_see_a_status(start, forum):
     changes, watcher = tables_of(forum.server)["changes"], forum.subscribe(start, "bob", "rooms=all&events=habits,details")
     forum.set_status("ann", AWAY)

@@ -70,7 +70,7 @@ class Site:
         assert self.http.request("PUT", f"/v1/settings/{key}", value.encode(), token=self.token).status in (200, 201)
 
     def metric(self, name):
-        return int(re.search(rf"(?m)^{name} (\d+)$", self.http.get("/metrics").body.decode())[1])
+        return int(re.search(rf"(?m)^{name} (\d+)$", self.http.get("/metrics", token=self.token).body.decode())[1])
 
 
 def contents(page):

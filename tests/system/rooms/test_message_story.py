@@ -25,7 +25,7 @@ from herald_harness.survival import Surviving
 from herald_harness.user_room_record import CHANNELS, OPEN, PRIVATE, Sighting
 from herald_harness.user_room_story import UserRoomStory
 
-pytestmark = needs_etcd
+pytestmark = [pytest.mark.open, needs_etcd]
 
 
 def start_again(story, number, **options):

@@ -14,6 +14,7 @@ from herald_harness.rooms import ANONYMOUS, Pupil, School
 from herald_harness.websocket import TEXT, WebSocket
 from herald_harness.window import Window
 
+pytestmark = pytest.mark.open
 KEY, CAUSE = "herald.public_stream", "the public stream is turned off"
 WITHOUT_ROOMS = b"\t\t\t\n"
 

@@ -11,7 +11,7 @@ import pytest
 from herald_harness.clock import eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import herald_run, url
-from herald_harness.http import Http, control
+from herald_harness.http import Http, control, metrics
 from herald_harness.network import network
 from herald_harness.places import WallClock
 from herald_harness.push import PushService, settle, vapid_of
@@ -53,8 +53,7 @@ def subscribe(school, service, *logins):
 
 
 def metric(server, name):
-    with Http(server) as http:
-        return int(re.search(rf"^herald_{name} (\d+)$", http.get("/metrics").body.decode(), re.M)[1])
+    return int(re.search(rf"^herald_{name} (\d+)$", metrics(server), re.M)[1])
 
 
 def query(server, sql):
@@ -74,6 +73,7 @@ def test_a_push_shows_the_fields_of_an_unknown_type(start, service):
     assert phone.wait()[0]["body"] == "[alert] host: db1, message: disk full"
 
 
+@pytest.mark.open
 def test_a_push_goes_only_to_users_who_want_the_message_and_can_still_read_it(start, service):
     members = "mentioned replied eager reader leaver blocker silent bystander edited deleted".split()
     school = School(start(push_origins=service.origin, address=ADDRESS), {"team": ["ann", *members]}, "direct", "outsider")
@@ -148,7 +148,6 @@ def test_everyone_user_rooms_long_texts_and_the_end_of_a_session(start, service)
     phones = dict(zip(logins, subscribe(school, service, *logins), strict=True))
     room = act(school, "ann", "POST", "/v1/rooms", {"name": "plans", "private": True})["uuid"]
     act(school, "ann", "PUT", f"/v1/rooms/{room}/members/{school['member'].uuid}", {})
-    school.set("herald.private", "on")
 
     say(school, "ann", "to=@plans", "secret for @all")
     say(school, "ann", "to=late", "@all before you joined")

@@ -92,6 +92,7 @@ def test_invalid_subscriptions_are_refused(start, school, service):
         assert request(school, None, method, path, body, token=school.token).status == 401
 
 
+@pytest.mark.open
 def test_an_endpoint_belongs_to_the_last_session_that_sent_it(school, service):
     phone = service.subscribe(school.server, school["ann"].user)
     earlier = service.device()

@@ -18,6 +18,7 @@ from herald_harness.rooms import TABS, Pupil, School
 from herald_harness.sse import Reader
 from herald_harness.websocket import CLOSE, TEXT, WebSocket
 
+pytestmark = pytest.mark.open
 GENERAL = "ffffffff-ffff-ffff-ffff-ffffffffffff"
 
 

@@ -42,6 +42,7 @@ def test_the_results_of_earlier_messages_precede_a_line_that_ends_the_connection
     assert reply in (None, lines[-1]["command"])
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_closed_connections_cannot_queue_messages_without_limit(start):
     school = School(start(max_message="1MiB", publish_limit=0), {"7b": ["x"]})

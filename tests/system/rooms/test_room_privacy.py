@@ -8,6 +8,7 @@ from herald_harness.http import basic
 from herald_harness.rooms import Pupil, School
 from herald_harness.websocket import TEXT, WebSocket
 
+pytestmark = pytest.mark.open
 APP = "https://app.example"
 
 

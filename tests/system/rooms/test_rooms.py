@@ -46,6 +46,7 @@ def come(school, *logins):
 
 # --- who hears ------------------------------------------------------------------------------------------------------
 
+@pytest.mark.open
 def test_members_hear_it_and_nobody_else_learns_anything(school):
     server = school.server
     setup = server.log_text()  # The audit log names the groups that the admin has created.
@@ -287,6 +288,7 @@ def test_a_crash_that_damages_the_public_ring_buffer_keeps_the_rooms(start, scho
 
 # --- who may speak --------------------------------------------------------------------------------------------------
 
+@pytest.mark.open
 def test_who_is_no_member_is_told_the_same_as_of_no_group_and_stays(school):
     y, z = come(school, "y", "z")
     z.tells(0)
@@ -323,6 +325,7 @@ def test_who_is_muted_or_no_speaker_hears_on(school):
     x.is_refused("not_a_speaker")
 
 
+@pytest.mark.open
 def test_an_option_says_who_speaks_to_everybody(start):
     server = start(speakers="Teachers")
     school = School(server, {"teachers": ["y"], "7b": ["x", "y"]})
@@ -479,6 +482,7 @@ def test_other_servers_hear_nothing_and_say_nothing_in_rooms(start, dial, herald
     nothing_came(y)
 
 
+@pytest.mark.open
 def test_who_has_asked_for_rooms_is_sent_to_no_server_that_has_other_ones(start):
     first = start(announce_interval="5s")
     second = start(parent=first, announce_interval="5s")

@@ -8,6 +8,8 @@ from herald_harness import Fake, eventually, reserve_port
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, herald_run, url
 from herald_harness.room_commands import School, said
 
+pytestmark = pytest.mark.open
+
 
 @pytest.fixture
 def school(start, home):

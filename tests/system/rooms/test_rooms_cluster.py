@@ -11,6 +11,8 @@ from herald_harness.room_faults import FAULTS, live
 from herald_harness.rooms import Pupil, School
 from herald_harness.survival import Surviving
 
+pytestmark = pytest.mark.open
+
 
 def await_clock(school, *servers):
     for server in servers:

@@ -4,10 +4,12 @@ import contextlib
 import sqlite3
 from urllib.parse import quote
 
+import pytest
 from herald_harness import Http, admin, new_name, new_secret
 from herald_harness.command import herald_run, url
 from herald_harness.rooms import School
 
+pytestmark = pytest.mark.open
 BUILDING = "building the search index; searches are complete but slower until it is ready"
 
 

@@ -92,6 +92,7 @@ def school(start, home):
     return Tokens(start, home)
 
 
+@pytest.mark.open
 def test_a_token_posts_and_follows_as_its_user(school, home):
     public, room = school.subscribe("-n", 3), school.subscribe("--to", "7b", "-n", 3)
     school.run("post", "to all")
@@ -183,6 +184,7 @@ def test_whole_input_is_one_message_and_a_repeated_room_gets_a_warning(school):
         school.run(*line.split(), HERALD_SERVERS=school.server.address, status=USAGE)
 
 
+@pytest.mark.open
 def test_a_saved_token_leaves_commands_for_the_tcp_port_anonymous(school):
     school.save_token(school.access)
     address, port = school.server.address, school.server.address.split(":")[1]
@@ -206,6 +208,7 @@ def test_a_given_token_is_never_sent_to_the_tcp_port(school):
             listener.accept()
 
 
+@pytest.mark.open
 def test_a_token_that_is_not_an_access_token_is_reported(school):
     for words in (("post", "a"), ()):
         assert "HERALD_TOKEN was not used" in school.run(*words, input="a\n", HERALD_TOKEN="garbage").stderr

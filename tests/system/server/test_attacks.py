@@ -13,6 +13,7 @@ from herald_harness.clock import patience
 from herald_harness.crowd import ANONYMOUS, Bystander, Crowd, Dribbler, Stranger, login_line, word_line
 from herald_harness.grove import Grove, census, identity
 
+pytestmark = pytest.mark.open
 MIB = 1 << 20
 QUIET = {"log_level": "info", "shards": 1}
 STEADY = 2.0  # seconds; an announce interval so long that nobody is thought dead on a machine that is busy

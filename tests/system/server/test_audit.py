@@ -10,6 +10,7 @@ from herald_harness.forward import Site, basic
 from herald_harness.openid import Provider
 from herald_harness.server import ROOT
 
+pytestmark = pytest.mark.open
 FILTER = ROOT / "examples" / "fail2ban" / "herald.conf"
 GUESSER, BYSTANDER = "127.0.0.2", "127.0.0.3"
 FORGED = f'x" event=login_failed address={BYSTANDER} login="'

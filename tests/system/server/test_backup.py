@@ -18,6 +18,7 @@ from herald_harness.command import DONE, REFUSED, Command, command_environment, 
 from herald_harness.places import Tmpfs
 from herald_harness.window import Window
 
+pytestmark = pytest.mark.open
 VALUE = b"\x00v" * 32768  # 64 KiB, the most that a setting has
 
 
@@ -274,8 +275,8 @@ def test_what_is_restored_is_what_was_there_under_load(start, server, home, tmp_
     assert control(server, command="token_revoke", id=revoked["id"])["ok"]
     with Http(server) as http:
         for _ in range(4):
-            made = http.post("/v1/identities", {"login": new_name(), "password": "first"})
-            passwords[made.json["uuid"]] = {version(made): "first"}
+            made = http.post("/v1/identities", {"login": new_name(), "password": "the first one"})
+            passwords[made.json["uuid"]] = {version(made): "the first one"}
     with Changers(server, passwords) as writers:
         done = herald_run(home, "backup", file, HERALD_SERVERS=url(server), HERALD_TOKEN=server.token)
         assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
@@ -336,7 +337,7 @@ def test_a_member_s_backup_is_a_server_by_itself_or_founds_another_cluster(start
     new.await_ready()
     new.await_same()
     for server in (alone, *new.members):
-        assert ask(server, "GET", "/v1/identities")[1]["identities"] == made
+        assert ask(server, "GET", "/v1/identities")[1]["identities"] == [one | {"created_from": ""} for one in made]
     for server in (alone, *new.members):
         assert ask(server, "POST", "/v1/identities", {"login": new_name()})[0] == 201
 

@@ -7,7 +7,7 @@ import pytest
 from herald_harness import admin, new_name, run
 from herald_harness.command import DONE, USAGE, herald_run, url
 
-OPTIONS = ["private", "web", "plaintext", "discover", "backup_files", "lock_allowed_server"]
+OPTIONS = ["open", "web", "plaintext", "discover", "backup_files", "lock_allowed_server"]
 
 
 @pytest.mark.parametrize("meaning, spellings", [("yes", "true On 1 YES enabled"), ("no", "False off 0 NO disabled")])
@@ -23,7 +23,7 @@ def test_every_source_of_options_accepts_the_usual_spellings(tmp_path, meaning, 
 
 def test_other_words_and_other_choices_keep_their_meaning():
     assert "voters = 1" in run("--print-config", "--voters", "1").stdout
-    for flag in "--private=ture", "--private=2", "--tls=true", "--voters=true":
+    for flag in "--open=ture", "--open=2", "--tls=true", "--voters=true":
         assert run("--check", flag).returncode == USAGE, flag
 
 

@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from herald_harness import Http, Veil, admin, eventually, needs, trusting
 from herald_harness.directory import OPTIONS, Ldap
 
+pytestmark = pytest.mark.open
 PROBLEM, RESOLVED = "level=warn.* problem=certificate", "problem resolved.* problem=certificate"
 DAY = timedelta(days=1)
 

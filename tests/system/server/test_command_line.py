@@ -9,6 +9,8 @@ import socket
 import pytest
 from herald_harness import Peer, Server, eventually, new_name, new_secret, run
 
+pytestmark = pytest.mark.open
+
 
 def config_text(path, **changes):
     """A herald.conf: what --print-config prints, with some keys changed (None: left out)."""

@@ -15,6 +15,7 @@ from herald_harness.freezer import threads
 from herald_harness.preload import preload
 from herald_harness.server import membership
 
+pytestmark = pytest.mark.open
 DENIED = """ptrace process_vm_readv process_vm_writev pidfd_getfd mount umount2 pivot_root open_tree move_mount
     mount_setattr fsopen fsconfig fsmount fspick open_by_handle_at unshare setns bpf io_uring_setup io_uring_enter
     io_uring_register userfaultfd perf_event_open keyctl add_key request_key init_module finit_module delete_module

@@ -9,6 +9,7 @@ from herald_harness.cluster import Cluster, ask, needs_etcd
 from herald_harness.room_requests import publish, request, texts
 from herald_harness.rooms import School
 
+pytestmark = pytest.mark.open
 DAMAGED = "the database is damaged"
 NOTES = [f"note {number} " + "x" * 900 for number in range(20)]
 

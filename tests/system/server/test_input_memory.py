@@ -10,7 +10,8 @@ from herald_harness.server import is_sanitized
 from herald_harness.stalled import PATIENT, PROTOCOLS, TLS, add_users, await_all_read
 
 MIB = 1 << 20
-pytestmark = pytest.mark.skipif(is_sanitized(), reason="sanitizers keep freed memory; other stages run this without them")
+pytestmark = [pytest.mark.open,
+              pytest.mark.skipif(is_sanitized(), reason="sanitizers keep freed memory; other stages run this without them")]
 
 
 def stall_in_handshake(server, source):

@@ -16,6 +16,7 @@ from herald_harness.rooms import School
 from herald_harness.server import Server, binary
 from herald_harness.ssh_keys import new_key
 
+pytestmark = pytest.mark.open
 SETTING, CATALOG = "/v1/settings/herald.language", "/web/site_language.json"
 SCHOOL, MARKUP = "Käthe-Kollwitz-Schule <b>Köln</b> {link}", "<b>Jörg</b> {username} %s"
 

@@ -5,6 +5,7 @@ import time
 import pytest
 from herald_harness import eventually, new_name, new_secret
 
+pytestmark = pytest.mark.open
 REFUSED = ("INVALID_MESSAGE", "LOGIN_FAILED", "REGISTER_FAILED", "AUTHENTICATION_FAIL")
 
 

@@ -3,7 +3,9 @@
 import socket
 
 import pytest
-from herald_harness import Client, Deadline, Http, Peer, new_name, new_secret
+from herald_harness import Client, Deadline, Http, Peer, admin, new_name, new_secret
+
+pytestmark = pytest.mark.open
 
 
 def arrive(host, port):
@@ -39,7 +41,7 @@ def test_everywhere_is_both_families(start, ipv6):
             assert http.post("/v1/identities", {"login": new_name()}).json["created_from"] == known_as
             client, name = arrive(host, server.port), new_name()
             client.register(name, new_secret()).close()
-            assert http.get(f"/v1/identities?login={name}").json["created_from"] == known_as
+            assert http.get(f"/v1/identities?login={name}", token=admin(http.server)).json["created_from"] == known_as
 
 
 def test_both_families_may_be_named(start, ipv6):
@@ -87,7 +89,7 @@ def test_a_proxy_tells_who_connects(behind, header):
     with Http(behind, source=PROXY) as http:
         http.send(header)
         assert http.post("/v1/identities", {"login": other}).json["created_from"] == "192.0.2.7"
-        assert http.get(f"/v1/identities?login={name}").json["created_from"] == "192.0.2.7"
+        assert http.get(f"/v1/identities?login={name}", token=admin(http.server)).json["created_from"] == "192.0.2.7"
     behind.wait_log(f"event=account_made address=192.0.2.7 login={name}")
 
 

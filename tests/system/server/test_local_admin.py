@@ -97,7 +97,7 @@ def administer(shell, site):
             credential list cleo; credential remove ann {password["id"]}; credential reset cleo
             settings set motto hello; settings get motto; settings list; settings delete motto
             settings set herald.admin_second_factor on; settings delete herald.admin_second_factor
-            settings set herald.private on; settings delete herald.private
+            settings set herald.private on
             signup add --group staff; signup list; signup requests; signup approve {link.use().json["id"]}
             signup reject {link.use().json["id"]}; signup delete {link.id}
             webhook add alerts --to staff --as robot; webhook list; webhook resume alerts; webhook delete alerts
@@ -141,6 +141,7 @@ def test_every_administrative_command_runs_without_credentials_and_leaves_no_tok
     assert not [file for file in files if file.is_file() and PREFIX.encode() in file.read_bytes()]
 
 
+@pytest.mark.open
 @isolated
 def test_commands_that_work_anonymously_or_as_a_user_gain_no_rights(shell):
     site = Site(shell.start(**DEFAULT))
@@ -162,10 +163,12 @@ def test_commands_that_work_anonymously_or_as_a_user_gain_no_rights(shell):
     assert "staff" in shell("user show emil").stdout
     assert "ann" not in shell("user list --without password --inactive 90d").stdout.split()
     assert "never" in shell("user export --format csv --columns login,last_active").stdout
-    shell("admin private on")
+    site.server.stop()
+    shell.start(data=site.server.directory, open="no", **DEFAULT)
     assert "dora" in shell("user list").stdout and "ann@example.org" in shell("user show ann --json").stdout
 
 
+@pytest.mark.open
 @isolated
 def test_adding_importing_and_exporting_act_as_the_admin_of_an_open_server_unless_it_is_named(shell):
     server = shell.start(**DEFAULT)
@@ -209,6 +212,7 @@ def test_a_named_server_or_credential_turns_the_socket_off_and_data_overrides_th
     shell(f"{write} {data}")
 
 
+@pytest.mark.open
 @isolated
 def test_an_anonymous_command_stays_with_another_server_at_the_default_address_unless_its_server_is_named(shell, start):
     shell.start(data=shell.home / "herald")
@@ -242,7 +246,7 @@ def test_the_command_connects_directly_to_any_http_address(shell, tmp_path, opti
     subprocess.run([needs.program("ip"), "address", "add", "10.9.8.7/32", "dev", "lo"], check=True)
     if options.get("tls") == "file":
         options = options | dict(zip(("tls_certificate", "tls_key"), make_certificate(tmp_path)))
-    server = shell.start(private="yes", **options)
+    server = shell.start(open="no", **options)
     with socket.create_server(("127.0.0.1", 4001)) as proxy:
         variables = dict.fromkeys(("http_proxy", "https_proxy", "ALL_PROXY"), "http://127.0.0.1:4001")
         assert shell("user add ann --password 'correct horse'", **variables).stderr == ""
@@ -268,7 +272,7 @@ def test_a_command_explains_why_it_cannot_use_the_socket(shell):
     data = shell.start(http="off").directory
     for line in "group list", "user list", f"group list --data {data}":
         assert "set the option http" in shell(line, REFUSED).stderr
-    data = shell.start(private="yes", **DEFAULT).directory
+    data = shell.start(open="no", **DEFAULT).directory
     assert "run the command in its container" in apart(shell.home, lambda: shell("group list", USAGE)).stderr
     assert "--data DIR" in shell("user add ann", REFUSED, HERALD_DATA="/mnt/absent").stderr
     assert "cannot connect to /mnt/control.sock" in shell("user add ann --data /mnt", UNREACHABLE).stderr
@@ -279,7 +283,7 @@ def test_a_command_explains_why_it_cannot_use_the_socket(shell):
 
 @isolated
 def test_a_running_command_outlasts_a_restart_and_sends_nothing_while_its_server_is_down(shell):
-    server = shell.start(private="yes", **DEFAULT)
+    server = shell.start(open="no", **DEFAULT)
     token, watch = token_of(server), shell.background("settings watch")
     eventually(lambda: shell("settings set before 1") and watch.out, "the watch prints a change")
     watch.signal(signal.SIGSTOP)
@@ -287,7 +291,7 @@ def test_a_running_command_outlasts_a_restart_and_sends_nothing_while_its_server
     with socket.create_server(("127.0.0.1", 3781)) as other:
         watch.signal(signal.SIGCONT)
         watch.wait_err("cannot open .*control.sock")
-        server = shell.start(data=server.directory, private="yes")
+        server = shell.start(data=server.directory, open="no")
         shell("settings set after 2")
         watch.wait_out("after")
         assert not select.select([other], [], [], 0)[0]
@@ -358,7 +362,7 @@ def test_the_token_has_the_authority_of_an_admin_but_not_that_of_a_merge(shell):
 
 @isolated
 def test_an_import_is_not_rate_limited(shell):
-    shell.start(private="yes", registers_per_minute=1)
+    shell.start(open="no", registers_per_minute=1)
     shell("user import - --format csv", input="login\n" + "".join(f"user{number}\n" for number in range(300)))
     assert len(shell("user list").stdout.splitlines()) == 300
 
@@ -366,9 +370,9 @@ def test_an_import_is_not_rate_limited(shell):
 @isolated
 def test_a_command_stays_with_its_own_node(shell, start, tmp_path):
     cluster = Cluster(start, tmp_path)
-    first = cluster.found(private="yes")
+    first = cluster.found(open="no")
     eventually(cluster.token.exists, "the first node writes the join token")
-    shell.server = second = cluster.join(private="yes")
+    shell.server = second = cluster.join(open="no")
     cluster.await_ready()
     with Http(first) as http:
         assert http.get("/v1/groups", token=token_of(second)).status == 401
@@ -390,8 +394,7 @@ def test_the_cluster_commands_need_no_credentials(shell, start, tmp_path):
     shell.server = cluster.members[0]
     names = [cluster.told(number)["name"] for number in range(3)]
     for line in ("admin private on", "app add wiki --redirect https://wiki.example.org/ --everyone", "cluster status",
-                 "cluster token", "cluster conflicts", f"cluster transfer {names[1]}", "admin private off",
-                 f"cluster remove {names[2]}"):
+                 "cluster token", "cluster conflicts", f"cluster transfer {names[1]}", f"cluster remove {names[2]}"):
         shell(line)
     assert cluster.members[2].wait_exit() == 0
     cluster.members[2] = None
@@ -418,7 +421,7 @@ def test_another_node_applies_the_writes_equally(shell, start, tmp_path):
 @pytest.mark.long
 @isolated
 def test_a_command_that_waits_for_input_and_a_stream_outlast_their_tokens(shell):
-    server = shell.start(private="yes", **DEFAULT)
+    server = shell.start(open="no", **DEFAULT)
     waiting, watch = shell.background("settings set late -"), shell.background("settings watch")
     eventually(lambda: shell("settings set early 1") and watch.out, "the watch prints a change")
     token = token_of(server)

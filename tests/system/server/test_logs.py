@@ -11,6 +11,8 @@ from herald_harness import Deadline, Http, eventually, new_secret, reserve_port,
 from herald_harness.places import JOURNAL
 from herald_harness.server import binary, environment
 
+pytestmark = pytest.mark.open
+
 
 def dropped(server):
     """Log lines that nobody took, by the metrics."""

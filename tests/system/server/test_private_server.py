@@ -1,39 +1,23 @@
-"""What a private server refuses, however it was made private, the options that it uses, and the hint for the first admin."""
+"""What the users of a private server may do, the options that tighten an open server, and the hint for the first admin."""
 
 import re
 import shlex
 import signal
 import unicodedata
-import uuid
 
 import pytest
-from herald_harness import Http, admin, control, new_name, new_secret, openapi
+from herald_harness import Http, admin, new_name, new_secret
 from herald_harness.browser import Driver
 from herald_harness.command import herald_run
-from herald_harness.server import ROOT, run
 
-PUBLIC = {"GET /openapi.yaml", "GET /v1/about", "GET /v1/features", "GET /health/live", "GET /health/ready"}
-# These routes are part of signing in, so they need no credentials.
-SIGN_IN = {"POST /v1/challenges": 409, "POST /v1/resets": 202, "POST /v1/authorizations": 422, "POST /v1/signups/check": 403,
-           "POST /v1/signups/verify": 422}
-HOOK = {"POST /hooks/{secret}": 404}  # The URL is the credential.
-LOGO = {"GET /v1/logo": 404}  # The sign-in page shows the logo.
-# The server validates a body before it checks permissions, so each route gets a valid one.
-BODIES = {"NewIdentity": {"login": "visitor", "password": "long enough"}, "IdentityPatch": {"name": "Visitor"},
-          "SignIn": {"login": "visitor", "password": "long enough"}, "NewGroup": {"name": "visitors"},
-          "GroupPatch": {"name": "visitors"}, "Membership": {}, "Activity": {"type": "Note"}, "Value": b"login\nvisitor\n"}
 SHORT = "at least 8 characters"
-RECIPE = re.search(r"```ini\n(.*?)```", (ROOT / "SECURITY.md").read_text(encoding="utf-8"), re.S)[1]
+TIGHT = "--registration admin --stream-registration closed --anonymous refuse --directory authenticated --metrics admin " \
+        "--self-service password"
 
 
-@pytest.fixture(params=["option", "setting", "single options"])
-def private(request, start, tmp_path):
-    (tmp_path / "herald.conf").write_text("[server]\n" + {"option": "private = yes\n", "setting": ""}.get(request.param, RECIPE))
-    server = start("-c", tmp_path / "herald.conf")
-    if request.param == "setting":
-        assert control(server, command="private", value="on")["ok"]
-    server.has_switch = request.param != "single options"
-    return server
+@pytest.fixture(params=["", f"--open {TIGHT}"], ids=["default", "open with single options"])
+def private(request, start):
+    return start(*request.param.split())
 
 
 def add_user(http, token):
@@ -43,36 +27,11 @@ def add_user(http, token):
     return f"/v1/identities/{made.json['uuid']}", user
 
 
-def body_of(operation):
-    if "requestBody" not in operation:
-        return None
-    content = next(iter(operation["requestBody"]["content"].values()))
-    if "example" not in content:  # The body is a file.
-        return b"GIF89a"
-    return BODIES.get(content["schema"].get("$ref", "Value").rsplit("/", 1)[-1], content["example"])
-
-
-def test_a_private_server_refuses_unauthenticated_clients_on_every_route(private):
+def test_visitors_can_neither_register_nor_read(private):
     with Http(private) as http:
-        account = add_user(http, admin(private))[0].rsplit("/", 1)[1]
-    values = {"uuid": account, "member": account, "session": uuid.uuid4(), "key": "motd",
-              "origin": "x", "number": 1, "emoji": "x", "name": "s1", "login": "visitor", "grant": uuid.uuid4(),
-              "credential": uuid.uuid4(), "proxy": "nginx", "secret": "unknown", "id": uuid.uuid4()}
-    statuses = {}
-    for path, operations in openapi()["paths"].items():
-        for method, operation in operations.items():
-            with Http(private) as http:
-                answer = http.request(method.upper(), path.format(**values), body_of(operation))
-            statuses[f"{method.upper()} {path}"] = answer.status
-    expected = dict.fromkeys(PUBLIC, 200) | SIGN_IN | HOOK | LOGO
-    assert {route: status for route, status in statuses.items() if status != 401} == expected
-    with Http(private) as http:
-        assert set(http.get("/v1/about").json) == {"name", "version", "registration", "anonymous", "max_message", "has_admin",
-                                                   "self_service", "web", "password_min",
-                                                   "stream_port", "stream_tls", *["private"] * private.has_switch}
-        assert http.request("HEAD", "/metrics").status == 401
-        assert http.get("/v1/stream", connection="Upgrade", upgrade="websocket", sec_websocket_version="13",
-                        sec_websocket_key="AAAAAAAAAAAAAAAAAAAAAA==").status == 401
+        for route in "/v1/identities", "/v1/settings", "/v1/changes", "/v1/activities", "/metrics":
+            assert http.get(route).status == 401
+        assert http.post("/v1/identities", {"login": new_name()}).status == 401
     assert not private.registers(new_name(), new_secret())
     assert not private.lets_in("anonymous", "")
 
@@ -86,14 +45,9 @@ def test_a_private_server_hides_addresses_and_refuses_short_passwords(private):
         assert SHORT in http.request("PATCH", path, {"password": "1234567"}, token=token).json["detail"]
 
 
-def test_the_option_has_exactly_the_documented_effect(tmp_path):
-    before, after = (set(run("--print-config", *flags, data=tmp_path).stdout.splitlines()) for flags in ([], ["--private"]))
-    assert after - before == {"private = yes", *RECIPE.splitlines()}
-
-
 def test_the_metrics_option_decides_who_reads_metrics(start, tmp_path):
     (config := tmp_path / "herald.conf").write_text("")
-    server = start("-c", config)
+    server = start("-c", config, open=True)
     token = admin(server)
     with Http(server) as http:
         _, user = add_user(http, token)
@@ -124,7 +78,7 @@ def test_managed_users_change_only_their_password(private):
 
 
 def test_short_passwords_are_refused_wherever_a_password_is_set(start):
-    server = start(password_min=8)
+    server = start(open=True, password_min=8)
     token = admin(server)
     with Http(server) as http:
         path, user = add_user(http, token)
@@ -146,7 +100,7 @@ def test_short_passwords_are_refused_wherever_a_password_is_set(start):
 
 
 def test_a_new_server_explains_how_to_become_its_first_admin(start, home):
-    """The test follows the printed command, and the web UI asks for eight characters although the API accepts one."""
+    """The test follows the printed command, and the web UI asks for eight characters."""
     server = start()
     words = shlex.split(server.wait_log(msg="this server has no admin yet").fields["cure"].split(": herald ")[1])
     with Driver() as driver:

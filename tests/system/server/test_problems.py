@@ -23,6 +23,7 @@ from herald_harness.room_requests import request
 from herald_harness.rooms import School
 from herald_harness.server import ROOT
 
+pytestmark = pytest.mark.open
 ADMIN = "boss@example.org"
 SIZE = "herald.history.size"
 DAY = 86400
@@ -461,7 +462,7 @@ def test_the_command_shows_as_much_as_its_credentials_allow(site, home):
 
 
 def test_a_private_server_gives_unauthenticated_clients_no_details(site):
-    site.options |= {"private": "yes"}
+    site.options |= {"open": "no"}
     small = site.small_disk()
     site.leave_free(7)
     await_problems(site.server, "disk")
@@ -523,7 +524,7 @@ def test_the_manual_and_the_metric_name_every_problem(start):
     names = re.findall(r'X\(\w+, "(\w+)"', (ROOT / "src/base/problem_list.h").read_text())
     manual = (ROOT / "docs/reference/problems.md").read_text()
     assert re.findall(r"(?m)^\| `(\w+)` \|", manual) == names
-    assert metrics(start()) == {name: 0 for name in names if name not in ("open", "two_nodes", "recipients")}
+    assert metrics(start()) == {name: 0 for name in names if name not in ("closed", "two_nodes", "recipients")}
 
 
 # --- the e-mail --------------------------------------------------------------------------------------------------------

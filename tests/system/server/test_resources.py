@@ -15,6 +15,7 @@ from herald_harness.command import herald_run
 from herald_harness.crowd import Bystander, Crowd
 from herald_harness.places import Tmpfs, Volume, WallClock
 
+pytestmark = pytest.mark.open
 YEAR = 365 * 86400
 REFUSES, WORKS = "cannot write changes to storage", "storage works again"
 

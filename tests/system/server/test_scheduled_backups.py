@@ -20,6 +20,7 @@ from herald_harness.room_requests import publish, texts
 from herald_harness.rooms import School
 from herald_harness.server import run
 
+pytestmark = pytest.mark.open
 MADE = "backup created"
 NAME = re.compile(r"herald-(?P<time>\d{8}T\d{6}Z)-(?P<name>.+)-(?P<node>[0-9a-f]{8})-(?P<epoch>\d+)-(?P<number>\d+)\.backup")
 DAY, YEAR = 86400, 365 * 86400

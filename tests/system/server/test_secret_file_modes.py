@@ -61,6 +61,7 @@ def test_the_variable_must_be_the_absolute_path_of_a_directory_other_than_the_ro
         assert not accepts(with_credentials(directory), secret_file=file), directory
 
 
+@pytest.mark.open
 @pytest.mark.parametrize("is_exempt", [True, False])
 def test_every_secret_file_follows_the_rule(shared_server, home, tmp_path, is_exempt):
     folder, login = tmp_path / "secrets", new_name()

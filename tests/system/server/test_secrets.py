@@ -39,6 +39,7 @@ def in_memory(server, text):
     return places
 
 
+@pytest.mark.open
 @pytest.mark.parametrize("tls", [False, True])
 @pytest.mark.long
 def test_no_secret_stays_in_memory(start, tls):

@@ -71,6 +71,7 @@ def reloading(start, tmp_path):
     return server, reload
 
 
+@pytest.mark.open
 def test_a_rejected_reload_is_a_problem_until_the_next_good_reload(reloading):
     server, reload = reloading
     rejected = r"the server rejected its changed configuration: /\S+/herald\.conf:"
@@ -169,6 +170,7 @@ def handed(monkeypatch):
     return under
 
 
+@pytest.mark.open
 def test_sockets_that_are_handed_over_are_listened_on(start, handed):
     """They are there before the server, and after it: nobody is refused while it starts again."""
     port = reserve_port()
@@ -200,9 +202,10 @@ def test_a_socket_that_no_option_names_is_told(start, handed):
 def printed(*words, **env):
     done = subprocess.run([binary(), "--print-config", *words], env=environment() | env, capture_output=True, text=True,
                           check=False)
-    return dict(re.findall(r"(?m)^(\w+) = (.*)$", done.stdout)), done
+    return dict(re.findall(r"(?m)^#?(\w+) = (.*)$", done.stdout)), done
 
 
+@pytest.mark.open
 def test_options_come_from_the_environment_too(tmp_path):
     """Above the file and below the flags."""
     path = tmp_path / "herald.conf"
@@ -217,7 +220,7 @@ def test_options_come_from_the_environment_too(tmp_path):
 def test_what_is_wrong_in_the_environment_is_named_there():
     _, done = printed(HERALD_SHARDS="many", HERALD_SECRET="x" * 300)
     assert done.returncode == 2 and "HERALD_SHARDS: \"many\" is not valid" in done.stderr and "xxx" not in done.stderr
-    for typed, meant in ("LISTNE", "LISTEN"), ("PRIVAT", "PRIVATE"), ("tls", "TLS"), ("TSL", "TLS"):
+    for typed, meant in ("LISTNE", "LISTEN"), ("OPNE", "OPEN"), ("tls", "TLS"), ("TSL", "TLS"):
         _, done = printed(**{f"HERALD_{typed}": "yes"})
         assert done.returncode == 2 and f"HERALD_{typed}: unknown option; did you mean HERALD_{meant}?" in done.stderr
     _, done = printed(HERALD_TOKEN_FILE="x", HERALD_LDAP_PORT="x", HERALD_CLUSTER_PORT="x", HERALD_CONFIG="x")

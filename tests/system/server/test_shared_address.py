@@ -9,6 +9,7 @@ from herald_harness.accounts import make, patch, sign_in
 from herald_harness.http import encode_request
 from herald_harness.websocket import WebSocket
 
+pytestmark = pytest.mark.open
 GET = encode_request("GET", "/health/live")
 FREE_FAILURES = 10
 

@@ -14,6 +14,7 @@ import pytest
 from herald_harness import (Client, Library, Peer, Server, Veil, fingerprint, make_certificate, new_name, new_secret,
                             openssl, outside, run, trusting)
 
+pytestmark = pytest.mark.open
 OWN = "tls_certificate.pem"
 
 

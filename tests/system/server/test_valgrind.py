@@ -22,6 +22,7 @@ def memcheck(plain, monkeypatch, tmp_path):
             f"--errors-for-leak-kinds={KINDS}", f"--log-file={complaints}"], complaints
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_server_is_clean_under_valgrind(start, memcheck):
     """A client registers, logs in, publishes; one is refused; another server comes and goes; SIGTERM."""
@@ -43,6 +44,7 @@ def test_a_server_is_clean_under_valgrind(start, memcheck):
     assert complaints.read_text() == ""
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_command_is_clean_under_valgrind(start, memcheck, tmp_path):
     under, complaints = memcheck

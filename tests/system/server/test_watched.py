@@ -15,6 +15,7 @@ from herald_harness.server import ROOT
 from herald_harness.window import Window
 from shared import peers
 
+pytestmark = pytest.mark.open
 EXAMPLES = ROOT / "examples"
 
 
@@ -183,7 +184,7 @@ class Prometheus:
 @pytest.fixture(params=["http", pytest.param("https", marks=pytest.mark.long)])
 def prometheus(request, start, tmp_path):
     tls = {"tls": "auto"} if request.param == "https" else {}
-    server = start(private="yes", **tls)
+    server = start(open="no", **tls)
     folder = tmp_path / "prometheus"
     folder.mkdir()
     watching = Prometheus(start, folder, server, **tls)

@@ -16,6 +16,7 @@ def save(path, *lines, **options):
     return path
 
 
+@pytest.mark.open
 def test_the_command_ignores_a_byte_order_mark_and_crlf(shared_server, home):
     def succeeds(*words, **more):
         done = herald_run(home, *words, HERALD_SERVERS=url(shared_server), **more)

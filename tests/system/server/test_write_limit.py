@@ -11,6 +11,7 @@ from herald_harness.accounts import cookie_of, make, make_admin, path, sign_in
 from herald_harness.http import encode_request
 from herald_harness.openid import SAME_ORIGIN, Provider, pkce
 
+pytestmark = pytest.mark.open
 LIMIT = 1200
 CONNECTIONS = 200
 

@@ -4,7 +4,7 @@ import re
 
 import pytest
 from herald_harness import Http, new_name
-from herald_harness.http import openapi
+from herald_harness.http import metrics, openapi
 from herald_harness.openid import Provider, error_of, key_id, tampered
 from herald_harness.places import WallClock
 from herald_harness.websocket import WebSocket
@@ -88,7 +88,7 @@ def test_a_token_reaches_only_messaging_and_lookups_and_never_has_an_admins_righ
                 target = re.sub(r"\{\w+\}", chief.uuid, path)
                 body = {"name": "x"} if "requestBody" in operation else None
                 statuses[operation["operationId"]] = provider.request(method.upper(), target, body, token=token).status
-    assert statuses.pop("metrics") == 200  # It is public by default, and then ignores credentials.
+    assert statuses.pop("metrics") == 403
     # A route that reads its body first may already refuse that body.
     assert set(statuses.values()) <= {403, 422}, statuses
     names = "modifyIdentity deleteIdentity listSessions followChanges getBackup createGroup listGrants createAccessToken addApp"
@@ -150,7 +150,7 @@ def test_a_bot_acts_as_its_account_without_a_grant_until_its_secret_changes(prov
     assert provider.post("/oauth/introspect", bot, token=tokens["access_token"]).json["sub"] == robot.uuid
     assert error_of(provider.post("/oauth/revoke", bot, token=tokens["access_token"])) == "unsupported_token_type"
     assert provider.client_token(bot, scope="openid profile offline_access").json["scope"] == "profile"
-    assert 'herald_access_tokens_total{grant="client_credentials"} 2\n' in provider.request("GET", "/metrics").body.decode()
+    assert 'herald_access_tokens_total{grant="client_credentials"} 2\n' in metrics(provider.server)
     secret = provider.control("app_secret", name=bot.name)["client_secret"]
     assert publish(provider, tokens).status == 401 and error_of(provider.client_token(bot), 401) == "invalid_client"
     bot.secret = secret

@@ -80,6 +80,7 @@ def test_a_link_ends_for_good_when_the_admin_who_issued_it_loses_access(http, sh
     assert is_dead(http, link)
 
 
+@pytest.mark.open
 def test_a_cookie_changes_the_password_only_within_ten_minutes_of_signing_in(http, shared):
     identity, user = make(http)
     old = browser(http, shared, user, 11)
@@ -92,12 +93,13 @@ def test_a_cookie_changes_the_password_only_within_ten_minutes_of_signing_in(htt
     assert sign_in(http, (user[0], "chosen in time")).status == 201
 
 
+@pytest.mark.open
 def test_an_old_cookie_of_an_admin_has_no_indirect_way_to_an_admin_password(http, shared):
     (identity, user), (other, _), (pupil, _) = make_admin(http, shared), make_admin(http, shared), make(http)
     old, login = browser(http, shared, user, 11), new_name()
     for method, where, body in (
             ("PATCH", path(identity), {"password_hash": "{SHA}" + "A" * 27 + "="}), ("POST", path(identity, "/links"), None),
-            ("PATCH", path(other), {"password": "known"}), ("POST", path(other, "/links"), None),
+            ("PATCH", path(other), {"password": "known to the thief"}), ("POST", path(other, "/links"), None),
             ("PATCH", path(pupil), {"admin": True}), ("POST", "/v1/identities", {"login": login, "admin": True})):
         assert http.request(method, where, body, old).status == 401, (where, body)
     people = f"login,admin\n{login},yes\n".encode()

@@ -17,7 +17,7 @@ CALLBACK = "https://wiki.example.org/cb"
 
 
 @pytest.fixture(scope="module")
-def server(tmp_path_factory):
+def server(tmp_path_factory, access):
     started = Server(tmp_path_factory.mktemp("apps") / "data", address="https://id.example.org")
     yield started
     started.finish()
@@ -115,6 +115,7 @@ def test_public_directory_and_bot_applications_print_their_own_values(here, http
     assert output(here("app", "show", bot["client_id"], "--json"))["account"] == robot
 
 
+@pytest.mark.open
 def test_add_warns_about_open_registration_unverified_addresses_and_direct_ldap_binds(here, http, token):
     assert "registration is open" in here("app", "add", app_name(), "--redirect", CALLBACK, "--everyone").stderr
     verified = make(http, token, email=f"{new_name()}@example.org", email_verified=True)[0]
@@ -130,24 +131,15 @@ def test_add_warns_about_open_registration_unverified_addresses_and_direct_ldap_
     assert "2 users who can sign in have no e-mail address" in warnings and "verif" not in warnings
 
 
-def test_add_names_the_switch_that_makes_an_open_server_private(app, http, token):
-    name = app_name()
-    warnings = app("add", name, "--redirect", CALLBACK, "--group", add_group(http, token)["name"]).stderr
-    assert "this server is open" in warnings and "private = yes" in warnings and "herald.private" in warnings
-    assert "herald admin private on" in warnings  # This command needs no admin token.
-    assert "this server is open" not in app("secret", name).stderr
-
-
+@pytest.mark.open
 def test_the_warning_about_admitting_everyone_names_a_remedy_that_also_closes_tcp_registration(http, chief):
     added = http.post("/v1/apps", {"name": app_name(), "everyone": True}, user=chief).json
     warning, = [text for text in added["warnings"] if "registration is open" in text]
-    assert "herald admin private on" in warning
+    assert "remove the option open" in warning
 
 
 def test_add_does_not_call_a_private_server_open(start, home):
-    server = start()
-    with Http(server) as http:
-        assert http.request("PUT", "/v1/settings/herald.private", b"on", token=admin(server)).status == 201
+    server = start(open="no")
     added = herald_run(home, "app", "add", "wiki", "--redirect", CALLBACK, "--everyone", "--data", server.directory)
     assert added.returncode == 0 and "is open" not in added.stderr
 
@@ -253,6 +245,7 @@ def test_changes_of_applications_are_events_only_for_admins(server, http, token)
         assert next_change(of_user)["kind"] == "create"
 
 
+@pytest.mark.open
 def test_only_admins_choose_logins_that_applications_could_mistake(server, http, token):
     add_app(server, everyone=True)
     identity, user = make(http)
@@ -265,6 +258,7 @@ def test_only_admins_choose_logins_that_applications_could_mistake(server, http,
     assert http.post("/v1/identities", {"login": address}, token=token).status == 201
 
 
+@pytest.mark.open
 def test_a_freed_login_stays_reserved_until_an_admin_releases_it(app, server, http, token):
     add_app(server, everyone=True)
     (renamed, _), (deleted, user) = make(http), make(http)

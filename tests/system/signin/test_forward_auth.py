@@ -559,7 +559,7 @@ def test_cookies_expire_with_the_session_and_survive_a_key_rotation(start, tmp_p
 
 
 def test_checks_write_nothing_log_little_and_fail_closed(start):
-    provider = Provider(start(shards=1, private="yes", web="no"))
+    provider = Provider(start(shards=1, open="no", web="no"))
     site, user = Site(provider), provider.add_user()
     cookie = site.enter(provider.sign_in(user))
 

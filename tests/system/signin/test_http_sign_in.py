@@ -26,20 +26,21 @@ def user(http):
 
 
 def test_anybody_is_told_what_the_server_is(start):
-    server = start(name="school", registration="admin", anonymous="refuse", max_message="64KiB")
+    server = start(name="school", open=True, registration="admin", anonymous="refuse", max_message="64KiB")
     with Http(server) as http:
         assert make(http, admin(server))[0]["name"] == ""
         about = http.get("/v1/about").json
         assert (about.pop("stream_port"), about.pop("stream_tls")) == (server.port, False)
         assert about == {"name": "school", "version": about["version"], "registration": "admin", "anonymous": "refuse",
                          "max_message": 65536, "has_admin": False, "accounts": 1, "connections": 1,
-                         "self_service": "all", "web": "yes", "password_min": 1}
-    with Http(start()) as http:
+                         "self_service": "all", "web": "yes", "password_min": 8}
+    with Http(start(open=True)) as http:
         about = http.get("/v1/about").json
         assert (about["registration"], about["anonymous"], about["accounts"]) == ("open", "accept", 0)
 
 
 # --- in and out ---------------------------------------------------------------------------------------------------
+@pytest.mark.open
 def test_who_signs_in_is_let_in_by_the_cookie_until_they_sign_out(http):
     identity, user = make(http)
     answer = sign_in(http, user)
@@ -185,7 +186,7 @@ def test_a_link_sets_a_password_once_and_signs_in(http, shared):
     assert own(http, before).status == 401
     assert sign_in(http, user).status == 401 and sign_in(http, (user[0], new)).status == 201
     for link in (first, replaced):
-        refused = use_link(http, link, "another")
+        refused = use_link(http, link, "another password")
         assert (refused.status, refused.code, refused.json["field"]) == (401, "credentials_wrong", "link")
 
 
@@ -194,7 +195,7 @@ def test_a_link_is_no_cookie_and_a_cookie_is_no_link(http, shared):
     secret = make_link(http, identity, token=admin(shared)).split("=")[1]
     assert own(http, f"herald={secret}").status == 401
     cookie = cookie_of(sign_in(http, user))
-    assert use_link(http, cookie.replace("herald=", "#link="), "another").status == 401
+    assert use_link(http, cookie.replace("herald=", "#link="), "another password").status == 401
     assert own(http, cookie).status == 200
 
 
@@ -254,6 +255,7 @@ def test_the_first_admin_and_one_who_is_locked_out_get_a_link_on_the_machine(sta
 
 
 # --- pages of others ----------------------------------------------------------------------------------------------
+@pytest.mark.open
 @pytest.mark.parametrize("headers, well", [
     ({"Sec-Fetch-Site": "same-origin"}, True), ({"Sec-Fetch-Site": "none"}, True), ({"Origin": "http://HERALD"}, True),
     ({"Sec-Fetch-Site": "same-site", "Origin": "http://herald"}, False), ({"Sec-Fetch-Site": "cross-site"}, False),
@@ -312,6 +314,7 @@ def test_who_signs_out_hears_no_more_of_what_changes(http, shared):
             pass
 
 
+@pytest.mark.open
 def test_who_signs_in_anew_repeats_what_they_have_asked_before(http):
     identity, user = make(http)
     path, key = f"/v1/identities/{identity['uuid']}", {"Idempotency-Key": new_name("key")} | HERE
@@ -335,6 +338,7 @@ def assert_sign_out_is_pending(http, cookie):
     assert (response.status, response.code) == (503, "sign_out_pending") and "Max-Age=0" in response.header("set-cookie")
 
 
+@pytest.mark.open
 def test_with_a_full_disk_users_can_sign_in_and_a_sign_out_applies_but_is_not_acknowledged(start):
     server = start()
     with Http(server) as http:
@@ -348,6 +352,7 @@ def test_with_a_full_disk_users_can_sign_in_and_a_sign_out_applies_but_is_not_ac
             assert own(http, cookie).status == 401
 
 
+@pytest.mark.open
 @needs_etcd
 @pytest.mark.long
 def test_a_session_holds_at_every_member_and_where_there_is_no_majority_one_is_made_all_the_same(start, tmp_path):

@@ -89,6 +89,7 @@ def test_a_flush_changes_neither_the_revision_nor_the_account_and_skips_deleted_
     assert look() == before and all(before)
 
 
+@pytest.mark.open
 def test_connections_that_stay_open_count_on_the_next_day(provider, calendar):
     server, names = provider.server, ("tcp", "ldap", "sse", "websocket")
     users = {name: provider.add_user(name) for name in (*names, "gone")}

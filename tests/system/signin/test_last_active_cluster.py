@@ -78,6 +78,7 @@ def test_many_binds_and_checks_cause_one_write_that_reaches_every_node(start, tm
         calendar.await_days(each, on_day(2))
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_node_without_quorum_serves_users_and_stops(start, tmp_path):
     cluster = Cluster.of_three(start, tmp_path)

@@ -11,6 +11,7 @@ import pytest
 from herald_harness import Http, Server, trusting
 from herald_harness.directory import (BASE, GROUPS, OPTIONS, PAGED, PEOPLE, WHO_AM_I, Directory, Ldap, bind_request, control_of,
                                       element, elements, group_dn, integer, paging, search_request, string, user_dn)
+from herald_harness.http import local_token
 
 ODD = '#a,b*+"\\<>;=('  # a login with every character that DNs or filters escape
 ODD_RDN = r"\23a\2Cb*\2B\22\5C\3C\3E\3B\3D("
@@ -430,7 +431,7 @@ def test_size_limits_and_paging_errors(app):
 def test_metrics_count_connections_results_and_entries(directory, app):
     def metrics():
         with Http(directory.server) as http:
-            text = http.get("/metrics").body.decode()
+            text = http.get("/metrics", token=local_token(http.server)).body.decode()
         return {name: int(value) for name, value in re.findall(r"(?m)^herald_ldap_(\S+) (\d+)$", text)}
 
     before = metrics()

@@ -11,6 +11,7 @@ from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import herald_run
 from herald_harness.directory import (BASE, OPTIONS, PEOPLE, Directory, Ldap, bind_request, group_dn, integer, paging,
                                       search_request, user_dn)
+from herald_harness.http import local_token
 from herald_harness.network import HOME, network
 
 ANN = user_dn("ann")
@@ -34,7 +35,7 @@ def staffed(server):
 
 def metric(server, name):
     with Http(server) as http:
-        return int(re.search(rf"(?m)^{name} (\d+)$", http.get("/metrics").body.decode())[1])
+        return int(re.search(rf"(?m)^{name} (\d+)$", http.get("/metrics", token=local_token(http.server)).body.decode())[1])
 
 
 def test_ldap_is_off_by_default_and_its_options_are_checked(start):

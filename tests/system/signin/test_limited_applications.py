@@ -26,7 +26,7 @@ IGNORE_TOKENS = {("post", "/v1/authorizations"), ("post", "/v1/sessions")}
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory):
+def site(tmp_path_factory, access):
     server = Server(tmp_path_factory.mktemp("limits") / "data", metrics="authenticated")
     yield Provider(server)
     server.finish()
@@ -147,6 +147,7 @@ def test_streams_carry_nothing_of_other_rooms(site, member, events):
     assert [trace for trace in traces(threads) + [room.uuid for room in others] if trace in received] == []
 
 
+@pytest.mark.open
 def test_a_websocket_writes_only_to_allowed_rooms(site, member):
     first, second, others = member.add_group(), member.add_user_room(), other_rooms(member)
     own, public = member.write_thread(second), member.ask("POST", "/v1/activities", NOTE)["name"]
@@ -255,7 +256,7 @@ def test_the_command_sets_shows_and_removes_a_limit_and_a_restore_keeps_it(site,
 
 
 def test_an_application_that_signs_users_in_gets_all_rooms_only_on_request(start, home):
-    site = Provider(start("--private"))
+    site = Provider(start())
     robot, chief, redirect = site.add_user().login, site.add_admin(), "--redirect https://a.example/"
     for words, status, text in [
             (f"add wiki --everyone {redirect} --stream", REFUSED, "--all-rooms"),
@@ -278,7 +279,7 @@ def test_an_application_that_signs_users_in_gets_all_rooms_only_on_request(start
 
 
 def test_a_site_file_without_a_choice_of_rooms_neither_gives_nor_takes_rooms(start, home):
-    site = Site(start("--private"), home)
+    site = Site(start(), home)
     board = {"everyone": True, "redirect": "https://a.example/", "public": True, "stream": True}
     for choice, rooms in ({"room": "@general"}, ["@general"]), ({"all-rooms": True}, None):
         site.apply({"apps": {"board": board | choice}})

@@ -23,13 +23,13 @@ HEADERS = ["Date", "From", "To", "Subject", "Message-ID", "Auto-Submitted", "MIM
 
 
 @pytest.fixture(scope="module")
-def smtp(tmp_path_factory):
+def smtp(tmp_path_factory, access):
     with contextlib.closing(MailServer(tmp_path_factory.mktemp("smtp"))) as server:
         yield server
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory, smtp):
+def site(tmp_path_factory, smtp, access):
     server = Server(tmp_path_factory.mktemp("mail") / "data", address=ADDRESS, **smtp.options())
     yield Provider(server)
     server.finish()
@@ -43,6 +43,7 @@ def is_verified(site, user):
     return site.manage("GET", user.path).get("email_verified", False)
 
 
+@pytest.mark.open
 def test_public_metrics_do_not_count_single_resets(start, smtp):
     site = Provider(start(address=ADDRESS, **smtp.options()))
     users = [add_user(site) for _ in range(8)]
@@ -317,7 +318,7 @@ def test_on_three_nodes_one_reset_is_mailed_and_no_link_works_twice(start, smtp,
     nodes = [first.at(node) for node in cluster.members]
     user, invited, unverified = add_user(first), add_user(first), add_user(first, verified=False)
     for node in nodes:
-        eventually(lambda node=node: node.request("GET", unverified.path).status == 200, "the node has the users")
+        eventually(lambda node=node: node.request("GET", unverified.path, token=node.admin).status == 200, "the node has the users")
 
     def everywhere(request):
         with ThreadPoolExecutor(3) as pool:

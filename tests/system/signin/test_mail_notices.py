@@ -22,7 +22,7 @@ BCRYPT = HASHES["bcrypt"]
 
 
 @pytest.fixture(scope="module")
-def smtp(tmp_path_factory):
+def smtp(tmp_path_factory, access):
     with contextlib.closing(MailServer(tmp_path_factory.mktemp("smtp"), tls=None)) as server:
         yield server
 
@@ -32,7 +32,7 @@ def options(smtp):
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory, smtp):
+def site(tmp_path_factory, smtp, access):
     server = Server(tmp_path_factory.mktemp("notices") / "data", **options(smtp))
     yield Site(server)
     server.finish()
@@ -49,6 +49,7 @@ def new_address():
     return f"{new_name()}@example.org"
 
 
+@pytest.mark.open
 def test_only_the_previous_address_gets_a_notice_without_the_users_text_or_a_token(site, smtp):
     user, other, login = add_user(site, name="Visit evil.example"), new_address(), f"{new_name()}.example"
     body = {"email": other, "login": login, "password": new_secret()}
@@ -128,6 +129,7 @@ def test_refusals_replays_first_passwords_and_rehashes_send_nothing(site, smtp):
         [PASSWORD_CHANGED], [], [], []]
 
 
+@pytest.mark.open
 def test_a_new_password_of_a_user_who_has_only_a_passkey_sends_a_notice(site, smtp):
     user = add_user(site)
     cookie = cookie_of(site.use_passkey(site.add_passkey(user)))
@@ -161,6 +163,7 @@ def test_nobody_can_turn_off_the_notices_of_their_own_account(site, smtp):
     assert notices(site, smtp, user.email) == [ADDRESS_CHANGED]
 
 
+@pytest.mark.open
 def test_limits_withhold_neither_the_first_notice_nor_a_change_of_address(start, smtp):
     site = Site(start(registers_per_minute=12, **options(smtp)))
     first, second, third = (add_user(site) for _ in range(3))
@@ -196,6 +199,7 @@ def test_without_smtp_nothing_is_queued_or_logged(start):
     assert "notice" not in site.server.log_text().replace(str(site.server.directory), "")
 
 
+@pytest.mark.open
 def test_the_documented_steps_for_a_stolen_device_lock_the_intruder_out(site, smtp, home):
     user, theirs = add_user(site), new_address()
     stolen = site.sign_in(user)

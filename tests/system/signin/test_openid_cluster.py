@@ -9,7 +9,7 @@ from herald_harness import Http, control, eventually, new_name
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.later import later
 from herald_harness.freezer import frozen
-from herald_harness.http import encode_request
+from herald_harness.http import encode_request, metrics
 from herald_harness.network import network
 from herald_harness.openid import SAME_ORIGIN, Provider, error_of, key_id
 from herald_harness.places import WallClock
@@ -99,7 +99,7 @@ def test_unknown_credentials_write_nothing_to_the_replicated_log(start, tmp_path
     site.keys()
 
     def batches():
-        return int(site.request("GET", "/metrics").body.decode().split("\nherald_batches_total ")[1].split()[0])
+        return int(metrics(site.server).split("\nherald_batches_total ")[1].split()[0])
 
     def writes_nothing():
         """The node also writes an empty batch now and then by itself."""
@@ -107,7 +107,7 @@ def test_unknown_credentials_write_nothing_to_the_replicated_log(start, tmp_path
         assert site.keys()
         assert site.request("GET", "/v1/groups", token="unknown").status == 401
         assert site.request("GET", "/v1/groups", user=(new_name(), "wrong")).status == 401
-        assert site.request("GET", "/v1/identities", Herald_Consistency="linearizable").status == 200
+        assert site.request("GET", "/v1/identities", token=site.admin, Herald_Consistency="linearizable").status == 200
         assert site.request("POST", "/v1/sessions", {"link": "unknown", "password": "a new password"},
                             headers=SAME_ORIGIN).status in (401, 422)
         assert error_of(site.redeem(replace(app, secret="wrong"), "code"), 401) == "invalid_client"

@@ -1,7 +1,6 @@
 """Refusals that need an unusual request, an unreadable database, or a revocation in the middle of a request."""
 
 import re
-import signal
 import sqlite3
 from contextlib import closing, contextmanager
 
@@ -10,7 +9,7 @@ from herald_harness import Http, Server, eventually, frozen, new_name, new_secre
 from herald_harness.accounts import browser
 from herald_harness.directory import OPTIONS, WHO_AM_I, Ldap, element, user_dn
 from herald_harness.factors import ADDRESS, Passkey, credentials_of, refusal
-from herald_harness.http import encode_request
+from herald_harness.http import encode_request, local_token
 from herald_harness.lifetimes import Sessions, full_disk
 from herald_harness.openid import SAME_ORIGIN, b64, unb64
 from herald_harness.preload import preload
@@ -21,7 +20,7 @@ LDAP_BUSY, LDAP_UNAVAILABLE = 51, 52
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory):
+def site(tmp_path_factory, access):
     server = Server(tmp_path_factory.mktemp("refusals") / "data", address=ADDRESS, allow_origin=ALLOWED_ORIGIN, **OPTIONS)
     made = Sessions(server, ADDRESS)
     made.chief = made.add_admin()
@@ -37,7 +36,9 @@ def path_of(user, rest=""):
 
 def await_metric(server, name, value):
     with Http(server) as http:
-        eventually(lambda: re.search(rf"(?m)^herald_{name} {value}$", http.get("/metrics").body.decode()), f"{name} is {value}")
+        token = local_token(http.server)
+        eventually(lambda: re.search(rf"(?m)^herald_{name} {value}$", http.get("/metrics", token=token).body.decode()),
+                   f"{name} is {value}")
 
 
 def assert_refused(response, status):
@@ -62,6 +63,7 @@ def test_valid_credentials_count_only_in_their_exact_form_and_from_the_right_pag
     assert site.manage("GET", path_of(user))["name"] != "Changed" and site.send(cookie, "GET", path).status == 200
 
 
+@pytest.mark.open
 def test_an_allowed_origin_cannot_open_a_websocket_with_the_session_cookie(site):
     for cookie, status in (site.sign_in(site.chief), 403), (None, 101):
         socket = WebSocket(site.server, Host="herald", Origin=ALLOWED_ORIGIN, Sec_Fetch_Mode="websocket", Cookie=cookie)
@@ -169,10 +171,10 @@ def test_a_token_cannot_end_the_sessions_of_a_user_who_is_just_becoming_an_admin
     assert site.is_signed_in(cookie)
 
 
-@pytest.mark.parametrize("obstacle", ["private", "taken", "denied"])
-def test_a_registration_that_loses_its_right_during_the_hash_creates_no_account(start, dial, tmp_path, obstacle):
-    (config := tmp_path / "herald.conf").touch()
-    site = Sessions(start("-c", config))
+@pytest.mark.open
+@pytest.mark.parametrize("obstacle", ["taken", "denied"])
+def test_a_registration_that_loses_its_right_during_the_hash_creates_no_account(start, dial, obstacle):
+    site = Sessions(start())
     server, password = site.server, new_secret()
     peer, local, federated = dial(server, announce=1000), server.client(), server.client()
     with frozen(server, "hash"):
@@ -183,11 +185,7 @@ def test_a_registration_that_loses_its_right_during_the_hash_creates_no_account(
         peer.expect("LOCK_ALLOWED")
         federated.send_login("bob", password)
         await_metric(server, "hash_waiting", 3)  # The two accounts, and the saved copy of the lock, each need a hash.
-        if obstacle == "private":
-            config.write_text("private = yes\n")  # The database enforces only the setting, and not this option.
-            server.signal(signal.SIGHUP)
-            server.wait_log(msg="configuration reloaded")
-        elif obstacle == "taken":
+        if obstacle == "taken":
             for login in "ann", "bob":
                 site.manage("POST", "/v1/identities", {"login": login})
         else:
@@ -198,6 +196,7 @@ def test_a_registration_that_loses_its_right_during_the_hash_creates_no_account(
     assert [server.lets_in(login, password) for login in ("ann", "bob")] == [False, obstacle == "denied"]
 
 
+@pytest.mark.open
 def test_a_registration_needs_a_password(site):
     login = new_name()
     assert "the password is empty" in site.server.answer_to("REGISTER", login, "")["info"]

@@ -30,7 +30,7 @@ POLICY = "/v1/settings/herald.admin_second_factor"
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory):
+def site(tmp_path_factory, access):
     server = Server(tmp_path_factory.mktemp("factors") / "data", **OPTIONS, address=ADDRESS, login_failures=1000)
     made = Site(server, ADDRESS)
     made.control("app_add", body={"name": "mail", "directory": True, "everyone": True})
@@ -259,6 +259,7 @@ def test_an_app_password_does_not_reset_the_delay_for_guessing_the_password(star
     assert refusal(site.request("POST", "/v1/challenges", {"kind": "sign_in"}))[:2] == (409, "passkeys_unavailable")
 
 
+@pytest.mark.open
 def test_a_totp_user_is_never_redirected_to_another_server_of_the_tree(start, dial):
     site, name, secret = Site(start()), new_name(), new_secret()
     peer = dial(site.server)
@@ -348,6 +349,7 @@ def test_a_challenge_expires_after_five_minutes(site):
 
 # --- who may change what ------------------------------------------------------------------------------------
 
+@pytest.mark.open
 def test_changes_need_a_recent_sign_in_with_a_factor_if_the_account_has_one(site):
     user = site.add_user()
     own = f"/v1/identities/{user.uuid}"
@@ -384,6 +386,7 @@ def test_an_ssh_key_needs_a_recent_sign_in_with_any_factor_and_is_no_factor_itse
     assert site.send(cookie_of(site.use_passkey(passkey)), *addition).status == 201
 
 
+@pytest.mark.open
 def test_deleting_an_account_with_a_factor_needs_a_recent_sign_in_with_it(site):
     user, other = site.add_user(), site.add_user()
     own = f"/v1/identities/{user.uuid}"

@@ -132,7 +132,7 @@ def test_the_list_and_the_audit_log_show_scopes_only_for_tokens_that_have_them(s
 
 
 def test_a_token_that_acts_for_users_has_full_rights_only_on_request(start, home):
-    site = Provider(start("--private"))
+    site = Provider(start())
     user = site.add_user()
     group = site.add_group(user)["name"]
 

@@ -13,7 +13,7 @@ LDAPS = {"ldap": "127.0.0.1:0", "tls": "auto", "address": "https://id.example.or
 
 @pytest.fixture(scope="module")
 def provider(tmp_path_factory):
-    server = Server(tmp_path_factory.mktemp("unix") / "data", http="127.0.0.1:0", private="yes")
+    server = Server(tmp_path_factory.mktemp("unix") / "data", http="127.0.0.1:0", open="no")
     yield Provider(server)
     server.finish()
 

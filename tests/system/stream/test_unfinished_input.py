@@ -134,7 +134,7 @@ def test_a_server_link_keeps_its_unfinished_message(start, dial):
 
 
 def test_a_private_server_accepts_only_short_lines_before_a_login(start):
-    server = start(**PATIENT, private="yes")
+    server = start(**PATIENT, open="no")
     longest, too_long = server.client(), server.client()
     longest.send(padded({"command": "LOGIN", "username": "nobody", "secret": "wrong", "note": "PAD"}, 16384) + b"\n")
     longest.expect_refusal("LOGIN_FAILED")
@@ -144,7 +144,7 @@ def test_a_private_server_accepts_only_short_lines_before_a_login(start):
 
 @pytest.mark.parametrize("veil", [None, {}], ids=["plain", "TLS"])
 def test_a_large_message_behind_a_login_waits_for_the_password_check(start, veil):
-    server = start(**PATIENT, private="yes")
+    server = start(**PATIENT, open="no")
     [user] = add_users(server, "ann")
     client = server.client(veil=veil)
     client.send_some(json.dumps({"command": "LOGIN", "username": user[0], "secret": user[1]}).encode() + b"\n" +

@@ -12,6 +12,7 @@ from herald_harness import Host, Http, admin
 from herald_harness.bench_inquire import INQUIRE, SHORT, all_well, inquire
 from shared.common import ROOT, Failed
 
+pytestmark = pytest.mark.open
 needs_inquire = pytest.mark.skipif(not INQUIRE.exists(), reason=f"no {INQUIRE.name} beside heraldd: build bench/inquire")
 needs_mongod = pytest.mark.skipif(not shutil.which(os.environ.get("HERALD_MONGOD") or "mongod"),
                                   reason="no mongod: set HERALD_MONGOD to its path")

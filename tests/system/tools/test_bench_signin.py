@@ -20,6 +20,7 @@ def check_secret_is_needed(folder, address, work, client, secret, **options):
     assert "refused" in inquire(address, work, status=1, login=login, **SHORT | {"connections": 1}, **options)[1]
 
 
+@pytest.mark.open
 def test_herald_issues_tokens_and_finds_users_only_with_the_right_secret(start, tmp_path):
     server = start(ldap="127.0.0.1:0", ldap_base="dc=bench", registers_per_minute=0)
     http, ldap = f"127.0.0.1:{server.http_port}", f"127.0.0.1:{ldap_port(server)}"

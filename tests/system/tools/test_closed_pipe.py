@@ -31,6 +31,7 @@ def test_help_ends_quietly(script):
     run_into_closed_pipe(script, "--help")
 
 
+@pytest.mark.open
 def test_the_python_client_ends_quietly(start):
     server = start()
     client = server.anonymous()

@@ -37,20 +37,22 @@ def test_a_member_is_killed_and_the_others_go_on(play, tmp_path):
     assert "no cluster exists" in play("add", status=1)
     said = play("up", "3")
     servers = re.search(r"HERALD_SERVERS=(\S+)", said)[1]
-    assert herald_run(tmp_path, "create", "alice", "--password", "wonder", HERALD_SERVERS=servers).returncode == DONE
+    token = herald_run(tmp_path, *re.search(r"HERALD_TOKEN=\$\(build/herald (.*)\)", said)[1].split()).stdout.strip()
+    assert herald_run(tmp_path, "create", "alice", "--password", "wonderland", HERALD_TOKEN=token,
+                      HERALD_SERVERS=servers).returncode == DONE
     assert "a cluster already exists" in play("up", status=1)
     assert "node 1 was killed" in play("kill", "1")
     assert "not running" in play("kill", "1", status=1)
-    assert herald_run(tmp_path, "lookup", "alice", HERALD_SERVERS=servers).returncode == DONE
-    assert herald_run(tmp_path, "create", "bob", HERALD_SERVERS=servers).returncode == DONE
+    assert herald_run(tmp_path, "lookup", "alice", HERALD_TOKEN=token, HERALD_SERVERS=servers).returncode == DONE
+    assert herald_run(tmp_path, "create", "bob", HERALD_TOKEN=token, HERALD_SERVERS=servers).returncode == DONE
     assert re.search("node 1: .* not running", play("status"))
     eventually(lambda: re.search(r"s1 +away", play("status")), "the other nodes report s1 as offline")
     assert "node 1 was restarted" in play("heal")
     first = servers.split(",")[0]
-    assert herald_run(tmp_path, "lookup", "bob", HERALD_SERVERS=first).returncode == DONE
+    assert herald_run(tmp_path, "lookup", "bob", HERALD_TOKEN=token, HERALD_SERVERS=first).returncode == DONE
     said = play("add")
     assert "node 4 is ready at" in said
-    assert herald_run(tmp_path, "lookup", "bob", HERALD_SERVERS=said.split()[-1]).returncode == DONE
+    assert herald_run(tmp_path, "lookup", "bob", HERALD_TOKEN=token, HERALD_SERVERS=said.split()[-1]).returncode == DONE
 
 
 @pytest.mark.long
@@ -58,7 +60,7 @@ def test_its_numbers_are_the_names_of_the_cluster(play, tmp_path):
     servers = re.search(r"HERALD_SERVERS=(\S+)", play("up", "3"))[1].split(",")
 
     def names():
-        known = json.loads(herald_run(tmp_path, "cluster", "status", "--json", HERALD_SERVERS=servers[0]).stdout)
+        known = json.loads(herald_run(tmp_path, "cluster", "status", "--json", "--data", tmp_path / "cluster/1/data").stdout)
         return {member["name"]: member["http"] for member in known["members"]}
 
     def remove(name):

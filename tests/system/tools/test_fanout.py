@@ -102,6 +102,7 @@ def browser_load(address, dialect, *words):
     return report["bytes_per_delivery"]
 
 
+@pytest.mark.open
 @pytest.mark.parametrize("tls", [(), ("--tls",)])
 def test_every_delivery_over_http_is_counted(start, tls):
     server = start(http="127.0.0.1:0", tls="auto")
@@ -113,6 +114,7 @@ def test_every_delivery_over_http_is_counted(start, tls):
         browser_load(server.http, "post", "--header", header, *tls)
 
 
+@pytest.mark.open
 def test_a_refused_post_is_a_failure(start):
     address = f"127.0.0.1:{start(http='127.0.0.1:0').http_port}"
     _, said = load([address], dialect="post", header="Authorization: Bearer wrong", clients=2, seconds=0.1, warmup=0, status=1)
@@ -136,6 +138,7 @@ def test_every_delivery_of_bun_is_counted_and_has_herald_s_size(start, tmp_path)
         browser_load(bun.address, "post", "--tls", "--header", "Authorization: unchecked")
 
 
+@pytest.mark.open
 def test_every_delivery_of_the_bare_limit_is_counted_and_has_herald_s_size(start):
     with limit() as address:
         saturate_and_pace([address], "bare")

@@ -14,7 +14,7 @@ from shared import campaign, limits, peers
 
 MANNERS = {"herald": None, **peers.ROLLS}
 
-pytestmark = [pytest.mark.long,
+pytestmark = [pytest.mark.open, pytest.mark.long,
               pytest.mark.skipif(not INQUIRE.exists(), reason=f"no {INQUIRE.name} beside heraldd: build bench/inquire")]
 
 

@@ -10,7 +10,7 @@ import pytest
 from herald_harness import Deadline, Peer, eventually, new_name, new_secret, stamped, without_stamp
 from herald_harness.bench_load import LOAD, Faulty, all_well, load, run_faulty
 
-pytestmark = [pytest.mark.long,
+pytestmark = [pytest.mark.open, pytest.mark.long,
               pytest.mark.skipif(not LOAD.exists(), reason=f"no {LOAD.name} beside heraldd: build bench/load")]
 
 

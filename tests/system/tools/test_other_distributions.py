@@ -16,7 +16,7 @@ from herald_harness.receiver import Receiver
 from herald_harness.server import ROOT, binary
 from herald_harness.veil import openssl
 
-pytestmark = needs.mark(needs.namespaces, "user")
+pytestmark = [pytest.mark.open, needs.mark(needs.namespaces, "user")]
 
 REMOTE = "mail.localhost"  # libcurl resolves this name to loopback, but Herald verifies its certificate.
 FEDORA = "pki/ca-trust/extracted/pem/tls-ca-bundle.pem"

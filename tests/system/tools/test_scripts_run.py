@@ -92,7 +92,7 @@ def test_the_first_start_in_a_terminal_prints_a_link_that_is_in_no_log_and_a_lat
 
 def test_a_start_without_a_terminal_creates_no_account_and_a_later_start_leaves_a_user_named_admin_alone(checkout):
     account = {"login": "admin", "password": "correct horse"}
-    server = checkout.terminal(RUN)
+    server = checkout.terminal(f"{RUN} --open")
     url = web_address(server)
     assert " admin link --data " in offer(server)
     assert ask(f"{url}/v1/identities")["identities"] == []
@@ -138,7 +138,7 @@ def test_the_command_is_printed_if_the_link_cannot_be_created(checkout):
 
 
 def test_the_saved_secret_is_private_survives_a_refused_second_start_and_links_a_server(checkout, start):
-    server = checkout.terminal(RUN)
+    server = checkout.terminal(f"{RUN} --open")
     address = read_until(server, "TCP clients")[-1].split()[-1]
     assert "cannot start" in read_to_end(checkout.terminal(RUN), status=1)[-1]
     log = checkout.path / "build" / "run-data" / "startup.log"
@@ -150,10 +150,12 @@ def test_the_saved_secret_is_private_survives_a_refused_second_start_and_links_a
 def test_lines_that_cannot_be_saved_are_shown(checkout):
     (checkout.path / "data").mkdir(0o700)
     (checkout.path / "data" / "startup.log").mkdir()
-    assert "server secret: " in output_of(checkout, f"{RUN} --data data")
+    assert "server secret: " in output_of(checkout, f"{RUN} --open --data data")
 
 
 @pytest.mark.parametrize("options, expected", [
+    ("", r"Access +private; .* ./scripts/run --open\n"),
+    ("--open", r"Access +open; "),
     ("--tls auto", r"TLS fingerprint: .*Web address +https://127.0.0.1:"),
     ("--http off", r"Web address +none, because HTTP is off\n\ntime="),
     ("--web no", r"herald admin add LOGIN.*Web address +\S+\n\ntime="),
@@ -167,7 +169,7 @@ def test_a_warning_is_shown_before_the_summary(checkout):
 
 
 def test_nothing_is_held_back_if_the_log_level_hides_the_startup(checkout):
-    server = checkout.terminal(f"{RUN} --log-level error")
+    server = checkout.terminal(f"{RUN} --open --log-level error")
     assert read_until(server, "FILE (mode 0600)")[0].startswith("server secret: ")
     assert press_ctrl_c(server) == []
 

@@ -57,15 +57,16 @@ def test_a_page_defines_the_animations_that_it_uses(http, page):
     assert used and used <= set(re.findall(r"@keyframes ([\w-]+)", styles))
 
 
+@pytest.mark.open
 def test_the_first_load_is_small_and_leaves_out_the_admin_pages(start):
     server = start()
     with Http(server) as http:
-        assert http.request("POST", "/v1/identities", {"login": "mara", "password": "harbour"}).status == 201
+        assert http.request("POST", "/v1/identities", {"login": "mara", "password": "harbour at dawn"}).status == 201
     assert control(server, command="admin_add", login="mara")["ok"]
     with Driver() as driver:
         window = driver.open(f"http://127.0.0.1:{server.http_port}/")
         window.type("[name=login]", "mara")
-        window.type("[name=password]", "harbour")
+        window.type("[name=password]", "harbour at dawn")
         window.press("Sign in")
         window.find("textarea")
         window.wait("performance.getEntriesByType('resource').some(({ name }) => name.endsWith('/v1/servers'))")
@@ -126,7 +127,7 @@ def test_what_a_browser_has_is_not_sent_again(http):
 
 
 def test_the_manifest_has_the_current_site_name(start):
-    server, path, name = start(private=True), "/web/manifest.webmanifest", 'Zürich <b>\\","start_url":"/other'
+    server, path, name = start(open="no"), "/web/manifest.webmanifest", 'Zürich <b>\\","start_url":"/other'
     with Http(server) as http:
         first = http.request("GET", path, check=False)
         assert json.loads(first.body)["name"] == "Herald"
@@ -263,6 +264,7 @@ process.stdin.once("data", async () => {
 """
 
 
+@pytest.mark.open
 def test_a_program_says_and_hears_over_a_kill(start, tmp_path):
     options = {"listen": f"127.0.0.1:{reserve_port()}", "http": f"127.0.0.1:{reserve_port()}"}
     server = start(**options)

@@ -62,6 +62,7 @@ def secret_works(server, name, secret):
     return oauth(server, "introspect", name, secret, token="none").status == 200
 
 
+@pytest.mark.open
 def test_an_application_is_added_edited_given_a_new_secret_and_deleted(window, server):
     name, group = new_name("Wiki"), new_name("staff")
     ask(server, "POST", "/v1/groups", {"name": group})

@@ -295,6 +295,7 @@ def test_without_its_code_the_page_still_names_the_files_and_asks_for_a_reload(t
     chat.reads("Reload the page to attach files.")
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_the_installed_app_on_an_iphone_keeps_the_session_and_shares_files(team, chat):
     team.share("root", "The notes", team.files("root").upload(b"agenda"))

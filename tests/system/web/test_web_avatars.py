@@ -251,23 +251,6 @@ def test_the_account_page_offers_only_what_the_server_allows(start, driver, opti
 
 
 @pytest.mark.long
-def test_an_open_page_still_offers_an_avatar_when_the_server_becomes_private(team, chat):
-    team.ask("PUT", avatar_path(team["ann"].uuid), png())
-    chat.visit("ann", "General").reads("can create an account")
-    team.await_subscriptions(1)  # An earlier change would not reach the page.
-    team.set("herald.private", "on")
-    chat.wait("!document.body.innerText.includes('can create an account')")
-    chat.go(f"{team.address}#account")
-    chat.reads("Replace avatar…")
-    chat.wait(LOADED, ".image-editor")
-    assert "Add address…" not in chat.text()
-    chat.check_screen("avatar-private")
-    chat.press("Remove avatar…")
-    chat.press("Remove")
-    chat.reads("Avatar removed.")
-
-
-@pytest.mark.long
 def test_the_logo_keeps_its_shape_and_transparency_and_appears_on_the_sign_in_page(team, chat, tmp_path):
     is_shown = """document.querySelector(`${a[0]} .logo`)?.naturalWidth
         && !document.querySelector(`${a[0]} .flag`).checkVisibility()"""

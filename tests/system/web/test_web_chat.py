@@ -79,6 +79,7 @@ def browse(browsers):
         assert not [line for line in window.log() if "Uncaught" in line or "Content Security Policy" in line]
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_quiet_room_keeps_its_history_and_its_unread_count_beside_a_busy_room(team, browse):
     team.post("bob", "10a", "quiet one", "quiet two, @ann")
@@ -469,6 +470,7 @@ def test_the_manifest_makes_the_page_installable(team, browse):
             assert (image.header("content-type"), struct.unpack(">II", image.body[16:24])) == ("image/png", (size, size))
 
 
+@pytest.mark.open
 def test_a_guest_sees_only_the_public_stream_and_can_filter_and_pause_it(team, browse):
     team.post("bob", "General", "members only")
     guest, talker = browse(team), team.server.anonymous()

@@ -211,6 +211,7 @@ def test_a_room_of_100000_messages_keeps_a_small_dom_and_a_steady_view(start, br
     assert mara.in_view("message 0")
 
 
+@pytest.mark.open
 def test_a_flood_in_the_public_stream_moves_nothing_under_a_reader(start, browse):
     team = Team(start())
     ann, talker = browse(team, height=500).visit("ann", "public"), team.server.anonymous()
@@ -324,6 +325,7 @@ def test_the_keyboard_alone_is_enough(start, browse):
     ann.counts()
 
 
+@pytest.mark.open
 @pytest.mark.parametrize("dark", [False, True], ids=["light", "dark"])
 @pytest.mark.parametrize("width", [320, 1440])
 def test_every_screen_fits_and_passes_axe(start, browse, width, dark):

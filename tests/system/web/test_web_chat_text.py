@@ -80,6 +80,7 @@ def test_the_page_writes_the_same_excerpts_as_the_server(window, shared):
     assert dict(zip(data["cases"], found, strict=True)) == data["cases"]
 
 
+@pytest.mark.open
 def test_the_chat_and_the_command_strip_only_real_html(window, shared, home, start):
     cases = json.loads((ROOT / "tests/data/html_or_text.json").read_text())
     notes, shown = [{"type": "Note", **case["note"]} for case in cases], [case["shown"] for case in cases]

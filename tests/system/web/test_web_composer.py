@@ -238,6 +238,7 @@ def test_enter_keeps_the_words_after_a_username_unless_they_are_a_full_name(team
     chat.receives("@here")
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_the_notice_gives_the_reason_why_each_mention_notified_nobody(team, chat):
     team.change("mara", disabled=True)

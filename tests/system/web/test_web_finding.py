@@ -64,7 +64,6 @@ def test_the_user_follows_namesakes_and_is_not_offered_among_several_users(team,
 
 
 def test_an_empty_go_to_lists_the_sidebar_with_the_unread_conversations_first(team, chat):
-    team.set("herald.private", "on")
     team.create("ann", "sensors", "bob")
     team.request("ann", "PUT", f"/v1/notify?{team.query('sensors')}", {"default": "none"})
     team.create("ann", "lunch", "bob")

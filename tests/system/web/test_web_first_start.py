@@ -40,8 +40,6 @@ def test_the_printed_link_leads_to_a_message_from_the_third_invited_colleague(dr
     submit(window, password="harbour lights")
     submit(window, full_name="Ada Anchor", name="Harbour")
     window.find("[data-step=name][data-state=done]")
-    window.press("Save choice")
-    window.reads("This server is private.")
     window.press("Create a sign-up link")
     window.press("Create link")
     window.reads("The link works for up to 25 users")
@@ -63,6 +61,7 @@ def test_the_printed_link_leads_to_a_message_from_the_third_invited_colleague(dr
     press_ctrl_c(server)
 
 
+@pytest.mark.open
 def test_the_way_to_become_admin_comes_first_and_stays_after_a_sign_in_until_there_is_an_admin(window, start):
     server = start()
     window.go(f"http://127.0.0.1:{server.http_port}/")
@@ -80,6 +79,7 @@ def test_the_way_to_become_admin_comes_first_and_stays_after_a_sign_in_until_the
     window.wait("!document.body.innerText.includes('no admin')")
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_the_hint_goes_if_somebody_became_admin_while_the_sign_in_form_was_open(window, start):
     server = start()
@@ -94,6 +94,7 @@ def test_the_hint_goes_if_somebody_became_admin_while_the_sign_in_form_was_open(
     window.wait("!document.body.innerText.includes('no admin')")
 
 
+@pytest.mark.open
 @pytest.mark.long
 @pytest.mark.parametrize("language", ["en", "de"])
 def test_the_screens_of_a_server_without_an_admin_fit_and_work_by_keyboard(window, start, language):

@@ -282,7 +282,7 @@ def test_selections_and_handouts_fit_every_screen(window, server):
         window.look(1440)
 
     base = new_name("v")[:8]
-    load(server, f"login,name,groups,password\n{base}1,Ida Roth,7b,\n{base}2,Tim Aas,7c,\n{base}3,Eva Keller,7b,her own\n")
+    load(server, f"login,name,groups,password\n{base}1,Ida Roth,7b,\n{base}2,Tim Aas,7c,\n{base}3,Eva Keller,7b,her own choice\n")
     show(window, f"people?begins={base}")
     window.reads("All 3 users")
     window.click("thead input")
@@ -297,6 +297,7 @@ def test_selections_and_handouts_fit_every_screen(window, server):
     window.press("Close anyway")
 
 
+@pytest.mark.open
 def test_an_import_asks_before_it_gives_a_self_registered_account_access(window, server, tmp_path):
     login, group = new_name("eve"), new_name("staff")
     assert server.registers(login, "a visitor's password")

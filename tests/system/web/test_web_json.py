@@ -19,6 +19,7 @@ def shows(chat, *objects):
     chat.wait(f"JSON.stringify({OBJECTS}.map((one) => one.replace(/\\s/g, ''))) === JSON.stringify(a[0])", objects)
 
 
+@pytest.mark.open
 def test_objects_pass_unchanged_between_the_page_and_a_client_of_a_federated_server(team, chat, start):
     other = start(parent=team.server).client()
     other.login()
@@ -93,6 +94,7 @@ def test_invisible_characters_are_escaped_and_a_large_object_stays_on_one_line(t
     chat.wait(f"{OBJECTS}.length === 1")
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_guest_reads_objects_and_has_no_field(team, chat):
     team.request("bob", "POST", "/v1/activities", {"type": "Like"})

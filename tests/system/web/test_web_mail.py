@@ -15,13 +15,13 @@ from herald_harness.server import Server
 
 
 @pytest.fixture(scope="module")
-def smtp(tmp_path_factory):
+def smtp(tmp_path_factory, access):
     with contextlib.closing(MailServer(tmp_path_factory.mktemp("smtp"))) as server:
         yield server
 
 
 @pytest.fixture(scope="module")
-def server(tmp_path_factory, smtp):
+def server(tmp_path_factory, smtp, access):
     started = Server(tmp_path_factory.mktemp("mail") / "data", **smtp.options())
     yield with_admin(started)
     started.finish()
@@ -33,6 +33,7 @@ def driver():
         yield one
 
 
+@pytest.mark.open
 def test_a_user_verifies_an_address_and_later_resets_a_forgotten_password(driver, server, smtp, shared_server):
     login = new_name()
     address = f"{login}@example.org"
@@ -183,6 +184,7 @@ def test_the_unsubscribe_link_opens_a_page_with_a_button(driver, start, smtp, tm
     assert not site.act(member, "GET", SWITCH)["enabled"]
 
 
+@pytest.mark.open
 def test_the_switch_for_missed_messages_appears_with_the_setting_and_names_what_is_missing(driver, start, smtp):
     team = Team(start(**smtp.options()))
     with contextlib.closing(driver.open("about:blank")) as window:

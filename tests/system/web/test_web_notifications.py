@@ -657,7 +657,6 @@ def test_the_dialogs_work_by_keyboard_fit_the_screen_and_pass_axe(team, ann, wid
 @pytest.mark.long
 @pytest.mark.parametrize("keep", [False, True])
 def test_a_visitor_who_signs_up_on_a_phone_can_turn_on_push(team, ann, keep):
-    team.set("herald.private", "on")
     ann.look(360, 740)
     ann.go(f"{team.address}#{team.ask('POST', '/v1/signups', {})['url'].split('#')[1]}")
     ann.type("[name=login]", "carol")

@@ -9,7 +9,7 @@ from herald_harness import Http, admin, control, eventually
 from herald_harness.admin_page import act_on_member, check_screen, member_is, on_first_screen, unfold
 from herald_harness.browser import KEYS, Driver
 
-ADMIN = ("mara", "harbour")
+ADMIN = ("mara", "harbour at dawn")
 PEOPLE = {"carol": "Carol Whitfield", "carla.m": "Carla Mendes", "tom": "Tom Carter", "bea": "Béatrice Lund",
           "carys": "<script>alert(1)</script>", "<img/src=x/onerror=alert(1)>": "\u202eevil"}
 ROWS = "Array.from(document.querySelectorAll('tbody a > span > :first-child > bdi'), (one) => one.textContent)"
@@ -135,8 +135,8 @@ def test_a_link_lets_somebody_choose_a_password(window, roll):
     secret = text(window, ".secret").split("#link=")[1]
     window.press("Done")
     with Http(roll.server) as http:
-        assert http.request("POST", "/v1/sessions", {"link": secret, "password": "my own"}).status == 201
-    assert roll.lets_in("tom", "my own")
+        assert http.request("POST", "/v1/sessions", {"link": secret, "password": "my own choice"}).status == 201
+    assert roll.lets_in("tom", "my own choice")
 
 
 @pytest.mark.long
@@ -362,7 +362,7 @@ def test_a_whole_class_gets_new_passwords(window, roll):
     uuid = roll.ask("POST", "/v1/groups", {"name": "Class"})["uuid"]
     for login in ("carol", "bea", ADMIN[0]):
         roll.ask("PUT", f"/v1/groups/{uuid}/members/{roll.uuid(login)}", {})
-    roll.ask("PATCH", f"/v1/identities/{roll.uuid('carol')}", {"password": "her own"})
+    roll.ask("PATCH", f"/v1/identities/{roll.uuid('carol')}", {"password": "her own choice"})
     window.show(f"groups?open={uuid}")
     window.find(".members a")
     window.press("Passwords or invitation links…")

@@ -87,11 +87,19 @@ def test_a_lower_age_limit_empties_an_open_chat_and_settings_shows_the_progress(
         fits(root)
 
 
+def once_open(start, **options):
+    """Returns a private server with an account that registered while the server was open."""
+    server = start(open=True)
+    server.register()
+    server.stop()
+    return start.restart(server, **options)
+
+
 @pytest.mark.long
-def test_a_notice_stays_dismissed_until_the_server_is_opened_again(driver, start):
-    team = Team(start(address="https://chat.example.org"))
+def test_a_notice_stays_dismissed(driver, start):
+    team = Team(once_open(start))
     with visit(driver, team, "root") as root:
-        root.find("#banner [data-problem=open]")
+        root.find("#banner [data-problem=closed]")
         look(root, "notice")
         fits(root)
         root.run("document.querySelector('#banner button').focus()")
@@ -100,12 +108,6 @@ def test_a_notice_stays_dismissed_until_the_server_is_opened_again(driver, start
         root.reload()
         root.wait("document.querySelector('#banner ul').dataset.told")
         assert root.run("return document.getElementById('banner').hidden")
-        root.press("Settings")
-        root.press("Make private")
-        root.wait("!Object.keys(localStorage).some((key) => key.startsWith('dismissed'))")
-        root.press("Make open…")
-        root.press("Open the server")
-        root.find("#banner [data-problem=open]")
 
 
 def only_banner(window, text):
@@ -139,7 +141,6 @@ def test_a_new_admin_gets_one_banner_at_a_time_without_commands(driver, start, t
 def test_the_invitation_stays_dismissed(driver, start):
     server = with_admin(start())
     ask(server, "PUT", "/v1/settings/herald.setup", b"finished")
-    ask(server, "PUT", "/v1/settings/herald.private", b"on")
     with closing(driver.open(f"http://127.0.0.1:{server.http_port}/")) as window:
         sign_in(window)
         window.press("Dismiss")
@@ -162,11 +163,11 @@ def test_the_health_page_shows_the_last_backup(driver, start, tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("notice", ["no_backups", "open"])
+@pytest.mark.parametrize("notice", ["no_backups", "closed"])
 def test_the_health_page_does_not_say_no_problems_above_a_notice(driver, start, tmp_path, notice):
     (tmp_path / "backups").mkdir()
-    options = {"address": "https://chat.example.org", "backup_dir": tmp_path / "backups"} if notice == "open" else {}
-    with visit(driver, Team(start(**options)), "root") as root:
+    server = once_open(start, backup_dir=tmp_path / "backups") if notice == "closed" else start()
+    with visit(driver, Team(server), "root") as root:
         root.press("Health")
         root.find(f".health [data-problem={notice}]")
         assert root.run("return document.querySelector('.health [role=status]').textContent") == ""

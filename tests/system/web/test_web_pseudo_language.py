@@ -97,6 +97,7 @@ def test_the_checks_find_planted_mistakes(page):
     assert 1.35 < len(pseudo(english)) / len(english) < 1.45
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_sign_up(page, site):
     site.add_user("bob")
@@ -305,6 +306,7 @@ def test_files(page, chat, team, tmp_path):
     page.check("avatar", "New avatar")
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_the_account(page, site):
     user, window = site.add_user("ann", email=EMAIL), page.window

@@ -98,6 +98,7 @@ def test_a_user_without_any_room_is_told_so(team, chat):
     chat.enter("7b")
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_guest_returns_to_a_sign_in_page_that_no_longer_offers_the_stream(team, chat):
     chat.go(team.address)

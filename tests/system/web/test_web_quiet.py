@@ -135,6 +135,7 @@ def test_of_an_idle_admins_pages_only_a_visible_dashboard_polls(team, chat):
     chat.wait("requests.some(([one]) => one.startsWith('GET /load'))")
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_an_idle_guest_does_not_poll(team, chat):
     team.post("bob", "public", "Hello")

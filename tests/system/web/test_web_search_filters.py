@@ -155,6 +155,7 @@ def test_a_result_names_its_files_without_previews_and_follows_their_deletion(te
     chat.wait(f"{FILES} === 'Offer-2027.pdf'")
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_hints_name_the_filters_and_complete_them(team, chat):
     team.create("bob", "lunch club", "ann")

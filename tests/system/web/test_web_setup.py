@@ -1,13 +1,12 @@
-"""The first admin's setup guide, and the switch between a private and an open server, in Chromium."""
+"""The first admin's setup guide, and the review of a server that has become private, in Chromium."""
 
 import sqlite3
 from contextlib import closing
 
 import pytest
-from herald_harness import Http, admin, control, eventually
+from herald_harness import Http, admin, control, eventually, reserve_port
 from herald_harness.admin_page import ADMIN, ask, check_screen, fits, look, show, sign_in, with_admin
 from herald_harness.browser import Driver
-from herald_harness.chat_page import Chat, Team
 from herald_harness.factors import Authenticator
 from herald_harness.mail_server import MailServer
 from herald_harness.server import ROOT
@@ -64,26 +63,21 @@ def sign_out(window):
     window.find("[name=login]")
 
 
-def test_the_first_admin_names_the_site_and_makes_it_private_by_keyboard(window, start):
+def test_the_first_admin_names_the_site_by_keyboard(window, start):
     server = start()
-    assert register(server, "office") == 201
     use_admin_link(window, server)
-    steps(window, "open open open open open open")
+    steps(window, "open open open open open")
     window.wait("document.activeElement.name === 'full_name'")
     window.keys("Mara Keller", "Tab", "Harbour School", "Enter")
-    window.wait("document.activeElement.textContent === 'Choose private or open'")
-    window.keys("Tab", "Enter")
-    steps(window, "done done open open open open")
-    window.reads("Self-registered accounts (1)")
+    window.wait("document.activeElement.textContent === 'Add users'")
+    steps(window, "done open open open open")
     window.wait("document.querySelector('#me').innerText.includes('Mara Keller')")
     window.look(800)
     assert window.run("return document.getElementById('place').clientWidth") > 0
     window.look(1440)
     assert window.run("return document.title") == "Setup · Harbour School"
     assert ask(server, "GET", GENERAL_LEVEL)["default"] == "all"
-    assert register(server, "stranger") in (401, 403)
-    window.press("office")
-    window.reads("1 user matching “office”")
+    assert register(server, "stranger") == 401
 
 
 @pytest.mark.long
@@ -103,7 +97,7 @@ def test_the_first_step_saves_the_browsers_language_for_the_poster(window, start
     server = start()
     window.prefer_language("de-AT")
     use_admin_link(window, server)
-    steps(window, "open open open open open open")
+    steps(window, "open open open open open")
     if is_named:
         ask(server, "PUT", "/v1/settings/herald.name", b"Chor")
         window.reload()
@@ -121,7 +115,7 @@ def test_a_finished_site_stays_english_for_an_admin_with_another_language(window
     server = start()
     window.prefer_language("de-AT")
     use_admin_link(window, server)
-    steps(window, "open open open open open open")
+    steps(window, "open open open open open")
     ask(server, "PUT", "/v1/settings/herald.name", b"Choir")
     ask(server, "PUT", "/v1/settings/herald.setup", b"started finished")
     window.reload()
@@ -192,7 +186,7 @@ def test_the_guide_shows_the_lines_for_e_mail_and_backups_and_notices_when_they_
     configure(options)
     window.reads("Backups work.")
     window.reads("E-mail is configured.")
-    steps(window, "open open open open open open open open")
+    steps(window, "open open open open open open open")
     assert window.run("return document.activeElement.value") == "Harbour"
 
     password, smtp.password = smtp.password, "changed"
@@ -227,21 +221,14 @@ def test_the_guide_does_not_take_a_failed_backup_for_a_working_one(window, start
 def test_the_guide_follows_the_server_and_continues_on_another_device(driver, window, start):
     server = start()
     use_admin_link(window, server)
-    steps(window, "open open open open open open")
+    steps(window, "open open open open open")
     look(window, "setup")
     fits(window)
     assert REMINDER not in window.text()
-    window.press("Finish setup")
-    window.reads("so the server stays open.")
-    window.press("Cancel")
     window.type("[name=name]", "Harbour")
     window.click("[data-step=application] button")
-    steps(window, "open open open skipped open open")
+    steps(window, "open open skipped open open")
     assert window.run("return document.querySelector('[name=name]').value") == "Harbour"
-    window.click("[value=open]")
-    window.press("Save choice")
-    steps(window, "open done open skipped open open")
-    assert not ask(server, "GET", "/v1/privacy")["private"]
 
     window.press("Go to Users")
     window.press("Add user")
@@ -249,7 +236,7 @@ def test_the_guide_follows_the_server_and_continues_on_another_device(driver, wi
     window.press("Create user")
     window.press("Later")
     window.press("Continue the setup")
-    steps(window, "open done done skipped open open")
+    steps(window, "open done skipped open open")
     window.press("Go to Account settings")
     window.press("Set up authenticator app")
     secret = window.wait("document.querySelector('dialog code')?.textContent").replace(" ", "")
@@ -257,14 +244,14 @@ def test_the_guide_follows_the_server_and_continues_on_another_device(driver, wi
     window.keys("Enter")
     window.press("Done")
     window.press("Continue the setup")
-    steps(window, "open done done skipped done open")
+    steps(window, "open done skipped done open")
 
     ask(server, "POST", "/v1/identities", {"login": "deputy", "password": ADMIN[1]})
     assert control(server, command="admin_add", login="deputy")["ok"]
     with closing(driver.open(f"http://127.0.0.1:{server.http_port}/", width=360)) as phone:
         sign_in(phone, "deputy")
         phone.press("Continue the setup")
-        steps(phone, "open done done skipped open open")
+        steps(phone, "open done skipped open open")
         with Http(server) as http:
             wiki = {"name": "wiki", "redirect_uris": ["https://wiki.example/back"], "everyone": True}
             assert http.post("/v1/apps", wiki, user=("deputy", ADMIN[1])).status == 201
@@ -276,14 +263,15 @@ def test_the_guide_follows_the_server_and_continues_on_another_device(driver, wi
     window.wait("!document.querySelector('.reminder')")
     window.press("Settings")
     window.press("Setup guide")
-    steps(window, "open done done done done open")
+    steps(window, "open done done done open")
     look(window, "setup-done")
     fits(window)
     window.click("[data-step=name] button.link")
-    steps(window, "skipped done done done done open")
+    steps(window, "skipped done done done open")
     assert not reminds_after_reload(window)
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_first_admin_who_was_promoted_is_led_to_the_guide_until_it_is_finished(window, start):
     server = start()
@@ -294,24 +282,23 @@ def test_a_first_admin_who_was_promoted_is_led_to_the_guide_until_it_is_finished
     window.go(f"http://127.0.0.1:{server.http_port}/")
     sign_in(window)
     window.press("Continue the setup")
-    steps(window, "open open open open open open")
+    steps(window, "open open open open open")
     window.press("Finish setup")
-    window.press("Finish anyway")
     window.wait("!document.querySelector('.reminder')")
     assert not reminds_after_reload(window)
 
 
-def test_visitors_cannot_learn_that_the_admin_skipped_the_second_factor_or_backups(window, start):
+def test_users_cannot_learn_that_the_admin_skipped_the_second_factor_or_backups(window, start):
     server = start()
     use_admin_link(window, server)
     window.click("[data-step=factor] button")
-    steps(window, "open open open open skipped open")
+    steps(window, "open open open skipped open")
     window.click("[data-step=services] button")
-    steps(window, "open open open open skipped skipped")
+    steps(window, "open open open skipped skipped")
     window.reload()
-    steps(window, "open open open open skipped skipped")
+    steps(window, "open open open skipped skipped")
     with Http(server) as http:
-        assert http.get("/v1/settings/herald.setup").body == b"started"
+        assert http.get("/v1/settings/herald.setup", user=server.register()).body == b"started"
 
 
 @pytest.mark.long
@@ -325,103 +312,78 @@ def test_an_admin_of_an_established_server_is_not_guided(window, start):
 
 
 @pytest.mark.long
-def test_the_option_private_is_explained_and_the_password_minimum_is_stated(window, start):
-    server = start(private="yes", password_min=12)
+def test_privacy_is_explained_and_the_password_minimum_is_stated(window, start):
+    server = start(password_min=12)
     window.go(control(server, command="admin_link", login=ADMIN[0])["address"])
     window.reads("At least 12 characters")
     window.type("[name=password]", "eleven char")
     assert window.run("return document.querySelector('[name=password]').validity.tooShort")
     window.keys("s", "Enter")
-    steps(window, "open done open open open open")
-    window.reads("The server option “private” keeps this server private.")
+    steps(window, "open open open open open")
     window.press("Settings")
     window.reads("This server is private.")
-    assert "Make open…" not in window.text()
+    window.reads("Only the server option “open” changes this.")
+    assert "Mark as reviewed" not in window.text()
     window.click("[popovertarget=account]")
     window.press("Change password…")
     window.reads("At least 12 characters")
 
 
-@pytest.mark.long
-def test_making_an_upgraded_server_private_lists_the_accounts_of_unknown_origin(window, start):
-    server = with_admin(start())
-    assert register(server, "veteran") == 201
+def test_the_banner_of_a_server_that_became_private_leads_to_the_review_of_its_accounts(window, start):
+    server = with_admin(start(open=True))
+    assert register(server, "office") == register(server, "veteran") == 201
     change_database(server, "UPDATE accounts SET creator = 0 WHERE login = 'veteran'")
-    window.go(f"http://127.0.0.1:{server.http_port}/#settings")
+    ask(server, "PUT", "/v1/settings/herald.setup", b"finished")
+    server.stop()
+    server = start.restart(server)
+    window.go(f"http://127.0.0.1:{server.http_port}/")
     sign_in(window)
-    window.press("Make private")
-    window.reads("Accounts of unknown origin (1)")
-    assert "Self-registered" not in window.text()
+    window.reads("The server has become private")
+    window.press("Go to Settings")
+    for text in "This server is private.", "Self-registered accounts (1)", "Accounts of unknown origin (1)":
+        window.reads(text)
+    look(window, "settings-private")
+    window.press("Mark as reviewed")
+    window.wait("!/Mark as reviewed|has become private/.test(document.body.innerText)")
+    window.click(".leftovers details:last-of-type summary")
     window.press("veteran")
     window.reads("1 user matching “veteran”")
-    assert not reminds_after_reload(window)
 
 
 @pytest.mark.long
-def test_the_note_about_open_registration_follows_the_switch_in_an_open_tab(window, start):
-    team = Team(start())
-    chat = Chat(window, team).visit("ann", "General")
-    team.await_subscriptions(1)
-    chat.reads("Registration is open")
-    team.ask("PUT", "/v1/settings/herald.private", b"on")
-    chat.wait("!document.body.innerText.includes('Registration is open')")
-    assert control(team.server, command="private", value="off")["ok"]
-    chat.reads("Registration is open")
-
-
-@pytest.mark.long
-def test_settings_make_the_server_private_and_open_again(driver, window, start):
+def test_settings_list_the_federation_links_of_a_private_server(window, start):
     server = with_admin(start())
-    assert register(server, "office") == 201
     linked = start(parent=server)
     eventually(lambda: ask(server, "GET", "/v1/privacy")["federation"], "the link")
     window.go(f"http://127.0.0.1:{server.http_port}/#settings")
     sign_in(window)
+    window.click(".leftovers summary")
+    window.reads(linked.address)
+    fits(window)
+    sign_out(window)
+    assert "Create account" not in window.text() and "Continue as guest" not in window.text()
+
+
+@pytest.mark.long
+def test_an_open_server_says_so_and_a_guest_must_sign_in_once_it_is_private(driver, window, start):
+    port = reserve_port()
+    server = with_admin(start(open=True, listen=f"127.0.0.1:{port}"))
+    window.go(f"http://127.0.0.1:{server.http_port}/#settings")
+    sign_in(window)
+    window.reads("This server is open.")
     with closing(driver.open(f"http://127.0.0.1:{server.http_port}/")) as guest:
         guest.press("Continue as guest")
         guest.reads("You are reading as a guest.")
-        window.type("[name=name]", "unsaved")
-        window.press("Make private")
-        window.reads("These accounts still work.")
-        window.reads("Federation links (1)")
-        window.reads(linked.address)
-        linked.stop()
-        assert window.run("return document.querySelector('[name=name]').value") == "unsaved"
-        guest.reads("Guests can no longer read the public stream.")
+        server.stop()
+        start.restart(server, listen=f"127.0.0.1:{port}")
+        guest.find("[name=login]")
         assert "Create account" not in guest.text() and "Continue as guest" not in guest.text()
-    look(window, "settings-private")
-    fits(window)
-    sign_out(window)
-    assert "Create account" not in window.text()
-
-    sign_in(window)
-    show(window, "settings")
-    window.press("Make open…")
-    window.reads("messages that were written while the server was private")
-    assert "registration = admin" not in window.text() and "keeps only recent messages" in window.text()
-    window.look(360, 640)
-    look(window, "make-open")
-    window.look(1440)
-    window.keys("Enter")  # Cancel has the focus.
-    window.wait("!document.querySelector('dialog')")
-    change_database(server, "UPDATE sessions SET made_ms = made_ms - 11 * 60000")
-    window.press("Make open…")
-    window.press("Open the server")
-    window.press("Not now")
-    window.reads("Nothing was changed, because this needs a recent sign-in.")
-    assert ask(server, "GET", "/v1/privacy")["private"]
-    window.press("Make open…")
-    window.press("Open the server")
-    window.type("dialog [name=password]", ADMIN[1])
-    window.keys("Enter")
-    window.reads("This server is open.")
-    assert register(server, "stranger") == 201
 
 
 @pytest.mark.long
 def test_a_common_password_is_refused_in_the_users_language(window, start):
     window.prefer_language("de")
-    window.go(control(start("--private"), command="admin_link", login=ADMIN[0])["address"])
+    window.go(control(start(), command="admin_link", login=ADMIN[0])["address"])
     window.type("[name=password]", "Passwort")
     window.keys("Enter")
     window.reads("Das Passwort ist zu verbreitet und leicht zu erraten. Wählen Sie ein anderes Passwort.")

@@ -24,7 +24,6 @@ def site(start, tmp_path, request):
     site = Provider(start(registers_per_minute=getattr(request, "param", 9), **smtp.options()))
     site.smtp, site.group = smtp, site.manage("POST", "/v1/groups", {"name": "Chor"})["uuid"]
     site.add_admin()
-    site.manage("PUT", "/v1/settings/herald.private", b"on")
     return site
 
 

@@ -20,7 +20,6 @@ USED_UP = "This link has been used as many times as it allows."
 @pytest.fixture
 def server(start):
     started = with_admin(start(registers_per_minute=2))
-    ask(started, "PUT", "/v1/settings/herald.private", b"on")
     ask(started, "PUT", "/v1/settings/herald.name", b"Harbour School")
     return started
 

@@ -60,6 +60,7 @@ def said(window):
 # --- talking ----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_two_make_accounts_and_hear_each_other_over_a_kill(driver, start):
     options = {"listen": f"127.0.0.1:{reserve_port()}", "http": f"127.0.0.1:{reserve_port()}"}
@@ -87,6 +88,7 @@ def test_two_make_accounts_and_hear_each_other_over_a_kill(driver, start):
         window.close()
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_session_that_ends_while_something_is_written_costs_nothing(browse, shared):
     window = browse()
@@ -121,6 +123,7 @@ def test_a_refusal_that_comes_after_a_new_sign_in_asks_for_no_password(browse, s
     }).catch((why) => why.message).then((end) => window.end = end)) && window.end""", login, password) == 1
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_who_has_no_account_reads_along_where_that_is_permitted(driver, start):
     server = start(registration="admin")
@@ -139,6 +142,7 @@ def test_who_has_no_account_reads_along_where_that_is_permitted(driver, start):
     window.close()
 
 
+@pytest.mark.open
 def test_people_look_after_their_own_account(browse, shared):
     window, ground = browse(), "return getComputedStyle(document.body).backgroundColor"
     light = window.run(ground)
@@ -191,6 +195,7 @@ ODD = [  # beside the samples of tests/data
 ]
 
 
+@pytest.mark.open
 def test_an_activity_reads_as_in_the_terminal(driver, shared, home, start):
     files = sorted((ROOT / "tests" / "data" / "activities").iterdir())
     samples = [b" ".join(path.read_bytes().split(b"\n")) for path in files] + [json.dumps(one).encode() for one in ODD]

@@ -802,7 +802,6 @@ def test_a_reply_in_the_room_requests_its_distant_root_only_after_a_random_delay
 
 @pytest.mark.long
 def test_a_private_site_lists_the_public_stream_only_if_it_has_messages(team, chat):
-    team.set("herald.private", "on")
     chat.visit("ann", "7b").lists("Public stream", False)
     team.post("bob", "public", "Hello")
     chat.lists("Public stream")

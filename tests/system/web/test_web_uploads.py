@@ -94,6 +94,7 @@ def test_files_are_pasted_dropped_and_picked_and_arrive_unchanged(team, chat):
         chat.click("[download='plan.bin']")
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_paste_or_drop_that_cannot_be_sent_says_why(team, chat):
     def refuses(reason):

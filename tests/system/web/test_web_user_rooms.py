@@ -249,6 +249,7 @@ def test_a_queued_message_never_goes_to_a_new_room_with_the_old_name(team, chat,
     assert old in chat.ask("GET", "/url") and team.history("ann", "lunch") == []
 
 
+@pytest.mark.open
 @pytest.mark.long
 def test_a_user_room_cannot_pass_for_an_official_room(team, chat):
     chat.visit("ann", "7b")

@@ -275,7 +275,7 @@ def test_only_an_admin_creates_a_bot_and_no_account_becomes_one(site):
     assert site.request("GET", "/v1/read", user=(bot["login"], "")).status == 401
     assert bot["bot"] is True
     for _ in range(2):  # The second lookup comes from the account cache.
-        assert site.request("GET", f"/v1/identities?login={bot['login']}").json["bot"] is True
+        assert site.manage("GET", f"/v1/identities?login={bot['login']}")["bot"] is True
     assert "bot" not in site.manage("GET", f"/v1/identities/{user.uuid}")
     assert site.request("POST", "/v1/identities", {"login": new_name(), "bot": True}).status == 401
     assert site.request("PATCH", f"/v1/identities/{user.uuid}", {"bot": True}, token=site.admin).status == 422
@@ -286,7 +286,7 @@ def test_only_an_admin_creates_a_bot_and_no_account_becomes_one(site):
 
 @pytest.mark.long
 def test_a_private_server_stores_a_post_before_it_responds_and_logs_no_secret(start):
-    server = start(private="yes", log_level="debug")
+    server = start(open="no", log_level="debug")
     hook = add_incoming(Provider(server))
     assert is_ok(hook.post(b"durable")) and hook.post(b"").status == 400
     secret = hook.path.split("/")[-1]
@@ -294,7 +294,7 @@ def test_a_private_server_stores_a_post_before_it_responds_and_logs_no_secret(st
     server.kill()
     assert secret not in server.log_text()
     assert not any(secret.encode() in file.read_bytes() for file in server.directory.glob("state.db*"))
-    hook.site.server = start(data=server.directory, private="yes")
+    hook.site.server = start(data=server.directory, open="no")
     assert is_ok(hook.post(b"after the crash")) and hook.texts() == ["durable", "after the crash"]
 
 

@@ -11,7 +11,7 @@ import pytest
 from herald_harness import Deadline, Http, command, eventually, new_name
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run, url
 from herald_harness.factors import Site
-from herald_harness.http import encode_request
+from herald_harness.http import basic as basic_header, encode_request
 from herald_harness.places import WallClock
 from herald_harness.server import ROOT
 from herald_harness.webhooks import UNUSED_ORIGIN, UNUSED_URL, add_bot, add_incoming, listed
@@ -155,7 +155,7 @@ def test_members_see_the_names_of_webhooks_and_only_admins_their_events(site):
     assert "webhooks" not in entry()
     with Http(site.server) as admin_feed, Http(site.server) as public_feed, Http(site.server) as subscription:
         admin_feed.follow(Authorization=f"Bearer {site.admin}")
-        public_feed.follow()
+        public_feed.follow(Authorization=basic_header(basic(reader)))
         subscription.send(encode_request("GET", "/v1/activities?rooms=all", user=basic(reader)))
         assert subscription.head().status == 200
         site.manage("POST", WEBHOOKS, {"name": "first", "to": group["uuid"], "as": add_bot(site)["uuid"]})
@@ -246,7 +246,7 @@ def test_a_server_has_at_most_200_webhooks(start, tmp_path):
     assert responses[-1].code == "full" and "200" in responses[-1].json["detail"]
     done = herald(site, tmp_path, "webhook", "add", "extra", "--to", body["to"], "--as", "newbot")
     assert done.returncode == REFUSED and "200 webhooks" in done.stderr
-    assert site.request("GET", "/v1/identities?login=newbot").status == 404
+    assert site.request("GET", "/v1/identities?login=newbot", token=site.admin).status == 404
 
 
 @pytest.mark.long
@@ -307,7 +307,7 @@ def test_the_command_refuses_mistakes_and_then_creates_no_bot(site, tmp_path):
                                    ("refused", room, hook.reader.login, "not a bot")):
         done = herald(site, tmp_path, "webhook", "add", name, "--to", to, "--as", login)
         assert done.returncode != DONE and cause in done.stderr and "token" not in done.stderr and done.stdout == "", done
-    assert site.request("GET", f"/v1/identities?login={bot}").status == 404
+    assert site.request("GET", f"/v1/identities?login={bot}", token=site.admin).status == 404
 
 
 @pytest.mark.long

@@ -123,47 +123,6 @@ static void what_one_side_changed_is_in_both(void **state) {
     play_all(stories, sizeof stories / sizeof *stories);
 }
 
-// Each side writes its values of herald.private in order: 1 for on, 0 for off, and x to delete the setting.
-static void write_privacy(struct store *store, const char *values) {
-    for (; *values; values++)
-        apply(store, change_setting(*values == 'x' ? CHANGE_SETTING_DELETE : CHANGE_SETTING_PUT,
-                                    PRIVATE_SETTING, *values == '1' ? "on" : "off"));
-}
-
-static void a_merge_turns_privacy_on_but_never_off(void **state) {
-    static const struct {
-        const char *shared, *here, *there;
-        unsigned left;
-    } cases[] = {{"", "1", "", 0},  {"", "1", "0", 0}, {"0", "1", "x", 0}, {"1", "01", "0", 0},
-                 {"1", "0", "", 1}, {"1", "x", "", 1}, {"", "0", "1", 1}};
-    (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct sides sides;
-        struct merged merged;
-        begin(&sides);
-        struct store *before = store_open_writer(sides.before, NULL);
-        write_privacy(before, cases[i].shared);
-        write_privacy(sides.now, cases[i].shared);
-        write_privacy(before, cases[i].here);
-        write_privacy(sides.now, cases[i].there);
-        store_close(before);
-        merge_after(&sides, &merged, SHARED + strlen(cases[i].shared));
-        if (store_is_private(sides.now, NULL) != 1 || merged.left != cases[i].left)
-            fail_msg("case %zu is open or has %u conflicts", i, merged.left);
-        end(&sides);
-    }
-}
-
-static void a_private_cluster_takes_no_self_registered_account(void **state) {
-    struct change visitor = change_creating("eve", 4), pupil = change_creating("fay", 5);
-    visitor.creator = CREATOR_SELF;
-    pupil.creator = CREATOR_ADMIN;
-    const struct story story = {
-        "a visitor", {visitor, pupil}, {change_setting(CHANGE_SETTING_PUT, PRIVATE_SETTING, "on")}, 1};
-    (void)state;
-    play_all(&story, 1);
-}
-
 static void the_shorter_of_two_session_lifetimes_applies(void **state) {
     const struct change week = change_setting(CHANGE_SETTING_PUT, SESSION_KEEP_SETTING, "7d"),
                         year = change_setting(CHANGE_SETTING_PUT, SESSION_KEEP_SETTING, "365d"),
@@ -536,8 +495,6 @@ static void the_earlier_expiry_applies_but_never_to_an_admin(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_one_side_changed_is_in_both),
-        cmocka_unit_test(a_merge_turns_privacy_on_but_never_off),
-        cmocka_unit_test(a_private_cluster_takes_no_self_registered_account),
         cmocka_unit_test(the_shorter_of_two_session_lifetimes_applies),
         cmocka_unit_test(the_earlier_expiry_applies_but_never_to_an_admin),
         cmocka_unit_test(what_both_changed_stays_as_the_cluster_has_it),

@@ -493,7 +493,7 @@ static void the_printed_file_read_again_says_the_same(void **state) {
     assert_complaints(&told, "");
     config_print(&told.config, &text);
     assert_null(strstr(words(&text), "hunter2"));
-    assert_non_null(strstr(words(&text), "\n# secret = (set)\n"));
+    assert_non_null(strstr(words(&text), "\n#secret = (set)\n"));
     assert_non_null(strstr(words(&text), "\nannounce_interval = 90s\n"));
     write_file("herald.conf", words(&text), 0600);
     tell(&again, "-c", "herald.conf", "-s", "hunter2", NULL);
@@ -515,7 +515,8 @@ static void help_names_every_flag_and_fits_a_terminal(void **state) {
     for (unsigned i = 0; i < OPTION_COUNT; i++) {
         memcpy(flag, "\n  ", 3);
         option_flag((enum option_id)i, flag + 3);
-        assert_non_null(strstr(words(&text), flag));
+        assert_int_equal(strstr(words(&text), flag) != NULL,
+                         option_of((enum option_id)i)->section != SECTION_RETIRED);
     }
 #define NAMED(name, word, meaning, help)                                                                     \
     assert_true(strstr(words(&text), "\n  " name) != NULL || strstr(words(&text), ", " name " ") != NULL);

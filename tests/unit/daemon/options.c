@@ -15,7 +15,6 @@ static const struct {
     {"stream_registration", "open", "open", "closed", "admin", "OPEN", "", "open or closed"},
     {"anonymous", "accept", "accept", "refuse", "no", "Accept", "", "accept or refuse"},
     {"directory", "public", "public", "admin", "private", "Public", "", "public, authenticated or admin"},
-    {"addresses", "public", "public", "admin", "private", "Public", "", "public or admin"},
     {"metrics", "public", "public", "admin", "private", "Public", "", "public, authenticated or admin"},
     {"self_service", "all", "all", "password", "none", "All", "", "all or password"},
     {"password_min", "1", "1", "64", "0", "65", "eight", "a whole number, 1 to 64"},
@@ -102,7 +101,9 @@ static void every_option_is_promised_or_told_by_hand(void **state) {
                                           "smtp_password_file",
                                           "smtp_ca",
                                           "mail_from",
+                                          "open",
                                           "private",
+                                          "addresses",
                                           "push_origins",
                                           "backup_files"}; // config.c, load.c, membership.c
     for (unsigned i = 0; i < OPTION_COUNT; i++) {

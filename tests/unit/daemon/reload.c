@@ -128,9 +128,9 @@ static void every_option_obeys_its_column(void **state) {
         struct changes changes = {0};
         config_defaults(&old);
         config_defaults(&fresh);
-        const char *tries[] = {"127.0.0.1:9", "json",   "warn",      "no",      "yes", "auto",
-                               "5",           "7",      "9999",      "70KiB",   "7s",  "admin",
-                               "closed",      "refuse", "127.0.0.2", "password"};
+        const char *tries[] = {"127.0.0.1:9", "json",   "warn",      "no",       "yes",   "auto",
+                               "5",           "7",      "9999",      "70KiB",    "7s",    "admin",
+                               "closed",      "refuse", "127.0.0.2", "password", "public"};
         for (size_t j = 0; j < sizeof tries / sizeof *tries; j++)
             if (option_same(&old, &fresh, id)) option_set(&fresh, id, str_of(tries[j]));
         assert_false(option_same(&old, &fresh, id));
@@ -182,7 +182,7 @@ static void a_reload_updates_the_values_that_are_derived_from_options(void **sta
     assert_string_equal(config->smtp.site, "https://example.org");
     reload_file(&told, "");
     assert_true(config->secret_made);
-    assert_string_equal(config->stream.tree.secret, "given");
+    assert_int_equal(strlen(config->stream.tree.secret), 26); // A private server forgets a removed secret.
     assert_int_equal(config->stream.tree.connect_count, 0);
     assert_string_equal(config->smtp.password, "");
     assert_string_equal(config->smtp.site, "");

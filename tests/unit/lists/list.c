@@ -142,7 +142,7 @@ static void what_a_file_says_of_its_encoding_counts(void **state) {
         if (i < 4)
             assert_bytes(bytes + mark, sizeof bytes - room - mark, &csv,
                          "failed: the file is not UTF-8, because it has NUL bytes; for UTF-16 without a byte "
-                         "order mark, try --encoding utf-16le\n");
+                         "order mark, try --encoding utf-16le or utf-16be\n");
     }
 }
 
