@@ -149,6 +149,11 @@ static bool has_value(const struct str *cells, size_t at) {
     return at != COLUMN_ABSENT && record_trim(cells[at]).len > 0;
 }
 
+static bool has_uuid(const struct str *cells, size_t at) {
+    struct uuid uuid;
+    return at != COLUMN_ABSENT && uuid_parse(record_trim(cells[at]), &uuid) && !uuid_is_nil(&uuid);
+}
+
 void cells_choose(struct list *reader, const struct str *cells, struct column_places *row,
                   struct texts *texts) {
     static const enum column simple[] = {COLUMN_FIRST, COLUMN_LAST, COLUMN_EMAIL};
@@ -157,6 +162,7 @@ void cells_choose(struct list *reader, const struct str *cells, struct column_pl
     texts->role = slack_role_of_row(row, cells);
     texts->exported = has_value(cells, row->export.has_password) ||
                       (has_value(cells, row->export.uuid) && has_value(cells, row->export.created));
+    if (row->lone_uuid && !has_uuid(cells, row->at[COLUMN_UUID])) row->at[COLUMN_UUID] = COLUMN_ABSENT;
     if (texts->role != SLACK_BOT) check_former_logins(reader, cells, row->at[COLUMN_LOGIN]);
     for (size_t i = 0; i < sizeof simple / sizeof *simple; i++) {
         const struct column_candidate *filled = first_filled(row, cells, simple[i]);

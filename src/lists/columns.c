@@ -385,7 +385,7 @@ static void settle_hashes(const struct columns_choice *args, const struct headin
 }
 
 // Finds the uuid, created_at, modified_at and created_from columns. Other products use these headings with
-// other formats, so the columns count only if all four are present.
+// other formats, so the last three count only if all four are present. A UUID always tells namesakes apart.
 static void find_past(const struct columns_choice *args, const struct headings *all,
                       struct column_places *columns) {
     bool ours = args->moves;
@@ -400,6 +400,8 @@ static void find_past(const struct columns_choice *args, const struct headings *
     columns->export.has_password = find_one("has_password", all);
     columns->export.uuid = find_one("uuid", all);
     columns->export.created = find_one("created_at", all);
+    columns->lone_uuid = args->moves && !ours && !args->given[COLUMN_UUID];
+    if (columns->lone_uuid) columns->at[COLUMN_UUID] = columns->export.uuid;
     bool settled = ours || args->given[COLUMN_UUID];
     columns->entry_uuid = settled ? COLUMN_ABSENT : find_one("entryUUID", all);
     columns->sub = settled ? COLUMN_ABSENT : find_one("sub", all);

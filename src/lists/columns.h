@@ -88,6 +88,7 @@ struct column_places {
     size_t secrets[2]; // The password and hash columns by their headings, even if --columns ignores them.
     size_t entry_uuid; // The column entryUUID, unless --columns has a choice for the UUID.
     size_t sub;        // The same for the column sub, which holds the subject of OpenID Connect.
+    bool lone_uuid;    // The column uuid may be another product's, so only its valid values count.
     bool bare_id;      // The ID column is headed just "id".
     bool ambiguous;    // Several columns could be the login, and the admin must choose.
     bool loose;        // the status column may instead hold a state or province

@@ -53,7 +53,9 @@ static const struct {
      "from another server, import without --update and --disable-missing"},
     {NO_OTHER_UUID, LINE_OTHER_ACCOUNT,
      "the account with this login has another UUID than the line\nfor another person, remove the line, or "
-     "give it another login\nfor the same person, empty the line's UUID and try again"},
+     "give it another login\nfor the same person, empty the line's UUID and try again\nif the users were "
+     "first imported without "
+     "the file's UUIDs, delete that column, or add --columns uuid="},
     {PERSON, LINE_UNCLEAR_OWNER, " for a bot"},
     {OWN_UUID, LINE_UNCLEAR_OWNER, ""},
     {NOT_DECLARED, LINE_ADDRESS_TAKEN,

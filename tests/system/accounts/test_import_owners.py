@@ -58,6 +58,17 @@ def test_a_namesake_with_another_uuid_is_refused_until_the_uuid_is_emptied(site,
     assert site.user(login)["groups"] == [group]
 
 
+def test_a_uuid_column_counts_without_the_other_columns_of_an_export(site):
+    login, new, group, foreign = site.add(name="Mia Weber"), new_name(), new_name(), str(uuid.uuid4())
+    text = f"login,name,uuid,groups\n{login},Mia Weber,{foreign},{group}\n"
+    report = refusal(site, login, text, "update")
+    assert "another UUID" in report and "--columns uuid=" in report
+    site.report(text, "update", columns="uuid=")
+    assert site.user(login)["groups"] == [group]
+    for _ in range(2):
+        assert site("a.csv", f"login,uuid\n{new},{foreign}\n{login},4711\n")[0] and site.user(new)["uuid"] == foreign
+
+
 def test_an_edited_export_replaces_names_and_addresses(site):
     old, group = site.user(site.add(name="Mia Weber", email=address(), email_verified=True, password=PASSWORD)), new_name()
     new = old | {"name": "Mia Berg", "email": address(), "groups": [group]}

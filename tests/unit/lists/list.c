@@ -349,7 +349,7 @@ static void who_was_exported_is_the_same_for_an_admin(void **state) {
         all, sizeof all - 1, &csv,
         "(not used: \"uuid\", \"created_at\", \"modified_at\", \"created_from\")\n{\"login\":\"a\"}\n");
     assert_bytes(some, sizeof some - 1, &admin,
-                 "(not used: \"uuid\", \"created_at\", \"created_at\")\n{\"login\":\"a\"}\n");
+                 "(not used: \"created_at\", \"created_at\")\n{\"login\":\"a\"}\n");
 }
 
 static void settings_come_with_people(void **state) {
