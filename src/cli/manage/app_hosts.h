@@ -1,4 +1,4 @@
-// Tells an admin that a command has removed the Linux hosts of an application.
+// Tells an admin that a command locks all users out of the Linux hosts of an application.
 #pragma once
 
 #include "cli/manage/api.h"
@@ -7,3 +7,5 @@
 // for the control socket. Prints the cause of a failure.
 enum exits app_hosts_check_removal(const struct args *args, struct api *api, bool *removes);
 void app_hosts_report_removal(void);
+// Asks before the server generates a secret that no Linux host can have. Prints the cause unless it returns EXIT_DONE.
+enum exits app_hosts_confirm_secret(const struct args *args, struct api *api);

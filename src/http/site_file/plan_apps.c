@@ -8,6 +8,12 @@
 
 #define APP_JSON_DEPTH (3 + APP_CLAIM_DEPTH_MAX)
 
+#define HOSTS_REMOVED "its Linux hosts refuse all users of Herald after this change"
+#define HOSTS_NEED_SECRET                                                                                    \
+    "Linux hosts that lack the new secret refuse all users of Herald after this change, and the old secret " \
+    "cannot return; give the hosts the new secret first (see \"Replacing the secret\" in "                   \
+    "docs/admin/linux-logins.md)"
+
 static bool same_uuids(const struct uuid *a, unsigned a_count, const struct uuid *b, unsigned b_count) {
     return a_count == b_count && memcmp(a, b, a_count * sizeof *a) == 0;
 }
@@ -78,6 +84,7 @@ static bool plan_settings(struct site_entry *entry, const struct app_server *ser
     if (app_settings_encode(&before->settings, &stored) != 0) return site_refuse_memory(entry);
     bool same = str_equal(buf_str(&stored), buf_str(&edit->encoded));
     buf_free(&stored);
+    if (before->settings.flags & ~edit->app.settings.flags & APP_UNIX) site_warn(entry, HOSTS_REMOVED);
     struct change change = {.kind = CHANGE_APP_MODIFY,
                             .uuid = before->uuid,
                             .expects = true,
@@ -92,6 +99,7 @@ static bool plan_secret(struct site_entry *entry, const struct app *before,
     struct change change = {.kind = CHANGE_APP_SECRET, .uuid = before->uuid, .token = *secret};
     if (secret_equal(&before->secret, secret, sizeof *secret)) return true;
     site_note_text(entry, "client_secret", NULL);
+    if (before->settings.flags & APP_UNIX) site_warn(entry, HOSTS_NEED_SECRET);
     return site_take_secret(entry, "client_secret", secret) &&
            site_add_step(entry, &change, "changed", NULL) && site_end_secret(entry, &before->secret);
 }
@@ -146,6 +154,7 @@ static bool plan_present(struct site_entry *entry, const struct app *before, str
 
 static bool plan_absent(struct site_entry *entry, const struct app *app) {
     entry->plan->apps--;
+    if (app->settings.flags & APP_UNIX) site_warn(entry, HOSTS_REMOVED);
     if (planned_add_site(&entry->plan->planned, app->name, "") != 0) return site_refuse_memory(entry);
     return site_add_step(entry, &(struct change){.kind = CHANGE_APP_DELETE, .uuid = app->uuid}, "deleted",
                          NULL) &&

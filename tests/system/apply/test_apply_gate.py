@@ -79,6 +79,16 @@ def test_an_entry_neither_replaces_nor_removes_a_name_or_an_address(site, keys):
     assert site.converge(file) == []
 
 
+def test_a_run_reports_that_linux_hosts_lock_all_users_out(site):
+    def locks_out(entry):
+        return "refuse all users of Herald" in warnings(site, {"apps": {"servers": entry}})
+    hosts = {"unix": True, "everyone": True, "client-secret": secret("first")}
+    replaced = hosts | {"client-secret": secret("second")}
+    assert not locks_out(hosts) and locks_out(replaced) and not locks_out(replaced)
+    assert locks_out(replaced | {"unix": False, "directory": True}) and not locks_out(replaced)
+    assert locks_out({"absent": True})
+
+
 def test_a_changed_login_gets_the_command_that_keeps_the_account(site):
     address, uuid = {"email": "mia@example.org", "email-verified": True}, site.user("mweber")["uuid"]
     site.apply({"users": {"mweber": address}})

@@ -88,8 +88,13 @@ def test_the_commands_report_the_removal_of_the_hosts(start, home, tmp_path, rem
         return "now refuse all users of Herald, and the users' app passwords" in done.stderr
     for name in "servers", "lab":
         site.add_app(name=name, unix=True)
+    refused = herald_run(home, "app", "secret", "lab", *way)
+    assert (refused.returncode, refused.stdout) == (1, "")
+    assert "Replacing the secret" in refused.stderr and "--yes" in refused.stderr
+    assert not reports("secret", "lab", "--yes")
     assert reports("delete", "lab") and reports("modify", "servers", "--unset", "unix")
-    assert not reports("modify", "servers", "--unset", "unix") and not reports("delete", "servers")
+    assert not reports("modify", "servers", "--unset", "unix") and not reports("secret", "servers")
+    assert not reports("delete", "servers")
 
 
 @needs_etcd
