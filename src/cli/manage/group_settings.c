@@ -230,7 +230,7 @@ static bool is_in(const struct value *identity, const struct login *group) {
 }
 
 // Sets the flag "muted" or "moderator" only for a member, because the request would also add the user to the
-// group. If the import rejected the user's account line, the login may belong to someone else.
+// group.
 static enum exits set_flag(struct applying *applying, const struct group_entry *group,
                            const struct login *name, const char *flag, const char *login) {
     char path[128], text[64], uuid[UUID_TEXT_SIZE] = "";

@@ -346,11 +346,11 @@ def test_an_export_with_settings_carries_mutes_speakers_and_empty_groups(start, 
     assert done.returncode == DONE and "left out" not in done.stderr
 
     there.api("POST", "/v1/identities", {"login": clash, "name": "Someone else"})
-    assert "would apply group settings: 5" in there.run("import", home / "all.jsonl", "--dry-run").stderr
+    assert "would apply group settings: 4" in there.run("import", home / "all.jsonl", "--dry-run").stderr
     assert there.api("GET", "/v1/groups")["groups"] == []
     for _ in range(2):
         done = there.run("import", home / "all.jsonl")
-        assert "applied group settings: 4" in done.stderr and "the muted user is not a member" in done.stderr, done
+        assert "applied group settings: 4" in done.stderr and "the user is not muted" in done.stderr, done
     assert there.groups(clash) == set()
     assert {group["name"] for group in there.api("GET", "/v1/groups")["groups"]} == {"7b", "news", "closed", "leads", "next year"}
 

@@ -69,6 +69,20 @@ def test_a_uuid_column_counts_without_the_other_columns_of_an_export(site):
         assert site("a.csv", f"login,uuid\n{new},{foreign}\n{login},4711\n")[0] and site.user(new)["uuid"] == foreign
 
 
+@pytest.mark.parametrize("flag", ["moderator", "muted"])
+@pytest.mark.parametrize("fault", [{}, {"created_at": "yesterday"}], ids=["uuid", "unreadable"])
+def test_a_refused_namesake_gets_no_flag_in_a_group(shared, home, tmp_path, flag, fault):
+    site, group = Importer("command", shared, home, tmp_path), new_name()
+    login, other = site.add(name="Mia Weber"), site.add()
+    site.report(f"login,groups\n{login},{group}\n{other},{group}\n")
+    lines = [site.user(login) | {"uuid": str(uuid.uuid4())} | fault, site.user(other),
+             {"group_settings": group, flag: login}, {"group_settings": group, flag: other}]
+    reports = [site.report("\n".join(map(json.dumps, lines)), *preview, name="a.jsonl") for preview in (["preview"], [])]
+    members = site.ask("GET", f"/v1/groups/{site.ask('GET', f'/v1/groups?name={group}')['uuid']}/members")["members"]
+    assert [member["uuid"] for member in members if member.get(flag)] == [site.user(other)["uuid"]]
+    assert all("line 3: the user is not" in report for report in reports)
+
+
 def test_an_edited_export_replaces_names_and_addresses(site):
     old, group = site.user(site.add(name="Mia Weber", email=address(), email_verified=True, password=PASSWORD)), new_name()
     new = old | {"name": "Mia Berg", "email": address(), "groups": [group]}
