@@ -77,6 +77,18 @@ bool line_is_other_name(struct str name, const struct line_account *account) {
     return name.len > 0 && !same_name(name, account->name);
 }
 
+bool line_is_other_part(struct str parts, enum user_attribute attribute, const struct line_account *account) {
+    struct str listed = user_list_get(parts, attribute), stored = account->attributes[attribute];
+    return user_attributes[attribute].part_of_name && listed.ptr != NULL && stored.len > 0 &&
+           !same_name(listed, stored);
+}
+
+bool line_has_other_part(struct str parts, const struct line_account *account) {
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++)
+        if (line_is_other_part(parts, each, account)) return true;
+    return false;
+}
+
 static unsigned flag_if(bool condition, unsigned flag) {
     return condition ? flag : 0;
 }
@@ -84,7 +96,7 @@ static unsigned flag_if(bool condition, unsigned flag) {
 // A bot's name describes no person. The messages of a bulk export follow the address, so even a first one counts there.
 static bool replaces_owner(const struct line_plan *plan, const struct line_user *user,
                            const struct line_account *account) {
-    return (plan->renames && account->name.len > 0 && !account->bot) ||
+    return ((plan->renames || plan->replaces_part) && account->name.len > 0 && !account->bot) ||
            (plan->changes_address && (account->email.len > 0 || user->has_history));
 }
 
@@ -95,7 +107,7 @@ static unsigned find_effects(const struct line_plan *plan, const struct line_use
     bool revives =
         (plan->sets & CHANGE_SETS_DISABLED && account->disabled) || (plan->extends && account->expired);
     return effects | USES_ACCOUNT | plan->sets | flag_if(plan->sets_expiry, CHANGE_SETS_EXPIRY) |
-           flag_if(plan->renames || plan->changes_address, DESCRIBES_OWNER) |
+           flag_if(plan->renames || plan->replaces_part || plan->changes_address, DESCRIBES_OWNER) |
            flag_if(replaces_owner(plan, user, account), REPLACES_OWNER) | flag_if(revives, REVIVES);
 }
 
@@ -126,6 +138,7 @@ struct line_plan line_gate(const struct line_plan *plan, const struct line_user 
                                       .refusal = refusals[i].refusal,
                                       .why = refusals[i].why,
                                       .renames = plan->renames,
+                                      .replaces_part = plan->replaces_part,
                                       .changes_address = plan->changes_address};
     return (struct line_plan){.action = LINE_REFUSE,
                               .refusal = LINE_FORBIDDEN,

@@ -19,3 +19,6 @@ struct line_plan line_gate(const struct line_plan *plan, const struct line_user 
 bool line_is_other_name(struct str name, const struct line_account *account);
 bool line_is_other_address(struct str address, const struct line_account *account);
 bool line_is_same_address(struct str one, struct str other); // Returns false if either is invalid.
+// These return true if the list `parts` replaces or removes a stored first or last name, by more than the spelling.
+bool line_is_other_part(struct str parts, enum user_attribute attribute, const struct line_account *account);
+bool line_has_other_part(struct str parts, const struct line_account *account);

@@ -2,6 +2,7 @@
 #include "lists/line_remedy.h"
 
 #include "base/shell_word.h"
+#include "lists/line_gate.h"
 
 #define SAME_PERSON "\nfor the same person, run the command below and try again"
 #define FULL_NAME   "\nfor the same person, give the full name in the file, or both the first and the last name"
@@ -38,12 +39,11 @@ static int add_option(struct buf *options, const char *name, struct str value) {
     return buf_printf(options, " --%s", name) || shell_word_append(options, value);
 }
 
-static int add_name_options(struct buf *options, const struct line_user *user) {
+static int add_part_options(struct buf *options, const struct line_user *user) {
     struct str first = user_list_get(user->name_parts, USER_first_name),
                last = user_list_get(user->name_parts, USER_last_name);
-    if (user->name_parts.len == 0) return add_option(options, "name", user->name);
-    return add_option(options, "first-name", first.len > 0 ? first : STR("")) ||
-           add_option(options, "last-name", last.len > 0 ? last : STR(""));
+    return (first.ptr != NULL && add_option(options, "first-name", first)) ||
+           (last.ptr != NULL && add_option(options, "last-name", last));
 }
 
 static int add_difference(struct buf *out, struct str from, struct str to) {
@@ -51,13 +51,24 @@ static int add_difference(struct buf *out, struct str from, struct str to) {
                       to.len > 0 ? to.ptr : "");
 }
 
+static int add_part_differences(struct buf *out, const struct line_user *user,
+                                const struct line_account *account) {
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++)
+        if (line_is_other_part(user->name_parts, each, account) &&
+            add_difference(out, account->attributes[each], user_list_get(user->name_parts, each)))
+            return -1;
+    return 0;
+}
+
 // The command makes the change by hand that the list may not make. The gate then sees no difference.
 static int add_same_person(struct buf *out, const struct line_plan *plan, const struct line_user *user,
                            const struct line_account *account) {
     struct buf options = {0};
-    int status = (plan->renames && add_name_options(&options, user)) ||
+    int status = (plan->renames && add_option(&options, "name", user->name)) ||
+                 (plan->replaces_part && add_part_options(&options, user)) ||
                  (plan->changes_address && add_option(&options, "email", user->email)) ||
-                 (plan->renames && add_difference(out, account->name, user->name)) ||
+                 (plan->renames ? add_difference(out, account->name, user->name)
+                                : add_part_differences(out, user, account)) ||
                  (plan->changes_address && add_difference(out, account->email, user->email)) ||
                  buf_append_text(out, plan->why) ||
                  add_command(out, "user modify", user->login, buf_str(&options));

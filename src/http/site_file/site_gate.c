@@ -24,7 +24,7 @@ struct comparison {
     struct line_account account;
     struct line_plan plan;
     struct import_holder holder; // for plan.shares_address
-    char joined_before[CHANGE_NAME_MAX + 1], joined_after[CHANGE_NAME_MAX + 1];
+    char joined[CHANGE_NAME_MAX + 1], parts[USER_LIST_SIZE];
 };
 
 static bool is_in(const struct site_entry *entry, const char *set, const struct account *account) {
@@ -41,31 +41,46 @@ static struct str join_for_applications(const struct account *account, char join
     return str_of(joined);
 }
 
-// A first and last name do not replace a full name, but applications receive them, so they can suggest another person.
-static void compare_names(const struct site_entry *entry, const struct account *before,
-                          const struct account *after, struct comparison *out) {
-    out->user.name = str_of(after->name);
-    if (!is_in(entry, HAS_NAME, after) && is_in(entry, HAS_PARTS, after)) {
-        out->account.name = join_for_applications(before, out->joined_before);
-        out->user.name = join_for_applications(after, out->joined_after);
-        out->user.name_parts = str_of(after->attributes);
-    }
-}
-
 // Unlike an empty cell, an empty value removes the name or the address, and the next run could then fill in another one.
 static bool differs(struct str planned, struct str stored, bool is_same(struct str, struct str)) {
     return !str_equal(planned, stored) && !is_same(planned, stored);
 }
 
+// Applications receive the first and last name, so these can suggest another person although the full name stays.
+static void compare_names(const struct site_entry *entry, const struct account *before,
+                          const struct account *after, struct comparison *out) {
+    struct line_plan *plan = &out->plan;
+    out->user.name = str_of(after->name);
+    plan->renames = differs(out->user.name, out->account.name, same_name);
+    if (!is_in(entry, HAS_PARTS, after)) return;
+    // Another spelling of the full name clears the parts that the entry lacks, which is no removal.
+    bool keeps_name = strcmp(before->name, after->name) == 0;
+    for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
+        struct str part = user_list_get(str_of(after->attributes), each);
+        if (user_attributes[each].part_of_name && (part.len > 0 || keeps_name))
+            user_list_add(out->parts, each, part.len > 0 ? part : STR(""));
+    }
+    out->user.name_parts = str_of(out->parts);
+    plan->replaces_part = line_has_other_part(out->user.name_parts, &out->account);
+    if (is_in(entry, HAS_NAME, after)) return;
+
+    // Only the parts say whom this entry means, so they must match the full name before the account gains anything.
+    char joined_before[CHANGE_NAME_MAX + 1];
+    bool gains = plan->joins || plan->promotes || plan->extends || plan->verifies || plan->changes_address;
+    out->user.name = join_for_applications(after, out->joined);
+    plan->replaces_part |= differs(out->user.name, join_for_applications(before, joined_before), same_name);
+    plan->renames = (plan->replaces_part || gains) && differs(out->user.name, out->account.name, same_name);
+    plan->replaces_part |= plan->renames;
+}
+
 // `before` is all zeros for a new account.
 static void compare(const struct site_entry *entry, const struct account *before, const struct account *after,
-                    struct comparison *out) {
+                    bool joins, struct comparison *out) {
     *out = (struct comparison){.user = {.login = str_of(after->login),
                                         .email = str_of(after->email),
                                         .bot = is_in(entry, POSTS, after),
                                         .declared_verified = true},
                                .account = import_account(entry->plan->store, &(struct buf){0}, before)};
-    compare_names(entry, before, after, out);
     bool stays_verified =
         before->verified && after->verified && line_is_same_address(out->user.email, out->account.email);
     out->plan = (struct line_plan){.action = uuid_is_nil(&before->uuid) ? LINE_CREATE : LINE_UPDATE,
@@ -74,9 +89,10 @@ static void compare(const struct site_entry *entry, const struct account *before
                                    .frees_address = before->verified && !stays_verified,
                                    .promotes = after->admin && !before->admin,
                                    .extends = site_extends(before, after),
-                                   .renames = differs(out->user.name, out->account.name, same_name),
+                                   .joins = joins,
                                    .changes_address =
                                        differs(out->user.email, out->account.email, line_is_same_address)};
+    compare_names(entry, before, after, out);
 }
 
 static bool refuse(struct site_entry *entry, const struct account *account, const char *why) {
@@ -132,7 +148,7 @@ bool site_gate_note_keys(struct site_entry *entry, const struct uuid *account) {
 bool site_gate_doubts_owner(const struct site_entry *entry, const struct account *before,
                             const struct account *after) {
     struct comparison seen;
-    compare(entry, before, after, &seen);
+    compare(entry, before, after, false, &seen);
     return line_gate(&seen.plan, &seen.user, &seen.account, &options).refusal == LINE_UNCLEAR_OWNER;
 }
 
@@ -141,7 +157,7 @@ bool site_gate_user(struct site_entry *entry, const struct account *before, cons
     struct site_plan *plan = entry->plan;
     bool creates = change->kind == CHANGE_CREATE;
     struct comparison seen;
-    compare(entry, before, after, &seen);
+    compare(entry, before, after, false, &seen);
     seen.plan.shares_address = seen.plan.verifies && import_address_is_taken(plan->store, &plan->forecast,
                                                                              change, before, &seen.holder);
     if (!judge(entry, &seen, before, after, creates ? change : NULL)) return false;
@@ -165,7 +181,6 @@ bool site_gate_gain(struct site_entry *entry, const struct account *after) {
     if (is_in(entry, REFUSED, after)) return true;
     int found = store_find_uuid(entry->plan->store, &after->uuid, &before, NULL, &entry->err);
     if (found != 1) return found == 0 || site_refuse_storage(entry);
-    compare(entry, &before, after, &seen);
-    seen.plan.joins = true;
+    compare(entry, &before, after, true, &seen);
     return judge(entry, &seen, &before, after, NULL);
 }

@@ -92,6 +92,16 @@ def test_an_edited_export_replaces_names_and_addresses(site):
     assert site.user(old["login"]) | {"modified_at": ""} == new | {"modified_at": ""} and site.signs_in(old["login"], PASSWORD)
 
 
+@pytest.mark.parametrize("options", [[], ["update"]])
+def test_the_right_full_name_does_not_replace_a_stored_part(site, options):
+    login, group = site.add(name="Mia Weber", first_name="Mia", last_name="Weber"), new_name()
+    text = f"login,name,first_name,last_name,groups\n{login},Mia Weber,Markus,Berg,{group}\n"
+    report = refusal(site, login, text, *options)
+    assert f'"Weber" to "Berg": herald user modify {login} --first-name Markus --last-name Berg' in report
+    site.report(text.replace("Markus,Berg", "Mía,"), *options)
+    assert site.user(login)["groups"] == [group]
+
+
 def test_a_line_fills_an_empty_name_and_address(site):
     login, email, group = site.add(), address(), new_name()
     site.report(f"login,name,email,groups\n{login},Mia Weber,{email},{group}\n", "update", "verified")

@@ -89,6 +89,25 @@ def test_a_run_reports_that_linux_hosts_lock_all_users_out(site):
     assert locks_out({"absent": True})
 
 
+@pytest.mark.parametrize("keys, sections", [
+    ({"admin": True, "expires": "never"}, {}), ({}, {"groups": {"staff": {"members": "mweber"}}})])
+def test_parts_that_differ_from_the_full_name_give_no_access(site, keys, sections):
+    parts = {"first-name": "Markus", "last-name": "Weber"}
+    site.apply({"users": {"mweber": {"name": "Mia Weber"} | parts}})
+    assert site.converge({"users": {"mweber": parts}}) == []
+    file = {"users": {"mweber": parts | keys}} | sections
+    (line,) = run_remedies(site, site.refusal(file))
+    assert '"Mia Weber" to "Markus Weber"' in line and site.converge(file)
+
+
+@pytest.mark.parametrize("last", ["Berg", ""])
+def test_the_right_full_name_does_not_replace_a_stored_part(site, last):
+    site.apply({"users": {"mweber": {"first-name": "Mia", "last-name": "Weber"}}})
+    file = {"users": {"mweber": {"name": "Mia Weber", "last-name": last}}}
+    (line,) = run_remedies(site, site.refusal(file))
+    assert f'"Weber" to "{last}"' in line and site.converge(file) == []
+
+
 def test_a_changed_login_gets_the_command_that_keeps_the_account(site):
     address, uuid = {"email": "mia@example.org", "email-verified": True}, site.user("mweber")["uuid"]
     site.apply({"users": {"mweber": address}})

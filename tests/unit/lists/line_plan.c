@@ -93,7 +93,7 @@ static void an_update_sets_the_cells_that_differ_and_are_not_empty(void **state)
     assert_int_equal(plan(RENAMED, UPDATE | NAMELESS).sets, CHANGE_SETS_NAME);
     assert_int_equal(plan(MOVED, UPDATE | OWN_UUID).sets, CHANGE_SETS_EMAIL);
     assert_int_equal(plan(JADE, UPDATE | NAMELESS).refusal, LINE_UNCLEAR_OWNER);
-    struct line_plan same_name = plan("Jon Lee,,,,Jonas,", UPDATE),
+    struct line_plan same_name = plan("Jon Lee,,,,Jonas,", UPDATE | OWN_UUID),
                      new_name = plan("Jonas Li,,,,Jonas,", UPDATE | OWN_UUID);
     assert_string_equal(same_name.attributes, "first_name=Jonas\n");
     assert_string_equal(new_name.attributes, "first_name=Jonas\nlast_name=\n");
@@ -197,7 +197,8 @@ static void an_importer_needs_the_right_to_make_the_change(void **state) {
     assert_int_equal(plan(MOVED, UPDATE | ADMIN | BY_TOKEN).refusal, LINE_FORBIDDEN);
     assert_int_equal(plan(JON, UPDATE | VERIFY | TAKEN | ADMIN | BY_TOKEN).refusal, LINE_FORBIDDEN);
     assert_int_equal(plan(RENAMED, ADMIN | BY_TOKEN).refusal, LINE_FORBIDDEN);
-    assert_true(plan("Jon Lee,,,,Jonas,", UPDATE | ADMIN | BY_TOKEN).kept_attributes);
+    assert_true(plan("Jon Lee,,,,JON,", UPDATE | ADMIN | BY_TOKEN).kept_attributes);
+    assert_int_equal(plan("Jon Lee,,,,Jonas,", UPDATE | ADMIN | BY_TOKEN).refusal, LINE_FORBIDDEN);
 }
 
 static void users_leave_only_mentioned_groups_unless_groups_are_replaced(void **state) {
