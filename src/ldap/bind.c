@@ -292,7 +292,8 @@ static void report_app(const struct pending_bind *bind, const struct app *app, e
                       : may_use_directory(app)
                           ? "wrong client secret"
                           : "the application is not registered with --directory or --unix";
-    audit_from(AUDIT_login_failed, &bind->conn->transport.peer,
+    // With login_failed, fail2ban would ban a Linux host that waits for its next secret. Secrets are too long to guess.
+    audit_from(AUDIT_client_refused, &bind->conn->transport.peer,
                (struct audit){
                    .details = {L_STR("app", exists ? app->name : bind->name.data), L_STR("reason", why)}});
     log_refusal(bind, why);

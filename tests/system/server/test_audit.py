@@ -2,10 +2,12 @@
 
 import json
 import subprocess
+from contextlib import closing
 
 import pytest
 from herald_harness import Http, admin, control, needs, new_name, new_secret
 from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.directory import OPTIONS, Directory, Ldap
 from herald_harness.forward import Site, basic
 from herald_harness.openid import Provider
 from herald_harness.server import ROOT
@@ -162,7 +164,12 @@ def test_adding_and_removing_nodes_is_logged(start, tmp_path):
 def test_fail2ban_finds_who_guesses_and_nobody_else(start, tmp_path, log_format):
     """With the filter of examples; a name that looks like a line of the log bans nobody."""
     program = needs.program("fail2ban-regex")
-    server = start(log_level="info", log_format=log_format)
+    server = start(log_level="info", log_format=log_format, **OPTIONS)
+    directory = Directory(server)
+    dn, former = directory.add_app("servers", unix=True, everyone=True)
+    directory.app_command("secret", name="servers")
+    with closing(Ldap(server, BYSTANDER)) as host:  # A Linux host keeps trying both secrets during a rotation.
+        assert host.bind(dn, former) == 0 and host.bind(dn, new_secret()) != 0
     guess(server, FORGED)
     guess(server, new_name())
     site = Site(Provider(server), app_passwords=True)

@@ -67,7 +67,7 @@ def test_an_application_with_capitals_binds_in_any_case(start):
     for spelling in dn, dn.lower(), dn.upper():
         assert connect(start, server, spelling, secret).who_am_i() == f"dn:cn=MailServer,ou=apps,{BASE}"
     assert connect(start, server).bind(dn, "wrong") == 49
-    server.wait_log("event=login_failed .*app=MailServer")
+    server.wait_log("event=client_refused .*app=MailServer")
 
 
 def test_a_bound_user_loses_access_when_the_account_changes(start):
@@ -113,7 +113,7 @@ def test_failed_binds_are_audited_and_throttled_but_not_per_address_behind_an_ap
     connect(start, server, *directory.app, source="127.0.0.2")
     shared, other = connect(start, server, source="127.0.0.2"), connect(start, server, source="127.0.0.3")
     assert other.bind(directory.app[0], "wrong") == 49
-    server.wait_log("event=login_failed address=127.0.0.3 app=mail")
+    server.wait_log("event=client_refused address=127.0.0.3 app=mail")
     for number in range(10):
         assert shared.bind(user_dn(f"typo{number}"), "wrong") == other.bind(user_dn(f"typo{number}"), "wrong") == 49
     server.wait_log("event=login_failed address=127.0.0.2 login=typo9")
