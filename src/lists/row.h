@@ -35,7 +35,8 @@ struct str row_last_active(const struct value *identity, char text[ROW_LAST_ACTI
 int row_heading(struct buf *out, const struct row_columns *columns);
 // Writes a row. A value that a spreadsheet would treat as a formula (= + - @) gets a leading apostrophe.
 int row_write(struct buf *out, const struct value *identity, const struct row_columns *columns);
-// Writes the account for JSON Lines, without a line ending. "expires_at" gets the name that an import reads.
+// Writes the account for JSON Lines, without a line ending. "expires_at" gets the name that an import reads, and the
+// fields of `activity=true` are left out. Neither function writes the hash of an account that lists a second factor.
 int row_write_json(struct buf *out, struct parser *parser, const struct value *identity);
 bool row_is_computed(struct str text);  // true if a spreadsheet would treat it as a formula
 struct str row_plain(struct str field); // removes the apostrophe that escapes a formula
