@@ -33,7 +33,8 @@ struct run {
     unsigned changed;
     bool is_refused;      // Only the leavers remain to be planned.
     bool has_written;     // Even a failed step may have deleted the object that it replaces.
-    uint64_t progress_ms; // the time of the start or of the last written step
+    size_t fewest_left;   // the lowest number of steps that any plan had left
+    uint64_t progress_ms; // the time of the start, or when that number last fell
     struct err obstacle;  // why the last attempt has returned EXIT_UNREACHABLE
     int unreachable;      // the errno of a failed connection, or 0
 };
@@ -192,17 +193,26 @@ static enum exits write_step(struct run *run, struct str line) {
     }
     enum exits outcome = judge_response(run);
     if (outcome == EXIT_REFUSED) say("the refused change was: %.*s", (int)line.len, line.ptr);
-    if (outcome == EXIT_DONE) run->progress_ms = clock_monotonic_ms();
     return outcome;
+}
+
+// A step that another writer keeps undoing is no progress, so it must not restart the timeout.
+static void note_progress(struct run *run, size_t left) {
+    if (left >= run->fewest_left) return;
+    run->fewest_left = left;
+    run->progress_ms = clock_monotonic_ms();
 }
 
 static enum exits write_steps(struct run *run) {
     enum exits outcome = EXIT_DONE;
+    size_t left = 0;
+    for (struct str rest = buf_str(&run->steps), line; text_line(&rest, &line);) left++;
     for (struct str rest = buf_str(&run->steps), line; outcome == EXIT_DONE && text_line(&rest, &line);) {
         struct buf out = {0};
         if (!run->args->dry_run) outcome = write_step(run, line);
         if (outcome != EXIT_DONE) break;
         run->changed++;
+        note_progress(run, --left);
         outcome = output_line(&out, buf_append_str(&out, line));
     }
     return outcome;
@@ -266,7 +276,7 @@ static enum exits conclude(const struct run *run, enum exits outcome) {
 }
 
 static enum exits apply_run(struct args *args) {
-    struct run run = {.args = args};
+    struct run run = {.args = args, .fewest_left = SIZE_MAX};
     if (args->timeout_ms == 0) args->timeout_ms = WAIT_MS;
     enum exits outcome = conclude(&run, site_file_read(&run.file, args->words[0]) ? apply(&run) : EXIT_USAGE);
     site_file_fini(&run.file);

@@ -9,6 +9,8 @@ import { expiryCell } from "./user_export.js";
 
 // The server's upload limit, in bytes.
 const MOST = 1024 * 1024;
+// After this many failed requests in a row, the import stops and offers to resume.
+const ATTEMPTS_MOST = 30;
 /** @type {Record<string, string>} */
 const COLUMNS = {
   login: "Username",
@@ -460,10 +462,12 @@ export const open = (root, page) => {
       addEventListener("beforeunload", stay);
       fill(place, bar, inRow(stop, left));
       stop.focus();
-      let wrong = "";
+      let wrong = "",
+        failures = 0;
       while (!stopped && !ended && !wrong) {
         try {
           const piece = await ask({ after });
+          failures = 0;
           for (const key of /** @type {const} */ (["made", "updated", "changed", "joined", "left", "present", "refused"]))
             done[key] += piece[key];
           groups.push(...piece.new_groups);
@@ -477,6 +481,8 @@ export const open = (root, page) => {
           if (!after) break;
         } catch (why) {
           if (why instanceof Refused && why.status < 500) wrong = why.message;
+          else if (++failures === ATTEMPTS_MOST)
+            wrong = "The server is still busy or unreachable. Check its status, and then resume.";
           else left.textContent = "The server is busy or unreachable. Retrying…";
           await pause(1000);
         }

@@ -6,10 +6,12 @@ import json
 import os
 import signal
 import socket
+import socketserver
+import threading
 
 import pytest
 from herald_harness.cluster import Cluster
-from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, Command
+from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, Command, herald_run
 from herald_harness.dice import new_dice
 from herald_harness.replicas import await_equal_tables
 from herald_harness.site_files import Site, large_file, secret, signing_secret, text_of
@@ -170,6 +172,26 @@ def test_it_waits_for_the_server_and_ignores_other_servers_and_tokens(start, hom
     start.restart(site.server)
     command.expect_exit(DONE)
     assert command.out == ["user ida: created", "changed 1"]
+
+
+def test_steps_that_keep_being_undone_do_not_restart_the_timeout(home):
+    class Control(socketserver.StreamRequestHandler):
+        """Every plan has two steps, and the second step meets a conflict."""
+
+        def handle(self):
+            steps = iter([{"result": {}}, {"code": "conflict", "error": "another writer was faster"}])
+            for line in self.rfile:
+                is_step = json.loads(line)["command"] == "apply_step"
+                response = next(steps) if is_step else {"result": {"steps": [{"action": "created"}]}}
+                self.wfile.write(json.dumps({"ok": "result" in response} | response).encode() + b"\n")
+
+    with socketserver.UnixStreamServer(str(home / "control.sock"), Control) as server:
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        try:
+            done = herald_run(home, "apply", "-", "--data", home, "--timeout", "1s", input="users: {ida: {}, tom: {}}")
+        finally:
+            server.shutdown()
+    assert done.returncode == UNREACHABLE and "timed out: another writer was faster" in done.stderr
 
 
 @pytest.mark.open

@@ -47,6 +47,25 @@ def test_the_import_asks_about_digests_and_offers_to_keep_the_entry_uuid(window,
 
 
 @pytest.mark.long
+def test_the_import_stops_retrying_and_can_be_resumed(window, tmp_path):
+    file = tmp_path / "one.csv"
+    file.write_text(f"login\n{new_name()}\n")
+    window.press("Users")
+    window.press("Import users")
+    window.type("[type=file]:not([hidden])", str(file))
+    window.reads("Import 1 user")
+    window.run("""const later = setTimeout, online = window.online = fetch;
+                  window.setTimeout = (run, ms) => later(run, ms === 1000 ? 0 : ms);
+                  window.fetch = async (address, how) =>
+                      String(address).includes('/v1/import') ? new Response('{}', {status: 500}) : online(address, how)""")
+    window.press("Import 1 user")
+    window.reads("The server is still busy or unreachable.")
+    window.run("window.fetch = online")
+    window.press("Resume")
+    window.reads("1 user imported")
+
+
+@pytest.mark.long
 def test_the_user_file_of_authelia_is_previewed_and_imported_with_its_identifiers(window, roll, tmp_path):
     login, sub = new_name(), "0f0f1f0e-0000-4000-8000-000000000078"
     file = tmp_path / "all.yml"
