@@ -213,7 +213,7 @@ paths:
         - name: update
           in: query
           schema: {type: boolean, default: false}
-          description: "Update the full name, e-mail address, status and groups of existing users, like `herald user import --update`."
+          description: "Update the groups, status and empty fields of existing users, like `herald user import --update`. Only a line with the account's UUID replaces a name or an e-mail address."
         - name: replace_groups
           in: query
           schema: {type: boolean, default: false}

@@ -91,7 +91,7 @@
     X(dry_run, "--dry-run", NULL, NULL, NONE, CLI_IN(import) | CLI_IN(apply),                                \
       "show what would change without changing anything")                                                    \
     X(update, "--update", NULL, NULL, NONE, CLI_IN(import),                                                  \
-      "also update existing users: full name, e-mail, groups and status")                                    \
+      "also update existing users: groups, status and empty fields")                                         \
     X(replace_groups, "--replace-groups", NULL, NULL, NONE, CLI_IN(import),                                  \
       "--update, and remove listed users from groups not on their line")                                     \
     X(allow_self_registered, "--allow-self-registered", NULL, NULL, NONE, CLI_IN(import) | CLI_IN(apply),    \

@@ -30,8 +30,8 @@ const struct openapi_parameter core_parameters[] = {
     {"encoding", "query", "{type: string}",
      "The encoding of the file if it is not UTF-8 and has no byte order mark, such as `windows-1252`."},
     {"update", "query", "{type: boolean, default: false}",
-     "Update the full name, e-mail address, status and groups of existing users, like `herald user import "
-     "--update`."},
+     "Update the groups, status and empty fields of existing users, like `herald user import --update`. Only "
+     "a line with the account's UUID replaces a name or an e-mail address."},
     {"replace_groups", "query", "{type: boolean, default: false}",
      "Like `update`, and listed users leave every group that is not on their line."},
     {"allow_self_registered", "query", "{type: boolean, default: false}",

@@ -129,7 +129,8 @@ def test_without_quorum_existing_cookies_work_and_new_sign_ins_do_not(three):
     eventually(lambda: restarted.check(cookie=cookie).status == 200, "the restarted node admits the cookie", 60)
 
     assert restarted.admits_on_every_worker(cookie)
-    assert restarted.provider.request("DELETE", "/v1/sessions/self", headers=SAME_ORIGIN, Cookie=session).code == "sign_out_pending"
+    response = restarted.provider.request("DELETE", "/v1/sessions/self", headers=SAME_ORIGIN, Cookie=session)
+    assert response.code == "sign_out_pending"
     assert not restarted.admits_on_every_worker(cookie)
     other = site.at(last.at(cluster.back(1)))
     eventually(lambda: other.check(cookie=cookie).status == 401, "the sign-out reaches another node", 60)

@@ -461,7 +461,8 @@ def give_hosts_the_next_secret(site, host, folder):
     """Follows the manual as a Herald user with sudo. Returns a function that runs its last block."""
     def run_on_server(text):
         block = folder / "block.sh"
-        block.write_text(f'herald() {{ "{binary().with_name("herald")}" "$@" --data "{site.server.directory}"; }}\n{documented(text)}')
+        function = f'herald() {{ "{binary().with_name("herald")}" "$@" --data "{site.server.directory}"; }}'
+        block.write_text(f"{function}\n{documented(text)}")
         subprocess.run(["bash", "-e", block], cwd=folder, check=True, stdin=subprocess.DEVNULL)
 
     run_on_server("openssl rand")
@@ -497,7 +498,8 @@ def test_the_manual_replaces_the_secret_without_a_local_admin_and_a_former_secre
         eventually(lambda: not cached(host, "alice", "dn") + cached(host, "newcomer", "dn"), "the idle host drops its users",
                    CACHE_DEADLINE)
         site.server.stop()
-        eventually(lambda: site.ways_in("alice") == site.ways_in("newcomer") == [], "an outage restores no access", CACHE_DEADLINE)
+        eventually(lambda: site.ways_in("alice") == site.ways_in("newcomer") == [], "an outage restores no access",
+                   CACHE_DEADLINE)
 
 
 def test_the_documented_setup_works_with_nslcd(start, tmp_path, home):
