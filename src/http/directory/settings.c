@@ -80,10 +80,10 @@ static bool add_to_page(const struct setting *setting, void *context) {
 }
 
 // Appends the values that a client cannot derive from the stored settings and the defaults of a new database.
-static int add_in_force(struct http_worker *worker, struct page *page, struct err *err) {
+static int add_in_force(struct store *store, struct page *page, struct err *err) {
     struct room_settings rooms;
-    int anyone = store_anyone_creates_rooms(worker_store(worker), err);
-    if (anyone < 0 || store_room_settings(worker_store(worker), &rooms, err) != 0) return -1;
+    int anyone = store_anyone_creates_rooms(store, err);
+    if (anyone < 0 || store_room_settings(store, &rooms, err) != 0) return -1;
     page->rc |= buf_append_text(page->out, "\"in_force\":");
     struct json_writer json = json_begin(page->out);
     json_put_text(&json, "herald.general", rooms.general ? "on" : "off");
@@ -118,7 +118,7 @@ void settings_list(struct call *call) {
     if (!call_saw_all(call)) return;
     call_fresh(call);
     page.rc |= buf_append_text(&worker->body, "{");
-    int count = add_in_force(worker, &page, &err);
+    int count = add_in_force(store, &page, &err);
     page.rc |= buf_append_text(&worker->body, "\"settings\":[");
     if (count == 0) count = store_settings(store, prefix, from, limit, false, add_to_page, &page, &err);
     if (count < 0) {
