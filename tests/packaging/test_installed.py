@@ -160,9 +160,9 @@ def test_the_manuals_command_resolves_a_crash(machine, packages):
 
 def test_a_mirror_is_a_service_too(machine):
     """examples/herald-mirror.service, set up as its first lines say."""
-    machine.path("/etc/systemd/system/herald-mirror.service").write_text((ROOT / "examples/herald-mirror.service").read_text())
-    machine.run("useradd", "--system", "herald-mirror")
-    machine.run("systemctl", "enable", "--now", "herald-mirror")
+    unit = (ROOT / "examples/herald-mirror.service").read_text()
+    machine.path("/srv/herald-mirror.service").write_text(unit)
+    machine.run("sh", "-ec", "\n".join(["cd /srv", *re.findall(r"(?m)^#   (.*)", unit)]))
 
     def journal():
         return machine.run("journalctl", "-u", "herald-mirror").stdout
@@ -187,7 +187,8 @@ def test_sockets_are_systemd_s_when_that_is_wished(machine):
     machine.run("systemctl", "stop", "herald")
     machine.run("systemctl", "enable", "--now", "herald.socket")
     assert status(machine)["ActiveState"] == "inactive"
-    assert "Alice Liddell" in machine.run("herald", "lookup", "alice").stdout  # whoever connects wakes it
+    assert "ready" in machine.run("herald", "status", "--server", "127.0.0.1").stdout  # whoever connects wakes it
+    assert "Alice Liddell" in machine.run("herald", "lookup", "alice").stdout
     assert "inherited socket" not in machine.run("journalctl", "-u", "herald", "-b", "--since", "-1min").stdout
     machine.run("systemctl", "disable", "--now", "herald.socket")
 
