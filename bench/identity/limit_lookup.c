@@ -38,8 +38,9 @@ static void answer_make(struct answer *answer, const char *name) {
         buf_printf(
             &answer->text,
             "HTTP/1.1 200 OK\r\nDate: Thu, 01 Jan 2026 00:00:00 GMT\r\nContent-Type: application/json\r\n"
-            "Content-Length: %zu\r\nETag: \"1000\"\r\nHerald-Clock: 1.1000\r\nCache-Control: "
-            "no-cache\r\nVary: Authorization, Cookie\r\n\r\n",
+            "Content-Length: %zu\r\nVary: Authorization, Cookie\r\n"
+            "ETag: \"1000\"\r\nHerald-Clock: 1.1000\r\nCache-Control: "
+            "no-cache\r\n\r\n",
             record.len) != 0)
         die("memory");
     size_t head = answer->text.len;

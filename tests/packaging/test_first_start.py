@@ -267,6 +267,6 @@ def test_the_tarball_runs_on_a_bare_debian_12(packages, tmp_path):
         assert_a_legacy_encoding_can_be_imported(system, ORDINARY_USER, "./herald", url, "data")
 
         node = f"./heraldd --data node --cluster 127.0.0.1:{reserve_ports(3)}"
-        _, url = system.serve(ORDINARY_USER, node, ready="msg=listening")
-        system.run(ORDINARY_USER, f"./herald create carol --server {url}")
+        system.serve(ORDINARY_USER, node, ready="msg=listening")
+        system.run(ORDINARY_USER, "./herald user add carol --data node")
         assert {"heraldd", "etcd"} <= set(system.run(ROOT_USER, "cat /proc/[0-9]*/comm").split())

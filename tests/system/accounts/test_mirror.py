@@ -281,7 +281,7 @@ def test_a_list_that_is_somebody_else_s_is_read_once_until_it_changes(roll, star
     assert roll.run(directory, "--once", HERALD_SERVERS=servers).returncode == DONE
     other = Roll(start, home)
     line.port, line.asked = other.port, []
-    mirror = start.keep(Command(home, "mirror", directory, HERALD_SERVERS=servers))
+    mirror = start.keep(Command(home, "mirror", directory, HERALD_SERVERS=servers, HERALD_TOKEN=other.token))
     mirror.wait_err("--forget")
     eventually(lambda: asked(1) > 2, "it is tried again")
     assert asked(1000) == 1

@@ -290,7 +290,6 @@ def random_query(dice):
             if dice.random() < {"order": 0.7, "email": 0.15}.get(name, 0.4)}
 
 
-@pytest.mark.open
 @pytest.mark.parametrize("rounds", [80, pytest.param(600, marks=pytest.mark.long)])
 def test_random_filters_and_page_sizes_agree_with_a_model(crowd, rounds):
     (site, users), dice = crowd, new_dice()
@@ -313,7 +312,8 @@ def test_random_filters_and_page_sizes_agree_with_a_model(crowd, rounds):
             continue
         assert [user["login"] for user in listed] == [user["login"] for user in expected], query
         for shown, user in zip(listed, expected):
-            assert bool(shown.get("password_hash")) == bool("secrets" in query and user["password_hash"])
+            moves_password = "secrets" in query and user["password_hash"] and not factors_of(user)
+            assert bool(shown.get("password_hash")) == bool(moves_password)
             assert {"most", "some", "few"} & set(shown.get("groups", [])) == set(user["groups"] if "groups" in query else [])
             assert (shown.get("last_active"), shown.get("second_factors")) == (
                 (user["day"] and str(user["day"]), factors_of(user)) if "activity" in query else (None, None))

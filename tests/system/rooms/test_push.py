@@ -11,7 +11,7 @@ import pytest
 from herald_harness.clock import eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import herald_run, url
-from herald_harness.http import Http, control, metrics
+from herald_harness.http import control, metrics
 from herald_harness.network import network
 from herald_harness.places import WallClock
 from herald_harness.push import PushService, settle, vapid_of

@@ -153,7 +153,7 @@ def test_a_server_does_not_start_with_a_database_that_lacks_a_table(start):
 def told(http, accounts):
     """The statuses of asking for each; whoever is told of is told of as made."""
     answers = [(one, http.get(f"/v1/identities/{one['uuid']}")) for one in accounts]
-    assert all(answer.json == one for one, answer in answers if answer.status == 200)
+    assert all(answer.json == one | {"created_from": ""} for one, answer in answers if answer.status == 200)
     return {answer.status for _, answer in answers}
 
 

@@ -318,7 +318,8 @@ def test_on_three_nodes_one_reset_is_mailed_and_no_link_works_twice(start, smtp,
     nodes = [first.at(node) for node in cluster.members]
     user, invited, unverified = add_user(first), add_user(first), add_user(first, verified=False)
     for node in nodes:
-        eventually(lambda node=node: node.request("GET", unverified.path, token=node.admin).status == 200, "the node has the users")
+        eventually(lambda node=node: node.request("GET", unverified.path, token=node.admin).status == 200,
+                   "the node has the users")
 
     def everywhere(request):
         with ThreadPoolExecutor(3) as pool:
