@@ -153,7 +153,10 @@ void config_print(const struct config *config, struct buf *out) {
             const struct option *option = option_of(id);
             if (option->section != section) continue;
             bool is_default = config->origin[id].kind == ORIGIN_DEFAULT && option_same(config, &defaults, id);
-            buf_printf(out, "# %s\n%s", option->help, is_default || option->type == TYPE_SECRET ? "#" : "");
+            buf_printf(out, "# %s\n%s", option->help,
+                       option->type == TYPE_SECRET ? "# "
+                       : is_default                ? "#"
+                                                   : "");
             if (option_is_list(id))
                 print_list(config, option, out);
             else

@@ -493,7 +493,7 @@ static void the_printed_file_read_again_says_the_same(void **state) {
     assert_complaints(&told, "");
     config_print(&told.config, &text);
     assert_null(strstr(words(&text), "hunter2"));
-    assert_non_null(strstr(words(&text), "\n#secret = (set)\n"));
+    assert_non_null(strstr(words(&text), "\n# secret = (set)\n"));
     assert_non_null(strstr(words(&text), "\nannounce_interval = 90s\n"));
     write_file("herald.conf", words(&text), 0600);
     tell(&again, "-c", "herald.conf", "-s", "hunter2", NULL);
