@@ -15,7 +15,7 @@ def options_in_force():
     for line in run("--print-config").stdout.splitlines():
         if match := re.fullmatch(r"\[(\w+)\]", line):
             section = match[1]
-        elif match := re.fullmatch(r"#?(\w+) =(?: (.*))?", line):
+        elif match := re.fullmatch(r"(?:# ?)?(\w+) =(?: (.*))?", line):
             options[match[1]] = (section, match[2] or "", said)
         elif line:
             said = line.removeprefix("# ")

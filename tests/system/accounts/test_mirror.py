@@ -278,10 +278,10 @@ def test_a_list_that_is_somebody_else_s_is_read_once_until_it_changes(roll, star
         return b"".join(line.asked).count(b"GET /v1/identities?limit=%d " % limit)
 
     roll.do("create", "alice")
-    assert roll.run(directory, "--once", HERALD_SERVERS=servers).returncode == DONE
+    assert roll.run(directory, "--once", HERALD_SERVERS=servers, HERALD_TOKEN="").returncode == DONE
     other = Roll(start, home)
     line.port, line.asked = other.port, []
-    mirror = start.keep(Command(home, "mirror", directory, HERALD_SERVERS=servers, HERALD_TOKEN=other.token))
+    mirror = start.keep(Command(home, "mirror", directory, HERALD_SERVERS=servers))
     mirror.wait_err("--forget")
     eventually(lambda: asked(1) > 2, "it is tried again")
     assert asked(1000) == 1
@@ -293,7 +293,9 @@ def test_a_list_that_is_somebody_else_s_is_read_once_until_it_changes(roll, star
 
     line.meanwhile = move_away
     other.do("create", "bob")
-    eventually(lambda: other.is_in(directory), "nothing is lost by taking what the server has", 90)  # it tries once a minute
+    taken = [text.replace("127.0.0.1", "") for text in other.accounts()]  # A visitor does not see the addresses.
+    eventually(lambda: [read(directory / name) for name in ACCOUNTS] == taken, "nothing is lost by taking what the server has",
+               90)  # it tries once a minute
     assert "alice" in read(tmp_path / "away")
 
 
@@ -659,7 +661,7 @@ def test_what_no_member_can_change_now_is_set_later(start, home, tmp_path):
 
 def test_edits_that_a_server_refuses_are_named_and_the_rest_goes_on(roll, tmp_path):
     directory = tmp_path / "mirror"
-    done = roll.run(directory, "--both-ways")
+    done = roll.run(directory, "--both-ways", HERALD_TOKEN="")
     assert done.returncode == USAGE and "admin token" in done.stderr
     mirror = roll.mirror(directory, "--both-ways")
     mirror.wait_err("0 settings")
@@ -785,7 +787,7 @@ def test_where_no_more_can_be_watched_the_limit_is_named(roll, tmp_path, limit):
 
 def test_who_may_not_look_is_told_so(start, home, tmp_path):
     roll = Roll(start, home, "--directory", "admin")
-    done = roll.run(tmp_path / "mirror")
+    done = roll.run(tmp_path / "mirror", HERALD_TOKEN="")
     assert done.returncode == REFUSED and "--token-file" in done.stderr
     assert roll.run(tmp_path / "mirror", "--once", HERALD_TOKEN=roll.token).returncode == DONE
 

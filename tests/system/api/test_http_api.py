@@ -584,7 +584,7 @@ def test_an_account_looks_up_itself_and_changes(start, directory):
         own, user = create(http, new_secret())
         other, _ = create(http)
         for where in (path(own), f"/v1/identities?login={user[0]}", f"/v1/identities?login={user[0].upper()}"):
-            assert http.get(where, user=user).json == own
+            assert http.get(where, user=user).json == own | {"created_from": "127.0.0.1"}
         for where in (path(other), f"/v1/identities?login={other['login']}", "/v1/identities"):
             assert (http.get(where, user=user).status == 403) == (directory == "admin")
         for first, second in ((own, other), (other, own)):
@@ -595,12 +595,11 @@ def test_an_account_looks_up_itself_and_changes(start, directory):
 
 
 def test_where_an_account_was_made_is_told_to_itself_and_to_admins(start):
-    server = start("--addresses", "admin")
+    server = start()
     token = admin(server)
     with Http(server) as http:
         identity, user = create(http, new_secret())
         _, other = create(http, new_secret())
-        assert identity["created_from"] == "127.0.0.1"  # whoever makes it is there
         for who, told in (({}, ""), ({"user": other}, ""), ({"user": user}, "127.0.0.1"), ({"token": token}, "127.0.0.1")):
             for where in (path(identity), f"/v1/identities?login={user[0]}", "/v1/identities?limit=1"):
                 answer = http.get(where, **who)
@@ -622,7 +621,7 @@ def test_web_pages_of_origins_that_are_allowed_may_ask(start):
             for where in ("/v1/identities", "/v1/identities/x", "/nothing", "/health/live"):  # a page sees refusals, too
                 answer = http.get(where, Origin=origin)
                 assert answer.header("access-control-allow-origin") == allowed, (origin, where)
-                assert answer.header("vary") == "Origin"
+                assert ("vary", "Origin") in answer.headers
                 assert ("Herald-Clock" in (answer.header("access-control-expose-headers") or "")) == bool(allowed)
         asked = http.request("OPTIONS", "/v1/identities", Origin=PAGE, Access_Control_Request_Method="POST",
                              Access_Control_Request_Headers="authorization,content-type")
@@ -641,7 +640,7 @@ def test_web_pages_of_no_origin_may_ask_or_of_any(start, words, allowed):
         for headers in ({"Origin": ELSEWHERE}, {}):
             answer = http.get("/v1/identities", headers=headers)
             assert answer.header("access-control-allow-origin") == (allowed if headers else None)
-            assert answer.header("vary") is None
+            assert ("vary", "Origin") not in answer.headers
 
 
 def test_policies_change_with_sighup(start, tmp_path):

@@ -42,7 +42,7 @@ def random_file(dice, previous):
         flags = {key: dice.random() < 0.3 for key in ("email-verified", "admin")} | {"disabled": login == "dan"}
         name = dice.choice([login, f"{login.title()}."])  # A file can only respell a name or an address.
         address = f"{dice.choice([login, login.title()])}@example.org"
-        return {"name": name, "email": address} | flags | optional({"last-name": version("R")})
+        return {"name": name, "email": address} | flags | {"last-name": dice.choice(["Roth", "ROTH"])}
 
     def app(name):
         claims = some({"name": "role", "value": version("role"), "group": groups[0]}, {"name": "mail", "from": "email"},

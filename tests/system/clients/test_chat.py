@@ -420,7 +420,7 @@ def test_a_refusal_is_told_without_a_window(shell, shared):
     name, _ = shared.register()
     shell.line(f"$HERALD chat -u {name} -s wrong; echo status $?")
     shell.wait("^status 1$")
-    assert shell.seen("wrong password") and shell.seen("to create an account") and not shell.seen(STATUS)
+    assert shell.seen("wrong password") and shell.seen("check the username") and not shell.seen(STATUS)
 
 
 def test_no_server_is_told_without_a_window(shell):

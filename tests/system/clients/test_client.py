@@ -145,7 +145,7 @@ def test_a_wrong_secret_is_refused_with_advice(run, shared):
     name, _ = shared.register()
     done = run("login", name, "-s", new_secret())
     assert done.returncode == REFUSED and not done.stdout
-    assert "wrong password" in done.stderr and "herald register" in done.stderr
+    assert "wrong password" in done.stderr and "check the username" in done.stderr
 
 
 def test_who_is_held_back_after_wrong_secrets_is_told(start, home):

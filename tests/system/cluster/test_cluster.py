@@ -18,7 +18,7 @@ pytestmark = needs_etcd
 def create(server, login, **more):
     status, answer = ask(server, "POST", "/v1/identities", {"login": login, **more})
     assert status == 201, answer
-    return answer
+    return answer | {"created_from": ""}  # This is how a visitor later sees the account.
 
 
 def find(server, login, clock):

@@ -322,7 +322,7 @@ def number(text):
 def test_the_documented_limits_match_the_source():
     source = "\n".join(path.read_text() for path in sorted((ROOT / "src").rglob("*.h")))
     constants = dict(re.findall(r"(?m)^#define ([A-Z_]+) +(\(?\d[^/\n]*)", source))
-    options = dict(re.findall(r"(?m)^#?(\w+) = (.*)$", run("--print-config").stdout))
+    options = dict(re.findall(r"(?m)^(?:# ?)?(\w+) = (.*)$", run("--print-config").stdout))
     tables = section("Limits", CLIENT) + section("Limits", SERVER)
     rows = re.findall(r"(?m)^\| [^|]* \| ([^|]*\d[^|]*) \| `(\w+)` \|", tables)
     assert len(rows) > 30

@@ -15,7 +15,7 @@ def test_its_first_commands_are_scripts_that_exist():
     """They build and test everything, so this test does not run them."""
     block = re.search(r"(?ms)^```sh\n(.*?)^```$", README)[1]
     commands = [line.split("#")[0].strip() for line in block.splitlines()]
-    assert commands == ["./scripts/run", "./scripts/demo all", "./scripts/test"]
+    assert commands == ["./scripts/run", "./scripts/run --open", "./scripts/demo all", "./scripts/test"]
     assert all(command.startswith("./scripts/") and (ROOT / command.split()[0]).exists() for command in commands)
 
 

@@ -108,7 +108,7 @@ def test_a_new_server_explains_how_to_become_its_first_admin(start, home):
         window.reads("To become its admin, run herald admin link")
         window.go("about:blank")
         window.go(re.search(r"http\S+#link=\S+", herald_run(home, *words).stdout)[0])
-        window.type("[name=password]", "1234567")
+        window.type("[name=password]", "oak-fig")
         assert window.run("return document.querySelector('[name=password]').validity.tooShort")
         window.type("[name=password]", "8")
         window.press("Sign in")

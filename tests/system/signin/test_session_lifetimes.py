@@ -9,6 +9,7 @@ from herald_harness.command import herald_run
 from herald_harness.forward import Site, attributes_of, cookie_of
 from herald_harness.freezer import frozen
 from herald_harness.lifetimes import DAY, HOUR, Sessions, full_disk
+from herald_harness.openid import SAME_ORIGIN
 from herald_harness.places import WallClock
 from herald_harness.sse import Reader
 
@@ -147,7 +148,7 @@ def test_a_sign_out_on_a_full_disk_closes_sites_at_once_and_is_written_later(sta
     cookies, tokens = [site.enter(session) for session in sessions], herald.tokens(app, sessions[0])
     with full_disk(herald.server):
         assert all(map(site.admits_on_every_worker, cookies))
-        herald.sign_out(sessions[0])
+        assert herald.request("DELETE", "/v1/sessions/self", headers=SAME_ORIGIN, Cookie=sessions[0]).code == "sign_out_pending"
         herald.sign_in(pupil, sessions[1])
         assert not any(map(site.admits_on_every_worker, cookies))
     with closing(sqlite3.connect(f"file:{tmp_path}/data/state.db?mode=ro", uri=True)) as database:
