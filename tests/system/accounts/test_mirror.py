@@ -717,10 +717,13 @@ def test_a_command_that_was_killed_runs_again(roll, tmp_path):
 
 
 def test_the_service_of_the_examples_does_what_it_says(roll, tmp_path):
-    unit = (ROOT / "examples/herald-mirror.service").read_text().replace("%S", str(tmp_path))
+    unit = (ROOT / "examples/herald-mirror.service").read_text().replace("%S", str(tmp_path)).replace("%d", str(tmp_path))
+    (password := tmp_path / "password").touch(0o600)
+    password.write_text("the mirror's password\n")
+    roll.do("user", "add", "mirror", "--password-file", password)
     words = shlex.split(re.search(r"(?m)^ExecStart=herald (.*)", unit)[1].replace("$$", "$"))
     mirror = roll.starts.keep(Command(roll.home, *words, HERALD_SERVERS=url(roll.server)))
-    roll.wait_in(tmp_path / "herald-mirror")
+    eventually(lambda: '"login":"mirror"' in (read(tmp_path / "herald-mirror" / "accounts.jsonl") or ""), "it is mirrored")
     mirror.signal(signal.SIGTERM)  # as systemd ends it
     mirror.expect_exit(DONE)
 
