@@ -1,9 +1,10 @@
 // Sets a stopped server's data aside, and records what a reset or a restore has left in a data directory.
 //
-//   DATA/resetting    the folder of an unfinished reset; no server starts while it exists
-//   DATA/reset-TIME   the folder of a finished reset
-//   DATA/was_reset    exists from a reset until the next successful start
-//   DATA/restored     exists from a restore until the next successful start, and holds the database's epoch
+//   DATA/resetting     the folder of an unfinished reset; no server starts while it exists
+//   DATA/reset-TIME    the folder of a finished reset
+//   DATA/earlier-TIME  the folder with the database that a restore has replaced
+//   DATA/was_reset     exists from a reset until the next successful start
+//   DATA/restored      exists from a restore until the next successful start, and holds the database's epoch
 //
 // daemon/start_check.h decides from these files whether a server may start.
 #pragma once
@@ -18,6 +19,11 @@
 #define RESET_MARKER      "was_reset"
 #define RESTORE_MARKER    "restored"
 #define RESET_FOLDER_SIZE 48
+#define RESET_PREFIX      "reset-"
+#define EARLIER_PREFIX    "earlier-"
+
+// Returns true if `name` is that of a folder into which a reset or a restore has moved a database.
+bool data_is_earlier_folder(const char *name);
 
 // Moves the database, the cluster membership and the public messages into a new folder of `directory`, and writes
 // that folder's name to `folder`. The name is empty if there was nothing to move, or no directory. Run by root, it gives
