@@ -291,7 +291,7 @@ void member_fetch_image(struct member *member, struct proposer *proposer) {
 
 void member_tell_conflicts(struct member *member) {
     member->merging.wanted = true;
-    while (tell_conflicts(member, member->settings.survive_ms > 0)) {
+    while (tell_conflicts(member, true)) {
     }
 }
 

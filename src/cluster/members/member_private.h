@@ -6,7 +6,6 @@
 #include "cluster/members/member.h"
 #include "cluster/members/member_clock.h"
 #include "cluster/members/member_compare_etcd.h"
-#include "cluster/members/member_copies.h"
 #include "cluster/members/member_disk.h"
 #include "cluster/members/member_lag.h"
 #include "cluster/members/member_leadership.h"
@@ -98,7 +97,6 @@ struct member {
     struct setup_check setup;
     struct port_check ports;
     struct token_times tokens;
-    struct member_copies copies;
     char troubles[TROUBLE_COUNT][ROSTER_TROUBLE];
     unsigned faults;    // of this node's database, as in struct roster_member
     bool hurries, gone; // run the next iteration soon; the node is stopping

@@ -27,3 +27,5 @@ struct token_times {
 };
 void member_time_tokens(struct member *member, const struct roster *roster, uint64_t now_ms);
 void member_tend_tokens(struct member *member, uint64_t now_ms); // coordinator only: deletes expired tokens
+// Deletes the snapshot files, which later deletions would not reach. They must not be in use.
+void member_remove_snapshots(const struct member *member);

@@ -187,7 +187,7 @@ static void set_aside(struct member *member, struct proposer *proposer, uint64_t
     if (now_ms < comparer->again_ms) return;
     comparer->again_ms = now_ms + AGAIN_MS;
     int rc = conflicts_keep(member->home, member->data, member->state.generation, proposer_clock(proposer),
-                            unreadable ? SAVED_DAMAGE : SAVED_DIVERGENCE, false, &err);
+                            unreadable ? SAVED_DAMAGE : SAVED_DIVERGENCE, &err);
     if (rc != 0) log_warn(L_MSG("cannot save a copy of the diverged database"), L_STR("why", err.text));
     if (rc != 0 && !unreadable) return;
     comparer->roll = (struct roster_roll){.schema = comparer->roll.schema};

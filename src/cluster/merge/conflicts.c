@@ -4,10 +4,8 @@
 
 #include "base/atomic_file.h"
 #include "cluster/merge/merge.h"
-#include "store/backup/compare.h"
 #include "store/backup/image.h"
 #include "store/directory/directory.h"
-#include "store/signin/ended_sessions.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -251,15 +249,8 @@ static bool find_wrong(const char *path, void *context) {
     return true;
 }
 
-static int note_ended_sessions(const char *directory, const char *data, struct err *err) {
-    struct store *store = store_open_reader(data, err);
-    int found = store ? store_has_ended_sessions(store, err) : -1;
-    store_close(store);
-    return found == 1 ? write_clock(directory, "signouts", 0, err) : found;
-}
-
 int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t since,
-                   enum saved_reason reason, bool merges, struct err *err) {
+                   enum saved_reason reason, struct err *err) {
     char directory[CONFLICTS_PATH], path[PATH_MOST], identity[STORE_JOURNAL_ID_SIZE];
     if (read_journal(data, identity, err) != 0) return -1;
     struct wrong wrong = {.identity = identity};
@@ -273,8 +264,7 @@ int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t
     if (atomic_file_directory(directory, err) != 0 || saved_write_reason(directory, reason, err) != 0 ||
         atomic_file_write(path, 0600, str_of(identity), err) != 0 ||
         write_clock(directory, "since", since, err) != 0 ||
-        (merges && write_clock(directory, "merging", 0, err) != 0) ||
-        (!merges && reason == SAVED_REJOIN && note_ended_sessions(directory, data, err) != 0))
+        (reason == SAVED_REJOIN && write_clock(directory, "merging", 0, err) != 0))
         return -1;
     (void)snprintf(path, sizeof path, "%s/" STORE_FILE, directory);
     (void)unlink(path);
@@ -312,38 +302,6 @@ int conflicts_note(const char *home, uint64_t since, char path[CONFLICTS_PATH], 
     return rc == 0 ? write_clock(path, "shared", look.shared, err) : -1;
 }
 
-// Returns true if the comparison with the cluster's database may decide whether the saved database is deleted.
-static bool is_candidate(const char *path, uint64_t *shared) {
-    return saved_reason(path) == SAVED_REJOIN && read_clock(path, "shared", shared) &&
-           has_file(path, STORE_FILE) && !has_file(path, "merging") && !has_file(path, "signouts") &&
-           !has_file(path, "left");
-}
-
-// Returns 1 if the saved database is a candidate without a listed conflict, 0 if not, and -1 on error. It migrates an
-// older schema, and fails while a separate server runs on the directory. The lock keeps a merge from deleting the
-// directory in between, because opening a writer would create it again.
-static int may_drop(const char *path, struct err *err) {
-    uint64_t shared, count = 0;
-    int rc = 0;
-    saved_lock();
-    if (is_candidate(path, &shared)) {
-        struct store *store = store_open_writer(path, err);
-        bool read = store != NULL && store_history(store, shared, LISTED, count_one, &count, err) >= 0;
-        store_close(store);
-        rc = read ? count == 0 : -1;
-    }
-    saved_unlock();
-    return rc;
-}
-
-int conflicts_drop_if_redundant(const char *path, const char *data, const atomic_bool *stop,
-                                struct err *err) {
-    int redundant = may_drop(path, err);
-    if (redundant == 1) redundant = store_is_redundant(path, data, stop, err);
-    if (redundant == 1) redundant = may_drop(path, err); // A server may have started meanwhile.
-    return redundant == 1 && saved_remove(path, err) != 0 ? -1 : redundant;
-}
-
 // --- merging ------------------------------------------------------------------------------------------------
 
 // Calls `each` for every revision in the file `left`, which lists the unmerged changes, one per line. Returns
@@ -365,9 +323,11 @@ static int read_left(const char *path, int (*each)(uint64_t clock, void *context
 
 static bool find_merging(const char *path, void *context) {
     struct merging *merging = context;
-    if (!read_clock(path, "shared", &merging->shared)) return true;
-    merging->only_sessions = !read_clock(path, "merging", &merging->at);
-    if (merging->only_sessions && !has_file(path, "signouts")) return true;
+    char old[PATH_MOST], file[PATH_MOST];
+    // Release 0.7.0 merged only sessions after a manual recovery, and gave the same file another name.
+    if (is_file(path, "signouts", old) && !is_file(path, "merging", file)) (void)rename(old, file);
+    if (!read_clock(path, "shared", &merging->shared) || !read_clock(path, "merging", &merging->at))
+        return true;
     (void)snprintf(merging->path, sizeof merging->path, "%s", path);
     return false;
 }
@@ -405,7 +365,6 @@ int merging_keep(const struct merging *merging, bool over, struct err *err) {
     char file[PATH_MOST];
     struct buf text = {0};
     int rc = 0;
-    if (merging->only_sessions) return over ? remove_file(merging->path, "signouts", err) : 0;
     for (size_t i = 0; i < merging->left_count; i++)
         rc |= buf_printf(&text, "%" PRIu64 "\n", merging->left[i]);
     (void)snprintf(file, sizeof file, "%s/left", merging->path);

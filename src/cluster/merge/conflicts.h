@@ -8,11 +8,10 @@
 //                                /since        last revision up to which both sides may have the same changes
 //                                /shared       revision up to which they do; found once the cluster's database is here
 //                                /merging      progress of the merge into the cluster's database (merge.h)
-//                                /signouts     exists until the ended sessions are merged, if nothing else will be
 //                                /left         revisions of unmerged changes; if absent, all after `shared`
 //
 // NUMBER is the generation that the node left, or the next free number. The directory is deleted when all its
-// changes have been merged, or if it has nothing of its own; otherwise only an operator deletes it. A database that
+// changes have been merged; otherwise only an operator deletes it. A database that
 // diverged from the majority within the same replicated log (recover_compare.h) is saved in the same way, as evidence.
 // Only the last CONFLICTS_WRONG of those are kept, because a faulty disk would otherwise fill up.
 #pragma once
@@ -20,25 +19,17 @@
 #include "cluster/merge/saved.h"
 #include "store/store.h"
 
-#include <stdatomic.h>
-
 #define CONFLICTS_WRONG 3
 
-// Saves the database in `data` before it is replaced. If `merges` is set, changes that the replacement lacks
-// will be merged into the replacement. Otherwise a node that rejoins merges only its ended sessions, which an
-// operator can neither see among the conflicts nor repeat.
+// Saves the database in `data` before it is replaced. With SAVED_REJOIN, its changes will be merged into the replacement.
 int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t since,
-                   enum saved_reason reason, bool merges, struct err *err);
+                   enum saved_reason reason, struct err *err);
 // Finds and records the last revision that the cluster's database shares with this node's saved old database.
 // Call it after the cluster's database has been installed. `since` is the upper bound to assume if the saved
 // database has no `since` file. Sets `path` to the saved database (empty if there is none) and *count to the
 // number of its changes after the shared revision.
 int conflicts_note(const char *home, uint64_t since, char path[CONFLICTS_PATH], uint64_t *count,
                    struct err *err);
-// Deletes the saved database in `path` if the node saved it when it rejoined, no merge is responsible for it, and a
-// full comparison with the database in `data` finds nothing of its own. Returns 1 if it was deleted, 0 if it stays,
-// and -1 on error or soon after *stop becomes true. Any thread may call it, and it can take many seconds.
-int conflicts_drop_if_redundant(const char *path, const char *data, const atomic_bool *stop, struct err *err);
 
 // Progress of merging a node's saved old ("abandoned") database into the cluster's database.
 struct merging {
@@ -46,7 +37,6 @@ struct merging {
     uint64_t shared, at; // all changes up to revision `at` are merged, except those in `left`
     uint64_t *left;      // revisions of the changes that could not be merged
     size_t left_count;
-    bool only_sessions; // Only merge_sessions.h applies, and all other changes remain conflicts.
 };
 // Loads an unfinished merge. Returns 1 if there is one, 0 if not, and -1 if out of memory.
 int merging_find(const char *home, struct merging *merging);

@@ -7,7 +7,7 @@
 //     most what only lost disks had.
 //   - All come to the same generation, and hold the same state.
 //
-// With SURVIVES there is no person: members go on by themselves, become one cluster again, and merge what each had accepted.
+// With SURVIVES there is no person: members go on by themselves, and become one cluster again.
 //
 // HERALD_SEED, HERALD_SEEDS and HERALD_LOG: story.h.
 #include "generations.h"
@@ -258,8 +258,7 @@ static void play(uint64_t seed, uint64_t total[SAW_END]) {
         step_world(&world);
         if (world.now_ms > PATIENCE_MS) wrong(&world, "the members do not come together");
     }
-    for (unsigned i = 0; i < MACHINES && SURVIVES; i++)
-        list_conflicts(&world, &world.machines[i], (bool[CHANGES]){0});
+    for (unsigned i = 0; i < MACHINES; i++) list_conflicts(&world, &world.machines[i], (bool[CHANGES]){0});
     check_rolls(&world);
     if (world.saw[SAW_kills] + world.saw[SAW_cuts] < 2 || world.saw[SAW_changes_done] < CHANGES / 4)
         wrong(&world, "too little happened");

@@ -126,7 +126,5 @@ void step_clients(struct world *world);
 void queue(struct machine *machine, struct proposal *proposal); // with `done`: whoever asks is told by that
 void answered(struct world *world, struct machine *machine, struct proposal *list);
 void forget_asks(struct world *world, struct machine *machine); // nobody is told anything
-// What it left behind at `path` is in the roll, or on its list.
-void check_left(struct world *world, struct machine *machine, const char *path);
 void list_conflicts(struct world *world, const struct machine *machine, bool listed[CHANGES]);
 void check_rolls(struct world *world); // at the end

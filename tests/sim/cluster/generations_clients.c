@@ -126,19 +126,6 @@ void list_conflicts(struct world *world, const struct machine *machine, bool lis
     }
 }
 
-void check_left(struct world *world, struct machine *machine, const char *path) {
-    struct err err = {0};
-    bool listed[CHANGES] = {0};
-    list_conflicts(world, machine, listed);
-    struct store *before = store_open_writer(path, &err);
-    if (!before) wrong(world, "machine %u has not kept its roll: %s", machine->index, err.text);
-    for (unsigned i = 0; i < CHANGES; i++)
-        if (!listed[i] && has(world, before, i) && !has(world, machine->replica.store, i))
-            wrong(world, "machine %u had change %u, which the others have not, and it is no conflict",
-                  machine->index, i);
-    store_close(before);
-}
-
 // Is it gone with the disks that had it?
 static bool is_lost(const struct wish *wish) {
     for (unsigned i = 0; i < MACHINES; i++)

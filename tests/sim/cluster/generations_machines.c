@@ -114,7 +114,7 @@ static bool ends_here(struct world *world, struct machine *machine) {
 static void keep_roll(struct world *world, const struct machine *machine, uint64_t since) {
     struct err err = {0};
     if (conflicts_keep(machine->home, machine->directory, machine->generation->number, since, SAVED_REJOIN,
-                       SURVIVES, &err) != 0)
+                       &err) != 0)
         wrong(world, "machine %u cannot keep its roll: %s", machine->index, err.text);
 }
 
@@ -208,7 +208,7 @@ static void has_moved(struct world *world, struct machine *machine) {
     uint64_t count;
     struct generation *here = machine->generation;
     machine->moves = false;
-    machine->merges = SURVIVES;
+    machine->merges = true;
     if (votes(here, machine->index)) here->had[machine->index] = here->log.revision;
     do {
         if (conflicts_note(machine->home, 0, path, &count, &err) != 0)
@@ -216,7 +216,6 @@ static void has_moved(struct world *world, struct machine *machine) {
         if (path[0])
             tell(world, "machine %u has %" PRIu64 " changes that the others may not have", machine->index,
                  count);
-        if (path[0] && !SURVIVES) check_left(world, machine, path);
     } while (path[0]);
 }
 
@@ -405,7 +404,7 @@ void start(struct world *world, struct machine *machine) {
     if (votes(machine->generation, machine->index) && machine->generation->had[machine->index] == 0)
         machine->generation->had[machine->index] = machine->generation->log.revision;
     machine->reached_ms = world->now_ms;
-    machine->merges = SURVIVES;
+    machine->merges = true;
     tell(world, "machine %u starts in generation %" PRIu64 ", clock %" PRIu64, machine->index,
          machine->generation->number, (uint64_t)machine->replica.clock);
     if (moved) has_moved(world, machine);

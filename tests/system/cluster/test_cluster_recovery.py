@@ -93,10 +93,14 @@ def founded_anew(cluster, start, then):
     """With what it had once, on the first machine. The others are stopped before, or `then`."""
     backup, old, new = cluster.folder / "roll.backup", cluster.options[0], cluster.folder / "restored"
     command, environment = [str(binary().parent / "herald")], os.environ | {"HERALD_TOKEN": admin(cluster.members[0])}
+    create(cluster.members[0], "victim")
     done = subprocess.run([*command, "backup", str(backup), "--server", f"http://127.0.0.1:{cluster.members[0].http_port}"],
                           capture_output=True, text=True, check=False, env=environment)
     assert done.returncode == 0, done.stderr
     create(cluster.members[0], "mistake")
+    victim = ask(cluster.members[0], "GET", "/v1/identities?login=victim")[1]["uuid"]
+    assert ask(cluster.members[0], "DELETE", f"/v1/identities/{victim}",
+               headers={"Authorization": "Bearer " + environment["HERALD_TOKEN"]})[0] == 204
     cluster.await_same()
     for number in range(3) if then == "stopped" else [0]:
         cluster.kill(number)
@@ -121,7 +125,8 @@ def test_who_was_in_the_cluster_before_does_not_go_on_beside_the_one_that_was_fo
     cluster.members[0] = first
     cluster.await_voters(3)
     cluster.await_ready()
-    assert not any(has(server, "mistake") for server in cluster.members)
+    assert all(has(server, "victim") and not has(server, "mistake") for server in cluster.members)
+    assert not any(saved_databases(cluster, number) for number in (1, 2))
 
 
 @pytest.mark.long
@@ -157,21 +162,23 @@ def test_members_that_come_back_together_do_not_go_on_by_themselves(cluster):
 
 
 @pytest.mark.long
-def test_what_was_accepted_elsewhere_is_listed_and_kept(cluster):
+def test_a_returning_node_merges_its_writes_and_lists_the_conflicts(cluster):
     create(cluster.members[0], "alice")
     cluster.await_same()
     cluster.kill(0)
     create(cluster.members[1], "bob")
+    create(cluster.members[1], "dora")
     cluster.await_same()
     cluster.kill(1)
     cluster.kill(2)
     cluster.back(0)
     eventually(lambda: "nothing was changed" in at_home(cluster, 0, "recover").stderr, "the other nodes are lost", 30)
     assert json.loads(at_home(cluster, 0, "recover", "--yes", "--json").stdout) == {"recovered": True, "generation": 2}
+    create(cluster.members[0], "bob")
     create(cluster.members[0], "carol")
     server = goes_on(cluster, 1)
-    assert has(server, "carol") and not has(server, "bob")
-    eventually(lambda: "herald cluster conflicts" in server.log_text(), "it says what is not there")
+    eventually(lambda: "herald cluster conflicts" in server.log_text(), "the merge reports its conflict")
+    assert has(server, "carol") and has(server, "dora")
     listed = at_home(cluster, 1, "conflicts")
     assert listed.returncode == 0
     assert [line.split()[1:3] for line in listed.stdout.splitlines()] == [["create", "bob"]]
@@ -255,7 +262,7 @@ def test_of_two_clusters_side_by_side_one_gives_way_when_it_is_stopped(start, tm
         cluster.kill(2)
         for number in (1, 2):
             assert has(goes_on(cluster, number), "bob")
-        assert "alice" in at_home(cluster, 1, "conflicts").stdout
+        eventually(lambda: all(has(server, "alice") for server in cluster.members), "the writes of the old majority are merged")
 
 
 @pytest.mark.long

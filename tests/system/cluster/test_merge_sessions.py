@@ -21,23 +21,26 @@ from herald_harness.survival import Surviving
 pytestmark = needs_etcd
 
 
-def test_a_sign_out_that_a_manual_recovery_lost_takes_effect_when_its_node_returns(start, tmp_path):
+def test_a_sign_out_a_disabling_and_a_message_that_a_manual_recovery_lost_return_with_their_node(start, tmp_path):
     cluster = Cluster(lambda **options: start(address=ADDRESS, **options), tmp_path)
     first = Site(cluster.found(), ADDRESS)
     cluster.join()
     cluster.await_ready()
     with LogoutReceiver(first) as receiver:
-        user = first.add_user()
+        user, leaver = first.add_user(), first.add_user()
         ended, other = first.sign_in(user), first.sign_in(user)
         first.tokens(receiver.app, other)  # This creates the signing keys.
         await_equal_tables(cluster)
         cluster.kill(1)
         first.sign_out(ended)
+        first.change_user(leaver, disabled=True)
+        assert first.request("POST", "/v1/activities?to=@general", {"text": "lost"}, user=user.basic).status == 202
         cluster.kill(0)
         receiver.provider = second = first.at(cluster.back(1))
         recover(cluster, 1)
         cluster.await_ready()
         derived = second.tokens(receiver.app, ended)
+        assert second.basic(leaver, leaver.password).status == 200
 
         first = first.at(goes_on(cluster, 0))
         for node in first, second:
@@ -45,6 +48,9 @@ def test_a_sign_out_that_a_manual_recovery_lost_takes_effect_when_its_node_retur
             assert not node.accepts(derived) and node.is_signed_in(other)
         assert set(receiver.await_sessions()) == {sid_of(derived)}
     eventually(lambda: not saved_databases(cluster, 0), "the saved database is deleted")
+    assert second.basic(leaver, leaver.password).status == 401
+    messages = second.request("GET", "/v1/messages?to=@general", user=user.basic).json["messages"]
+    assert [message["activity"]["text"] for message in messages] == ["lost"]
 
 
 def test_a_cluster_exports_its_records_of_ended_sessions_and_a_restore_removes_them(start, tmp_path, home):

@@ -120,13 +120,18 @@ def test_a_recovery_keeps_everything_and_a_restored_saved_database_sends_nothing
     cluster.kill(0)
     site.server = cluster.members[1]
     site.post("lost")
+    site.server.register(name="contested")  # A conflict keeps the saved database.
     cluster.kill(1)
     cluster.kill(2)
     cluster.back(0)
     recover(cluster, 0)
     cluster.await_ready()
-    site.server = goes_on(cluster, 1)
+    site.server = cluster.members[0]
     check_continued(site, before)
+    site.server.register(name="contested")
+    site.server = goes_on(cluster, 1)
+    site.server.wait_log("merged the changes")
+    assert site.request("GET", "/v1/messages?to=team")["messages"][0]["activity"]["text"] == "lost"
     await_equal_tables(cluster)
 
     [saved] = site.server.directory.glob("cluster/abandoned-*/state.db")

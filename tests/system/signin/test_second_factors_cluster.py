@@ -12,6 +12,7 @@ from herald_harness.freezer import frozen
 from herald_harness.http import encode_request
 from herald_harness.network import network
 from herald_harness.openid import SAME_ORIGIN
+from herald_harness.replicas import await_equal_tables
 from herald_harness.survival import Surviving
 
 pytestmark = needs_etcd
@@ -109,7 +110,7 @@ def test_without_quorum_codes_and_passkeys_work_once_and_recovery_codes_are_refu
 
 
 @pytest.mark.long
-def test_a_recovery_keeps_factors_and_reports_the_revocations_that_it_lost(three):
+def test_a_recovery_keeps_factors_and_a_returning_node_repeats_a_lost_revocation(three):
     cluster, (first, second, _) = three
     user = first.add_user()
     app = first.enrol(user)
@@ -123,9 +124,10 @@ def test_a_recovery_keeps_factors_and_reports_the_revocations_that_it_lost(three
     first = first.at(cluster.back(0))
     recover(cluster, 0)
     assert first.basic(user, user.password).status == 401 and first.session(user, code=app.next_code()).status == 201
-    goes_on(cluster, 1)
-    conflicts = at_home(cluster, 1, "conflicts", "--json").stdout
-    assert "credential_remove" in conflicts and user.login in conflicts, conflicts
+    assert first.basic(user, revoked["password"]).status == 200
+    goes_on(cluster, 1).wait_log("merged the changes")
+    await_equal_tables(cluster)
+    assert first.basic(user, revoked["password"]).status == 401 and at_home(cluster, 1, "conflicts").stdout == ""
 
 
 @pytest.mark.long

@@ -76,8 +76,7 @@ static void of_rolls_that_were_wrong_the_last_ones_are_kept(void **state) {
     found_next(sides.now);
     assert_int_equal(conflicts_note(sides.home, SHARED, path, &count, &err), 0);
     for (unsigned i = 0; i < CONFLICTS_WRONG + 2; i++) {
-        if (conflicts_keep(sides.home, sides.scratch.directory, 2, SHARED, SAVED_DIVERGENCE, false, &err) !=
-                0 ||
+        if (conflicts_keep(sides.home, sides.scratch.directory, 2, SHARED, SAVED_DIVERGENCE, &err) != 0 ||
             conflicts_note(sides.home, SHARED, path, &count, &err) != 0)
             fail_msg("%s", err.text);
         if (i == 0) memcpy(first, path, sizeof first);

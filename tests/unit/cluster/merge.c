@@ -373,8 +373,7 @@ static void who_ends_in_the_middle_goes_on_there(void **state) {
     uint64_t count;
     (void)state;
     begin(&sides);
-    assert_int_equal(conflicts_keep(sides.home, sides.scratch.directory, 1, SHARED, SAVED_REJOIN, true, &err),
-                     0);
+    assert_int_equal(conflicts_keep(sides.home, sides.scratch.directory, 1, SHARED, SAVED_REJOIN, &err), 0);
     assert_int_equal(merging_find(sides.home, &merging), 0); // the cluster's roll is not here yet
     found_next(sides.now);
     if (conflicts_note(sides.home, 0, path, &count, &err) != 0) fail_msg("%s", err.text);
@@ -405,8 +404,8 @@ static void what_was_merged_takes_no_room(void **state) {
     (void)state;
     begin(&sides);
     for (unsigned i = 0; i < 2; i++) {
-        assert_int_equal(
-            conflicts_keep(sides.home, sides.scratch.directory, 1, SHARED, SAVED_REJOIN, true, &err), 0);
+        assert_int_equal(conflicts_keep(sides.home, sides.scratch.directory, 1, SHARED, SAVED_REJOIN, &err),
+                         0);
         if (i == 0) found_next(sides.now);
         assert_int_equal(conflicts_note(sides.home, 0, path, &count, &err), 0);
         assert_int_equal(merging_find(sides.home, &merging), 1);
@@ -428,11 +427,10 @@ static void each_abandoned_roll_has_its_own_place(void **state) {
     begin(&sides);
     found_next(sides.now);
     for (unsigned i = 0; i < 2; i++) {
-        assert_int_equal(
-            conflicts_keep(sides.home, sides.scratch.directory, 2, SHARED, SAVED_REJOIN, false, &err), 0);
-        assert_int_equal(
-            conflicts_keep(sides.home, sides.scratch.directory, 2, SHARED, SAVED_REJOIN, false, &err),
-            0); // once more
+        assert_int_equal(conflicts_keep(sides.home, sides.scratch.directory, 2, SHARED, SAVED_REJOIN, &err),
+                         0);
+        assert_int_equal(conflicts_keep(sides.home, sides.scratch.directory, 2, SHARED, SAVED_REJOIN, &err),
+                         0); // once more
         if (conflicts_note(sides.home, 0, i ? second : first, &count, &err) != 0) fail_msg("%s", err.text);
         if (i == 0) assert_int_equal(conflicts_note(sides.home, 0, second, &count, &err), 0);
     }

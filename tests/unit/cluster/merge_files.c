@@ -7,7 +7,6 @@
 #include "cluster/log/order.h"
 #include "cluster/merge/conflicts.h"
 #include "cluster/merge/merge.h"
-#include "store/backup/compare.h"
 #include "store/backup/image.h"
 #include "store/files/file_bytes.h"
 #include "store/files/files_private.h"
@@ -67,8 +66,8 @@ static void split(void) {
 static void rejoin(void) {
     char saved[CONFLICTS_PATH];
     uint64_t count;
-    assert_int_equal(
-        conflicts_keep(home, place->scratch.directory, 1, clock_of(store), SAVED_REJOIN, true, NULL), 0);
+    assert_int_equal(conflicts_keep(home, place->scratch.directory, 1, clock_of(store), SAVED_REJOIN, NULL),
+                     0);
     assert_int_equal(store_image_take(store, fork_path, NULL), 0);
     assert_int_equal(conflicts_note(home, shared, saved, &count, NULL), 0);
 }
@@ -205,8 +204,6 @@ static void an_upload_from_before_the_split_is_completed_unless_the_cluster_dele
 }
 
 static void a_deletion_of_a_file_on_either_side_wins(void **state) {
-    char saved[160];
-    atomic_bool stop = false;
     (void)state;
     for (unsigned i = 50; i <= 52; i++) upload_now(i, "shared");
     attach(50, 52);
@@ -216,8 +213,6 @@ static void a_deletion_of_a_file_on_either_side_wins(void **state) {
     act(file_change(CHANGE_FILE_DELETE, ANN, 51));
     upload_now(53, "only in the cluster");
     attach(53, 53);
-    (void)snprintf(saved, sizeof saved, "%s/abandoned-1", home);
-    assert_int_equal(store_is_redundant(saved, place->scratch.directory, &stop, NULL), 0);
     (void)merge((struct faults){0});
     ASSERT_ATTACHED(52, 53);
 }

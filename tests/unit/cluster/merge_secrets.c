@@ -42,7 +42,7 @@ static void merge(void) {
     struct proposal *wanted;
     uint64_t count;
     int more;
-    assert_int_equal(conflicts_keep(home, alone_data, 1, shared, SAVED_REJOIN, true, NULL), 0);
+    assert_int_equal(conflicts_keep(home, alone_data, 1, shared, SAVED_REJOIN, NULL), 0);
     assert_int_equal(conflicts_note(home, shared, path, &count, NULL), 0);
     assert_int_equal(merger_open(&merger, home, data, NULL), 1);
     for (unsigned step = 0; (more = merger_step(merger, &wanted, &(struct err){0})) > 0; step++) {

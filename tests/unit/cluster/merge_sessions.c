@@ -17,7 +17,6 @@ static char data[100], home[120], alone_data[120];
 static uint64_t shared;
 static unsigned proposed; // the changes that merges have proposed
 static int64_t now_ms;
-static atomic_bool stop;
 
 static enum outcome write_as_node(struct store *store, struct change change) {
     struct buf bytes = {0};
@@ -81,10 +80,10 @@ static int tear_down(void **state) {
     return place_teardown(state);
 }
 
-static const char *save_alone(bool merges) {
+static const char *save_alone(void) {
     static char path[CONFLICTS_PATH];
     uint64_t count;
-    assert_int_equal(conflicts_keep(home, alone_data, 1, shared, SAVED_REJOIN, merges, NULL), 0);
+    assert_int_equal(conflicts_keep(home, alone_data, 1, shared, SAVED_REJOIN, NULL), 0);
     assert_int_equal(conflicts_note(home, shared, path, &count, NULL), 0);
     return path;
 }
@@ -109,7 +108,7 @@ static int run_merge(bool fails) {
 }
 
 static void merge(void) {
-    (void)save_alone(true);
+    (void)save_alone();
     assert_int_equal(run_merge(false), 0);
 }
 
@@ -314,25 +313,12 @@ static void an_application_without_a_logout_url_gets_no_logout(void **state) {
 static void an_interrupted_merge_keeps_the_saved_database_and_starts_over(void **state) {
     (void)state;
     write_to(alone, ending(PHONE));
-    const char *saved = save_alone(true);
+    const char *saved = save_alone();
     assert_int_equal(run_merge(true), -1);
-    assert_int_equal(conflicts_drop_if_redundant(saved, data, &stop, NULL), 0);
+    assert_int_equal(access(saved, F_OK), 0);
     assert_int_equal(run_merge(false), 0);
     assert_left(LAPTOP, GRANT, OFFLINE);
     assert_int_not_equal(access(saved, F_OK), 0);
-}
-
-static void after_a_manual_recovery_the_saved_database_stays_until_its_sign_outs_are_merged(void **state) {
-    struct merger *merger;
-    (void)state;
-    write_to(alone, ending(PHONE));
-    const char *saved = save_alone(false);
-    assert_int_equal(run_merge(true), -1);
-    assert_int_equal(conflicts_drop_if_redundant(saved, data, &stop, NULL), 0);
-    assert_int_equal(run_merge(false), 0);
-    assert_left(LAPTOP, GRANT, OFFLINE);
-    assert_int_equal(merger_open(&merger, home, data, NULL), 0);
-    assert_int_equal(conflicts_drop_if_redundant(saved, data, &stop, NULL), 1);
 }
 
 // The cluster may be merged into a third side, which still has the sessions.
@@ -500,7 +486,6 @@ int main(void) {
         SPLIT_TEST(a_sign_out_in_the_cluster_logs_out_what_the_other_side_derived),
         SPLIT_TEST(an_application_without_a_logout_url_gets_no_logout),
         SPLIT_TEST(an_interrupted_merge_keeps_the_saved_database_and_starts_over),
-        SPLIT_TEST(after_a_manual_recovery_the_saved_database_stays_until_its_sign_outs_are_merged),
         SPLIT_TEST(the_cluster_remembers_every_merged_end_and_is_not_told_twice),
         SPLIT_TEST(an_end_is_remembered_for_90_days_or_while_its_session_could_be_extended),
         SPLIT_TEST(revoked_grants_replace_the_oldest_ones_and_never_a_sign_out),

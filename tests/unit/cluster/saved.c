@@ -1,9 +1,11 @@
-// A saved database is deleted only if the node saved it when it rejoined, and it has nothing of its own.
+// The database that a node saved when it rejoined is merged, and then deleted. The merge undoes nothing in the cluster.
 #include "cluster/merge/conflicts.h"
 
 #include "../store/chat.h"
 #include "../store/user_room_changes.h"
 #include "cluster/log/order.h"
+#include "cluster/log/order_batch.h"
+#include "cluster/merge/merge.h"
 #include "store/backup/image.h"
 
 // One directory plays both sides: it has the node's database until that is saved, and then the cluster's.
@@ -13,7 +15,6 @@ struct split {
     uint64_t first, last; // the IDs of two messages that both sides have
 };
 static struct split split;
-static atomic_bool stop;
 
 // The messages exceed the lowest size limit.
 static void fill(struct store *store) {
@@ -42,9 +43,9 @@ static void begin(void) {
     assert_int_equal(store_image_make(split.place.scratch.directory, split.fork, NULL, NULL), 0);
 }
 
-static void save(enum saved_reason reason, bool merges) {
+static void save(enum saved_reason reason) {
     assert_int_equal(conflicts_keep(split.home, split.place.scratch.directory, 1, clock_of(split.place.store),
-                                    reason, merges, NULL),
+                                    reason, NULL),
                      0);
 }
 
@@ -59,18 +60,32 @@ static void note(void) {
 }
 
 static void rejoin(void) {
-    save(SAVED_REJOIN, false);
+    save(SAVED_REJOIN);
     become_cluster();
     note();
 }
 
-// Returns the result of conflicts_drop_if_redundant.
-static int finish(void) {
-    struct err err = {0};
-    int dropped = conflicts_drop_if_redundant(split.saved, split.place.scratch.directory, &stop, &err);
-    assert_int_equal(access(split.saved, F_OK) != 0, dropped == 1);
+static void merge(void) {
+    struct merger *merger;
+    struct proposal *wanted;
+    int more;
+    assert_int_equal(merger_open(&merger, split.home, split.place.scratch.directory, NULL), 1);
+    while ((more = merger_step(merger, &wanted, &(struct err){0})) > 0)
+        for (; wanted != NULL; wanted = wanted->next) {
+            batch_choose_rules(&wanted->change, true);
+            batch_choose_new_rules(&wanted->change, BATCH_LEVEL);
+            wanted->answer.outcome = apply_to(split.place.store, &wanted->change, &wanted->answer);
+            merger_take(merger, wanted);
+        }
+    merger_close(merger);
+    assert_int_equal(more, 0);
+}
+
+// Returns true if the saved database has been deleted.
+static bool finish(void) {
+    bool is_deleted = access(split.saved, F_OK) != 0;
     place_close(&split.place);
-    return dropped;
+    return is_deleted;
 }
 
 static const char *saved_file(const char *name) {
@@ -158,25 +173,36 @@ static void act(enum action action) {
     if (action == EXPIRE) tick(store, 7200000); // In a cluster, a long tick first dates the newest rows.
 }
 
-static void it_is_deleted_if_the_cluster_has_everything(void **state) {
-    (void)state;
-    begin();
-    rejoin();
-    act(ERASE);
-    assert_int_equal(finish(), 1);
+static int64_t ask(const char *sql) {
+    int64_t number;
+    assert_int_equal(store_ask(split.place.store, sql, &number, NULL), 0);
+    return number;
 }
 
-static void later_changes_of_the_cluster_do_not_keep_it(void **state) {
+static int64_t count_messages(void) {
+    return ask("SELECT count(*) FROM messages WHERE kind = 1");
+}
+
+static bool merge_changes_nothing(void) {
+    struct secret_digest before, after;
+    int64_t messages = count_messages();
+    assert_int_equal(store_digest(split.place.store, &before, NULL), 0);
+    merge();
+    assert_int_equal(store_digest(split.place.store, &after, NULL), 0);
+    return memcmp(&before, &after, sizeof before) == 0 && count_messages() == messages;
+}
+
+static void a_node_that_was_only_behind_undoes_no_later_change(void **state) {
     (void)state;
     for (enum action action = 0; action <= ACTION_COUNT; action++) {
         begin();
         rejoin();
         act(action);
-        if (finish() != 1) fail_msg("it was kept after action %d of the cluster", (int)action);
+        if (!merge_changes_nothing() || !finish()) fail_msg("action %d of the cluster", (int)action);
     }
 }
 
-static void a_conversation_that_the_cluster_has_erased_does_not_keep_it(void **state) {
+static void a_conversation_that_the_cluster_has_erased_does_not_return(void **state) {
     const struct change erasure = {.kind = CHANGE_USER_ERASE,
                                    .uuid = uuid_of(BOB),
                                    .machine = true,
@@ -184,159 +210,71 @@ static void a_conversation_that_the_cluster_has_erased_does_not_keep_it(void **s
     (void)state;
     begin();
     rejoin();
-    act(CLEAR); // No shared message remains, so the conversation cannot count as evicted.
+    act(CLEAR); // No shared message remains.
     assert_int_equal(apply_to(split.place.store, &erasure, &(struct answer){0}), OUTCOME_DONE);
-    assert_int_equal(finish(), 1);
-}
-
-static void any_change_of_its_own_keeps_it(void **state) {
-    (void)state;
-    for (enum action action = 0; action < ACTION_COUNT; action++) {
-        begin();
-        act(action);
-        rejoin();
-        if (finish() != 0) fail_msg("it was not kept after its own action %d", (int)action);
-    }
-}
-
-static void its_own_message_keeps_it_after_the_cluster_has_evicted_others(void **state) {
-    (void)state;
-    begin();
-    act(POST);
-    rejoin();
-    fill(split.place.store);
-    act(EVICT);
-    assert_int_equal(finish(), 0);
+    assert_true(merge_changes_nothing());
+    assert_true(finish());
 }
 
 // Elapsed time stands still on a stopped node, so its new message can seem old to the cluster.
-static void its_own_message_keeps_it_although_the_cluster_has_run_for_longer(void **state) {
+static void its_own_message_returns_although_the_cluster_has_run_for_longer(void **state) {
     (void)state;
     begin();
     post(split.place.store, ANN, group_room(CLASS), "more");
     rejoin();
-    act(EXPIRE);
-    assert_int_equal(finish(), 0);
+    tick(split.place.store, 7200000);
+    int64_t before = count_messages();
+    merge();
+    assert_int_equal(count_messages(), before + 1);
+    assert_true(finish());
 }
 
-static void a_difference_that_no_log_explains_keeps_it(void **state) {
-    static const char *const statements[] = {
-        "UPDATE messages SET body = x'41' WHERE id = (SELECT min(id) FROM messages)",
-        "UPDATE messages SET id = 5 WHERE id = (SELECT min(id) FROM messages)",
-        "UPDATE accounts SET name = 'Other' WHERE login = 'dan'",
-        "UPDATE groups SET name = 'other'",
-        "UPDATE settings SET value = x'41'",
-        "UPDATE membership SET moderator = 1",
-        "UPDATE user_rooms SET private_since = 1",
-        "UPDATE user_room_members SET muted = 1",
-        "UPDATE user_room_members SET locks = 1",
-        "UPDATE user_rooms SET locks = 32",
-        "UPDATE user_rooms SET archived = 1",
-        "UPDATE membership SET locks = 1",
-        "UPDATE membership SET grp = 0 WHERE grp = (SELECT min(created) FROM groups)",
-        "UPDATE general SET speakers = zeroblob(16)",
-        "UPDATE room_joins SET revision = 1",
-        "INSERT INTO tokens VALUES (1, zeroblob(16), 'token', zeroblob(32), 0, 0, 0)",
-        "INSERT INTO apps VALUES (1, 1, zeroblob(16), 'wiki', zeroblob(32), 1, 0, 0, 0, x'')",
-        "INSERT INTO keys VALUES (1, 1, zeroblob(16), 0, 0, x'41')",
-        "INSERT INTO credentials VALUES (1, zeroblob(16), 1, 2, 'passkey', zeroblob(32), 1, 0, x'41', 0)",
-    };
+static void the_file_signouts_of_release_0_7_0_starts_a_full_merge(void **state) {
+    char merging[CONFLICTS_PATH + 32];
     (void)state;
-    for (size_t i = 0; i < sizeof statements / sizeof *statements; i++) {
-        begin();
-        assert_int_equal(store_exec(split.place.store, statements[i], NULL), 0);
-        rejoin();
-        act(RENAME);
-        if (finish() != 0) fail_msg("it was not kept after %s", statements[i]);
-    }
+    begin();
+    act(RENAME);
+    rejoin();
+    (void)snprintf(merging, sizeof merging, "%s", saved_file("merging"));
+    assert_int_equal(rename(merging, saved_file("signouts")), 0);
+    merge();
+    assert_int_equal(ask("SELECT count(*) FROM accounts WHERE login = 'kim'"), 1);
+    assert_true(finish());
 }
 
 // A node can rejoin before it has replaced its diverged database, and then saves that database again.
-static void divergence_damage_and_an_unknown_reason_keep_it(void **state) {
-    static const enum saved_reason reasons[] = {SAVED_DIVERGENCE, SAVED_DAMAGE, SAVED_UNKNOWN};
+static void a_merge_keeps_a_diverged_or_damaged_database(void **state) {
     (void)state;
-    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) {
+    for (enum saved_reason reason = SAVED_DIVERGENCE; reason <= SAVED_DAMAGE; reason++) {
         begin();
-        save(reasons[i], false);
-        if (reasons[i] == SAVED_UNKNOWN) assert_int_equal(unlink(saved_file("reason")), 0);
+        save(reason);
         rejoin();
-        assert_int_equal(saved_reason(split.saved), reasons[i]);
-        assert_int_equal(finish(), 0);
+        assert_int_equal(saved_reason(split.saved), reason);
+        merge();
+        assert_false(finish());
     }
 }
 
-static void a_merge_keeps_a_diverged_database(void **state) {
+static void a_database_that_only_diverged_is_not_merged(void **state) {
     struct merging merging;
     (void)state;
     begin();
-    save(SAVED_DIVERGENCE, false);
-    save(SAVED_REJOIN, true);
-    become_cluster();
+    save(SAVED_DIVERGENCE);
     note();
-    assert_int_equal(merging_find(split.home, &merging), 1);
-    assert_int_equal(merging_keep(&merging, true, NULL), 0);
-    merging_free(&merging);
-    assert_int_equal(finish(), 0);
+    assert_int_equal(merging_find(split.home, &merging), 0);
+    assert_false(finish());
 }
 
-static void it_is_kept_until_the_comparison_is_possible(void **state) {
-    (void)state;
-    begin(); // The cluster's database has not been installed.
-    save(SAVED_REJOIN, false);
-    note();
-    assert_int_equal(finish(), 0);
-
-    begin(); // A merge is unfinished.
-    save(SAVED_REJOIN, true);
-    become_cluster();
-    note();
-    assert_int_equal(finish(), 0);
-
-    begin(); // A separate server runs on it.
-    rejoin();
-    struct store *server = store_open_writer(split.saved, NULL);
-    assert_int_equal(finish(), -1);
-    store_close(server);
-}
-
-static void a_failed_or_stopped_comparison_keeps_it(void **state) {
-    struct stat file;
-    (void)state;
-    begin();
-    rejoin();
-    assert_int_equal(stat(saved_file(STORE_FILE), &file), 0);
-    assert_int_equal(truncate(saved_file(STORE_FILE), file.st_size - 8192), 0);
-    assert_int_equal(finish(), -1);
-
-    begin();
-    rejoin();
-    assert_int_equal(truncate(saved_file(STORE_FILE), 0), 0);
-    assert_int_not_equal(finish(), 1);
-
-    begin();
-    rejoin();
-    stop = true;
-    assert_int_equal(finish(), -1);
-    stop = false;
-}
-
-// With an argument, it runs the slow tests, which try every kind of change.
+// With an argument, it runs the slow test, which tries every kind of change.
 int main(int argc, char **argv) {
     (void)argv;
-    const struct CMUnitTest slow[] = {
-        cmocka_unit_test(later_changes_of_the_cluster_do_not_keep_it),
-        cmocka_unit_test(any_change_of_its_own_keeps_it),
-        cmocka_unit_test(a_difference_that_no_log_explains_keeps_it),
-    };
+    const struct CMUnitTest slow[] = {cmocka_unit_test(a_node_that_was_only_behind_undoes_no_later_change)};
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_is_deleted_if_the_cluster_has_everything),
-        cmocka_unit_test(a_conversation_that_the_cluster_has_erased_does_not_keep_it),
-        cmocka_unit_test(its_own_message_keeps_it_after_the_cluster_has_evicted_others),
-        cmocka_unit_test(its_own_message_keeps_it_although_the_cluster_has_run_for_longer),
-        cmocka_unit_test(divergence_damage_and_an_unknown_reason_keep_it),
-        cmocka_unit_test(a_merge_keeps_a_diverged_database),
-        cmocka_unit_test(it_is_kept_until_the_comparison_is_possible),
-        cmocka_unit_test(a_failed_or_stopped_comparison_keeps_it),
+        cmocka_unit_test(a_conversation_that_the_cluster_has_erased_does_not_return),
+        cmocka_unit_test(its_own_message_returns_although_the_cluster_has_run_for_longer),
+        cmocka_unit_test(the_file_signouts_of_release_0_7_0_starts_a_full_merge),
+        cmocka_unit_test(a_merge_keeps_a_diverged_or_damaged_database),
+        cmocka_unit_test(a_database_that_only_diverged_is_not_merged),
     };
     return argc > 1 ? cmocka_run_group_tests(slow, NULL, NULL) : cmocka_run_group_tests(tests, NULL, NULL);
 }
