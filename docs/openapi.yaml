@@ -9350,7 +9350,7 @@ components:
             total: {type: integer, format: int64}
         backup:
           type: object
-          description: This node's scheduled backups. It is absent while `backup_dir` is not set.
+          description: This node's scheduled backups. It is absent while `backup_dir` is empty.
           required: [directory, last, next]
           properties:
             directory: {type: string}

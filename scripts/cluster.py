@@ -88,7 +88,7 @@ class Member:
         """Starts the node. `how` holds the options to bootstrap or join a cluster, and is empty for a restart."""
         self.require_http_port()
         self.folder.mkdir(parents=True, exist_ok=True)
-        command = [str(HERALDD), "--data", str(self.data), "--listen", f"127.0.0.1:{self.port}", *how]
+        command = [str(HERALDD), "--data", str(self.data), "--listen", f"127.0.0.1:{self.port}", "--backup-dir", "", *how]
         command += ["--ldap", f"127.0.0.1:{self.port + 5}"]
         if OPTIONS.exists():
             command += OPTIONS.read_text(encoding="utf-8").split()

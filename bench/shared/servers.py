@@ -37,7 +37,7 @@ class Heraldd:
         self.ended = False
         # The WebSocket clients of the benchmarks never answer pings, so the default idle timeout would close them.
         command = [*prefix, str(program), "--data", str(directory), "--listen", "127.0.0.1:0",
-                   "--http-idle-timeout", "1h", *map(str, options)]
+                   "--http-idle-timeout", "1h", "--backup-dir", "", *map(str, options)]
         command += ["--secret-file", str(secret_file)] if secret_file else []
         command += ["--connect", parent.address] if parent else []
         self.command = shlex.join(command)

@@ -2,6 +2,7 @@
 #include "daemon/backup_schedule.h"
 
 #include "auth/audit.h"
+#include "base/atomic_file.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/problem_list.h"
@@ -17,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define LOOK_MS        2000 // between checks of the directory
 #define STARTING_MS    100  // between checks whether a cluster node has caught up
@@ -31,7 +33,7 @@
 
 struct backup_schedule {
     // Constant.
-    char data[CONFIG_PATH_MAX + 1];
+    char data[CONFIG_PATH_MAX + 1], default_folder[CONFIG_PATH_MAX + 16];
     struct proposer *proposer; // The thread uses these two only under the mutex, and not once it is stopping.
     struct member *member;
     // Only for the main thread.
@@ -150,7 +152,7 @@ static int check_database(const char *data, struct round *round) {
 
 static int back_up(struct backup_schedule *schedule, struct round *round) {
     struct backup_added added;
-    char path[CONFIG_PATH_MAX + 1 + BACKUP_NAME_SIZE];
+    char path[sizeof round->options.directory + BACKUP_NAME_SIZE];
     int64_t began_ms = elapsed_ms();
     const struct backup_order order = {.data = schedule->data,
                                        .name = round->name,
@@ -187,10 +189,18 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
     return 0;
 }
 
+// Returns NULL if the directory is usable, and otherwise the remedy.
+static const char *check_directory(const struct backup_schedule *schedule, struct round *round) {
+    const char *directory = round->options.directory;
+    if (strcmp(directory, schedule->default_folder) == 0 && access(directory, F_OK) != 0 &&
+        atomic_file_directory(directory, &round->err) != 0)
+        return "check the disk and the permissions of the data directory, or set backup_dir to another disk";
+    const char *remedy = backup_files_check(directory, schedule->data, round->text, &round->err);
+    return remedy ? remedy : backup_volume_check(directory, schedule->data, &round->err);
+}
+
 static void run_round(struct backup_schedule *schedule, struct round *round) {
-    const char *remedy =
-        backup_files_check(round->options.directory, schedule->data, round->text, &round->err);
-    if (!remedy) remedy = backup_volume_check(round->options.directory, schedule->data, &round->err);
+    const char *remedy = check_directory(schedule, round);
     round->failed = round->empty = false;
     if (remedy) {
         round->failed = round->remedy == NULL;
@@ -362,6 +372,8 @@ struct backup_schedule *backup_schedule_open(const struct serving *on, struct me
         return NULL;
     }
     (void)str_copy(str_of(on->directory), schedule->data, sizeof schedule->data);
+    (void)snprintf(schedule->default_folder, sizeof schedule->default_folder, "%s/" BACKUP_DEFAULT_FOLDER,
+                   schedule->data);
     schedule->proposer = on->proposer;
     schedule->member = member;
     pthread_mutex_init(&schedule->mutex, NULL);

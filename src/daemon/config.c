@@ -3,6 +3,7 @@
 
 #include "base/secret.h"
 #include "daemon/parts.h"
+#include "store/backup/backup_files.h"
 
 #include <assert.h>
 #include <pwd.h>
@@ -101,10 +102,21 @@ static void default_name(struct config *config) {
         option_set(config, OPTION_name, STR("herald"));
 }
 
+// A job that copies an admin's own backup_dir may take only the files *.backup, so those must hold the uploads.
+void config_default_backups(struct config *config, const char *data) {
+    const bool is_default = config->origin[OPTION_backup_dir].kind == ORIGIN_DEFAULT;
+    if (is_default)
+        (void)snprintf(config->backup.directory, sizeof config->backup.directory, "%s/" BACKUP_DEFAULT_FOLDER,
+                       data);
+    if (config->origin[OPTION_backup_files].kind == ORIGIN_DEFAULT)
+        config->backup.files = is_default ? BACKUP_FILES_SHARED : BACKUP_FILES_YES;
+}
+
 void config_defaults(struct config *config) {
     *config = (struct config){.course = {.listen_port = -1, .connect_port = -1}};
     default_data(config->data, sizeof config->data);
     default_name(config);
+    config_default_backups(config, config->data);
     for (unsigned i = 0; i < OPTION_COUNT; i++) {
         const char *value = option_of((enum option_id)i)->value;
         if (!value || !value[0]) continue; // computed, or empty as it is

@@ -52,7 +52,7 @@ struct config_course {
 };
 
 struct config_backup {
-    char directory[CONFIG_PATH_MAX + 1]; // empty if scheduled backups are off
+    char directory[CONFIG_PATH_MAX + 16]; // empty if scheduled backups are off
     uint64_t every_ms;
     unsigned keep;
     enum backup_files { BACKUP_FILES_NO, BACKUP_FILES_YES, BACKUP_FILES_SHARED } files;
@@ -101,6 +101,9 @@ struct config {
 
 // As the machine suggests: no flags, no file. The directory is empty when nothing says where home is.
 void config_defaults(struct config *config);
+
+// Sets the backup options that nobody has given. Their defaults depend on the data directory `data`.
+void config_default_backups(struct config *config, const char *data);
 
 // Flags, then the file they name. Wipes secrets out of argv. -1: `complaints` says why (all that is wrong).
 int config_load(struct config *config, int argc, char **argv, struct complaints *complaints);

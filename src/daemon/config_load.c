@@ -307,6 +307,7 @@ static void warn_backup_dir(const struct config *config, struct complaints *comp
     struct err err;
     char text[BACKUP_REMEDY_SIZE];
     if (config->wish != CONFIG_CHECK || !directory[0]) return;
+    if (config->origin[OPTION_backup_dir].kind == ORIGIN_DEFAULT) return; // The server creates it.
     const char *remedy = backup_files_check(directory, config->data, text, &err);
     if (remedy)
         buf_printf(&complaints->warnings, "%s; %s\n", err.text, remedy);
@@ -337,6 +338,7 @@ int config_load(struct config *config, int argc, char **argv, struct complaints 
     if (config->wish == CONFIG_HELP || config->wish == CONFIG_VERSION) return 0;
     environment_parse(config, complaints);
     if (config->file[0]) file_parse(config, config->file, complaints);
+    config_default_backups(config, config->data);
     return finish(config, complaints);
 }
 
@@ -374,5 +376,6 @@ int config_reload(const struct config *old, struct config *fresh, struct complai
             secret_token(fresh->stream.tree.secret);
         fresh->secret_made = true;
     }
+    config_default_backups(fresh, old->data); // Another data directory needs a restart.
     return finish(fresh, complaints);
 }

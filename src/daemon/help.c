@@ -146,6 +146,8 @@ static void print_value(const struct config *config, enum option_id id, struct b
 void config_print(const struct config *config, struct buf *out) {
     struct config defaults;
     config_defaults(&defaults);
+    defaults.origin[OPTION_backup_dir] = config->origin[OPTION_backup_dir];
+    config_default_backups(&defaults, config->data);
     for (unsigned section = 0; section < SECTION_COUNT; section++) {
         buf_printf(out, "%s[%s]\n", section > 0 ? "\n" : "", section_name((enum option_section)section));
         for (unsigned i = 0; i < OPTION_COUNT; i++) {

@@ -133,17 +133,17 @@ static const char *const more[OPTION_COUNT] = {
                                "open. The server keeps the old certificate until the files are a valid pair.",
     [OPTION_tls_key] = "A file owned by root may have mode 0640.",
     [OPTION_backup_dir] =
-        "The directory must exist. The first backup starts as soon as there is an account. If the directory "
-        "is missing "
-        "or not writable, the server runs and reports the problem `backup`, and `--check` prints a warning.",
+        "The default is the folder `backups` of the data directory, which the server creates. If another "
+        "directory is missing or not writable, the server reports the problem `backup`, and `--check` warns. "
+        "An empty environment variable counts as unset, so use the file or `--backup-dir ''` to turn backups "
+        "off.",
     [OPTION_backup_keep] =
         "Backups of other nodes and epochs are neither counted nor deleted. The newest backup that has all "
         "uploaded files is always kept.",
     [OPTION_backup_files] =
-        "With `yes`, each scheduled backup contains all files. With `shared`, the backups share a folder in "
-        "`backup_dir`, so copy that directory as a whole. With `no`, copy the folder `files` of the data "
-        "directory "
-        "yourself.",
+        "The default is `shared`, or `yes` if you set `backup_dir`. With `yes`, each backup contains all "
+        "files. With `shared`, the backups share a folder in `backup_dir`, so copy that directory as a "
+        "whole. With `no`, copy the folder `files` of the data directory yourself.",
     [OPTION_plaintext] = "On the command line, `--plaintext` without a value means yes.",
     [OPTION_confine] = "The log line `confined` lists what is in force. Turn it off to attach a debugger "
                        "without root, or if `etcd` names a wrapper that needs privileges, such as a snap.",

@@ -101,11 +101,11 @@
       "allow remote clients to connect without TLS")                                                         \
     X(confine, CHOICE, confine, "yes", "no|yes", NULL, NULL, RESTART, SERVER,                                \
       "give up unneeded privileges and system calls")                                                        \
-    X(backup_dir, PATH, backup.directory, "", "0", "4000", NULL, RELOAD, SERVER,                             \
+    X(backup_dir, PATH, backup.directory, NULL, "0", "4000", NULL, RELOAD, SERVER,                           \
       "directory for scheduled backups; empty: no backups")                                                  \
     X(backup_every, DURATION, backup.every_ms, "24h", "1s", "720h", NULL, RELOAD, SERVER,                    \
       "interval between scheduled backups, such as 1d")                                                      \
-    X(backup_files, CHOICE, backup.files, "yes", "no|yes|shared", NULL, NULL, RELOAD, SERVER,                \
+    X(backup_files, CHOICE, backup.files, NULL, "no|yes|shared", NULL, NULL, RELOAD, SERVER,                 \
       "back up uploaded files; shared: store each once")                                                     \
     X(backup_keep, COUNT, backup.keep, "7", "1", "10000", NULL, RELOAD, SERVER,                              \
       "number of scheduled backups to keep")                                                                 \

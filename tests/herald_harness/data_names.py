@@ -23,7 +23,8 @@ def entries(directory: Path) -> set[str]:
 
 def check(names: set[str], program: Path) -> None:
     """Tests create files there too. A name is the server's if its program has the part before the first digit as a string."""
-    for name in sorted(names - {"members", "servers"}):  # The client keeps these files in the default data directory.
+    # The client keeps two files in the default data directory, and admins may write backups of their own to `backups`.
+    for name in sorted(names - {"members", "servers", "backups"}):
         if any(fnmatch.fnmatchcase(name.removesuffix(".new"), pattern) for pattern in patterns()):
             continue
         stem = re.split(rb"\d", os.fsencode(name))[0]

@@ -5,7 +5,7 @@ import re
 
 from .server import ROOT, run
 
-COMPUTED = {"data", "name"}  # defaults that differ from machine to machine: told in words
+COMPUTED = {"data", "name", "backup_dir", "backup_files"}  # These defaults depend on the machine or on other options.
 
 
 @functools.cache

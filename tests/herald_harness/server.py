@@ -47,6 +47,7 @@ RELAXED = {
     "announce_interval": "500ms",
     "drain_timeout": "1s",
     "shards": 2,
+    "backup_dir": "",
     "log_level": "debug",
 }
 

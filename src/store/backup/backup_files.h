@@ -19,6 +19,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define BACKUP_DEFAULT_FOLDER "backups" // in the data directory
+
 #define BACKUP_NODE_SIZE 9 // 8 hex digits and the terminator
 #define BACKUP_NAME_SIZE 176
 

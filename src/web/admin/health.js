@@ -113,7 +113,7 @@ const backupNotice = (node) =>
       make(
         "p",
         {},
-        `Set the server option “backup_dir”, unless another node or a job of your own makes backups. ${seeManual("admin/backup.md")}`,
+        `The server option “backup_dir” is empty. Remove it or name a directory, unless another node or a job of your own makes backups. ${seeManual("admin/backup.md")}`,
       ),
     ),
   );

@@ -14,7 +14,7 @@ const MAIL_LINES = [
 ];
 const BACKUP_LINES = ["backup_dir = /var/backups/herald", "backup_files = shared"];
 
-/** @typedef {{isOn: boolean, works: boolean, trouble?: string}} Service */
+/** @typedef {{isOn: boolean, works: boolean, trouble?: string, directory?: string}} Service */
 
 // A service works once it has succeeded, and not as soon as it is configured.
 /** @param {SessionClient} herald @returns {Promise<{mail: Service, backups: Service}>} */
@@ -35,7 +35,12 @@ export async function readServices(herald) {
       works: mail.enabled && (mail.sent > 0 || Boolean(hasSent.get())) && !mailTrouble,
       trouble: mailTrouble,
     },
-    backups: { isOn: Boolean(backup), works: Boolean(backup?.last) && !backupTrouble, trouble: backupTrouble },
+    backups: {
+      isOn: Boolean(backup),
+      works: Boolean(backup?.last) && !backupTrouble,
+      trouble: backupTrouble,
+      directory: backup?.directory,
+    },
   };
 }
 
@@ -77,7 +82,7 @@ function backupPart(backups) {
   return part(
     "Backups",
     backups,
-    backups.works ? "Backups work. Copy them to another machine regularly." : todo,
+    backups.works ? `Backups work. Copy ${backups.directory} to another machine regularly.` : todo,
     BACKUP_LINES,
     make("p", "soft small", `The directory must exist. ${seeManual("admin/backup.md")}`),
   );

@@ -132,7 +132,7 @@ def test_heraldd_8_has_every_option_and_no_other():
     assert [one for one, _, _ in written] == [one for one, _, _ in said]
     for (option, word, body), (_, told, words) in zip(written, said):
         assert word == told if "|" in told else bool(word) == bool(told), option
-        if option[0].removeprefix("--") in COMPUTED:
+        if option[0].removeprefix("--").replace("-", "_") in COMPUTED:
             body, words = body.split(" (")[0], words.split(" (")[0]
         assert body == words, option
 
@@ -237,10 +237,11 @@ def test_the_configuration_page_and_herald_conf_5_permit_the_same():
 
 def test_every_key_of_herald_conf_5_is_taken_in_a_file_and_none_twice(tmp_path):
     lines, section = [], None
+    computed = {"data": str(tmp_path / "data"), "name": "gate", "backup_dir": str(tmp_path), "backup_files": "shared"}
     for key, (place, default, _, _) in keys().items():
         lines += [f"[{place}]"] if place != section else []
         section = place
-        lines.append(f"{key} = " + {"data": str(tmp_path / "data"), "name": "gate"}.get(key, default.replace("none", "")))
+        lines.append(f"{key} = " + computed.get(key, default.replace("none", "")))
     path = tmp_path / "herald.conf"
     path.write_text("\n".join(lines).replace("secret = \n", "").replace("secret =\n", ""))
     done = run("-c", path, "--open", "--check")

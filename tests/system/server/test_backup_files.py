@@ -30,12 +30,12 @@ def share(ann, data=PICTURE):
     return file
 
 
-def back_up(home, server, path, *options):
+def back_up(home, server, path, *options, status=DONE):
     token = home / "backup.token"
     token.write_text(admin(server))
     token.chmod(0o600)
     done = herald_run(home, "backup", path, "--server", url(server), "--token-file", token, *options)
-    assert done.returncode == DONE, done
+    assert done.returncode == status, done
     return done
 
 
@@ -74,13 +74,13 @@ def test_a_backup_without_files_needs_a_copy_of_the_folder(start, home, tmp_path
     assert ann.at(start(data=directory)).download(picture).body == PICTURE
 
 
-def test_missing_and_damaged_files_cause_a_warning(start, home, tmp_path):
+def test_a_backup_that_lacks_files_exits_1_and_can_be_restored(start, home, tmp_path):
     ann = uploader(start())
     missing, damaged, intact = share(ann), share(ann), share(ann)
     path_on_disk(ann.server, missing).unlink()
     path_on_disk(ann.server, damaged).write_bytes(PICTURE[::-1])
-    printed = back_up(home, ann.server, tmp_path / "some.backup").stderr
-    assert ", 1 file\n" in printed and "warning: the backup lacks 2 missing or damaged files" in printed
+    printed = back_up(home, ann.server, tmp_path / "some.backup", status=REFUSED).stderr
+    assert ", 1 file\n" in printed and "the backup is incomplete, because it lacks 2 missing or damaged files" in printed
     assert ann.server.wait_log(msg="the backup lacks files that are missing or damaged on this server").fields["files"] == "2"
     assert "2 uploaded files are missing" in restore(home, tmp_path / "some.backup", tmp_path / "restored")
     assert os.listdir(tmp_path / "restored" / "files") == [intact]

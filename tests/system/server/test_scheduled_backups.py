@@ -11,14 +11,14 @@ from datetime import datetime
 
 import pytest
 from herald_harness import Http, admin, control, eventually, needs
-from herald_harness.backups import age
+from herald_harness.backups import age, restore, uploader
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, herald_run
 from herald_harness.files import Files, bytes_on_disk
 from herald_harness.places import Tmpfs, Volume, WallClock
 from herald_harness.room_requests import publish, texts
 from herald_harness.rooms import School
-from herald_harness.server import run
+from herald_harness.server import Server, run
 
 pytestmark = pytest.mark.open
 MADE = "backup created"
@@ -159,10 +159,31 @@ def metrics(server):
 
 
 # --- the schedule -----------------------------------------------------------------------------------------------
+def test_shared_backups_in_the_data_directory_are_the_default(start, home, folder, tmp_path):
+    file, data = tmp_path / "herald.conf", tmp_path / "data"
+    file.write_text(f"data = {data}\n")
+    checked = run("--check", "-c", file)
+    assert (checked.returncode, checked.stderr) == (0, "") and not data.exists()
+    printed = run("--print-config", "-c", file).stdout
+    assert f"\n#backup_dir = {data}/backups\n" in printed and "\n#backup_files = shared\n" in printed
+    assert "\n#backup_files = yes\n" in run("--print-config", backup_dir=folder).stdout
+
+    server = start(data=data)
+    upload = uploader(server).upload(b"picture")
+    server.stop()
+    assert not (data / "backups").exists()
+    server = start.add(Server(data, "-c", file, plain=True, listen="127.0.0.1:0", http="off"))
+    backup = server.wait_log(msg=MADE).fields["file"]
+    assert backup.startswith(f"{data}/backups/") and list(data.glob(f"backups/files-*/{upload}-*"))
+    assert "warning" not in restore(home, backup, tmp_path / "restored")
+    server.reconfigure(file, f"data = {tmp_path / 'after-a-restart'}\n")
+    assert status(server)["backup"]["directory"] == f"{data}/backups"
+
+
 def test_a_reload_starts_backups_that_restore_with_their_messages_and_time(start, folder, home, tmp_path):
     file = tmp_path / "herald.conf"
-    file.write_text("")
-    server = start("-c", file, name="main hall")
+    file.write_text("backup_dir =\n")
+    server = start("-c", file, name="main hall", backup_dir=None)
     ann = School(server, {"team": ["ann"]})["ann"]
     for text in ("one", "two", "three"):
         publish(server, ann, text)
@@ -177,7 +198,7 @@ def test_a_reload_starts_backups_that_restore_with_their_messages_and_time(start
     assert int(metrics(server)["herald_backup_last_time_seconds"]) == seconds_of(state["last"])
     with Http(server) as http:
         assert http.get("/v1/status", token=admin(server)).json["backup"]["last"] == state["last"]
-    server.reconfigure(file, "")
+    server.reconfigure(file, "backup_dir =\n")
     assert "backup" not in status(server)
 
     done = herald_run(home, "restore", backup, "--data", tmp_path / "restored")
@@ -502,7 +523,7 @@ def test_a_dead_mount_blocks_neither_the_start_nor_a_reload(start, folder, fault
     (file, env), configuration = fault, tmp_path / "herald.conf"
     file.write_text("mount")
     configuration.write_text(f"backup_dir = {folder}\n")
-    server = inhabited(start("-c", configuration, env=env))
+    server = inhabited(start("-c", configuration, env=env, backup_dir=None))
     server.reconfigure(configuration, f"backup_dir = {folder}\nbackup_keep = 3\n")
     assert status(server)["backup"]["last"] is None
     file.unlink()

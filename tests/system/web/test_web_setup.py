@@ -171,9 +171,9 @@ def test_the_guide_shows_the_lines_for_e_mail_and_backups_and_notices_when_they_
         server.reconfigure(file, "".join(f"{key} = {value}\n" for key, value in options.items()))
 
     smtp, file, folder = start.keep(MailServer(tmp_path)), tmp_path / "herald.conf", tmp_path / "backups"
-    file.write_text("")
+    file.write_text("backup_dir =\n")
     folder.mkdir()
-    server = with_admin(start("-c", file))
+    server = with_admin(start("-c", file, backup_dir=None))
     window.go(f"http://127.0.0.1:{server.http_port}/#setup")
     sign_in(window)
     window.find("[data-step=services][data-state=open]")
@@ -184,7 +184,7 @@ def test_the_guide_shows_the_lines_for_e_mail_and_backups_and_notices_when_they_
 
     options = dict(line.split(" = ") for line in f"{mail}\n{backups}".splitlines()) | smtp.options() | {"backup_dir": folder}
     configure(options)
-    window.reads("Backups work.")
+    window.reads(f"Backups work. Copy {folder} to another machine regularly.")
     window.reads("E-mail is configured.")
     steps(window, "open open open open open open open")
     assert window.run("return document.activeElement.value") == "Harbour"
@@ -199,7 +199,7 @@ def test_the_guide_shows_the_lines_for_e_mail_and_backups_and_notices_when_they_
     assert "E-mail works." in window.text() and "herald.conf" not in window.text()
     check_screen(window, "setup-services-done", whole=True)
     server.stop()
-    start.restart(server, "-c", file, http=f"127.0.0.1:{server.http_port}")
+    start.restart(server, "-c", file, http=f"127.0.0.1:{server.http_port}", backup_dir=None)
     window.reload()
     window.find("[data-step=services][data-state=done]")
 
