@@ -1416,6 +1416,8 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+        "507":
+          $ref: '#/components/responses/Problem'
     get:
       operationId: hearActivities
       tags: [activities]
@@ -1545,6 +1547,8 @@ paths:
         "429":
           $ref: '#/components/responses/Problem'
         "503":
+          $ref: '#/components/responses/Problem'
+        "507":
           $ref: '#/components/responses/Problem'
     delete:
       operationId: deleteActivity
@@ -5852,6 +5856,8 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+        "507":
+          $ref: '#/components/responses/Problem'
   /v1/push:
     get:
       operationId: getPushKey
@@ -7988,6 +7994,54 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/retention:
+    get:
+      operationId: previewRetention
+      tags: [settings]
+      summary: Count what a limit would delete
+      description: >-
+        Compares `value` with the present limit of a setting, or with the `max_age` of the room in `to`, and counts the messages and files that it would delete within a minute. It changes nothing.
+      security: [{account: []}, {session: []}, {admin: []}]
+      parameters:
+        - name: setting
+          in: query
+          schema: {enum: [herald.history.size, herald.history.age, herald.files.age]}
+          description: "The limit to change, by default `herald.history.age`."
+        - name: to
+          in: query
+          schema: {type: string}
+          description: "The name or UUID of a room, instead of `setting`."
+        - name: value
+          in: query
+          schema: {type: string}
+          description: "The new limit, or else the default. For a room, `0` counts all its messages."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RetentionPreview'}
+              example: {lowers: true, present: null, proposed: 604800000, messages: 1520, files: 12}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "404":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -9320,6 +9374,10 @@ components:
           properties:
             bytes: {type: integer, format: int64}
             limit: {type: integer, format: int64}
+            quota:
+              type: integer
+              format: int64
+              description: The limit for each account. Present only while `limit` is not set, and is 2^63-1.
             expired:
               type: integer
               format: int64
@@ -9896,6 +9954,15 @@ components:
         id: {type: integer, format: int64, description: The message to which `saved` refers.}
         saved: {type: boolean}
         status: {$ref: '#/components/schemas/UserStatus'}
+    RetentionPreview:
+      type: object
+      required: [lowers, present, proposed, messages, files]
+      properties:
+        lowers: {type: boolean}
+        present: {type: [integer, 'null'], description: "Bytes or milliseconds. null means no limit."}
+        proposed: {type: [integer, 'null']}
+        messages: {type: integer, format: int64}
+        files: {type: integer, format: int64}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

@@ -28,6 +28,7 @@
     X(FILES_MISSING, "files_missing", "uploaded files are missing or damaged")                               \
     X(DISK, "disk", "disk space is low")                                                                     \
     X(EVICTION, "eviction", "old messages are being deleted because the history is full")                    \
+    X(QUOTA, "quota", "an account is at or near its quota of stored messages")                               \
     X(HISTORY, "history", "the message history is near its size limit")                                      \
     X(FILE_SPACE, "file_space", "the space for uploaded files is nearly used up")                            \
     X(MAIL, "mail", "the server cannot send e-mail")                                                         \
@@ -63,7 +64,8 @@ enum listed_id {
 #define LISTED_SHARED                                                                                        \
     (LISTED_BIT(LISTED_QUORUM) | LISTED_BIT(LISTED_OFFLINE) | LISTED_BIT(LISTED_EVICTION) |                  \
      LISTED_BIT(LISTED_HISTORY) | LISTED_BIT(LISTED_SETTINGS) | LISTED_BIT(LISTED_WEBHOOK_FAILING) |         \
-     LISTED_BIT(LISTED_WEBHOOK_PAUSED) | LISTED_BIT(LISTED_FILE_SPACE) | LISTED_BIT(LISTED_LOGOUT))
+     LISTED_BIT(LISTED_WEBHOOK_PAUSED) | LISTED_BIT(LISTED_FILE_SPACE) | LISTED_BIT(LISTED_LOGOUT) |         \
+     LISTED_BIT(LISTED_QUOTA))
 
 #define LISTED_TEXT_SIZE 640
 // In a remedy, this follows each command that needs an admin's credentials.

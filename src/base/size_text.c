@@ -31,3 +31,9 @@ const char *size_text_exact(uint64_t bytes, char text[SIZE_TEXT_SIZE]) {
     (void)snprintf(text, SIZE_TEXT_SIZE, "%" PRIu64 " %s", bytes / units[i].factor, units[i].name);
     return text;
 }
+
+const char *loss_text(uint64_t messages, uint64_t files, char text[LOSS_TEXT_SIZE]) {
+    (void)snprintf(text, LOSS_TEXT_SIZE, "%" PRIu64 " message%s and %" PRIu64 " file%s", messages,
+                   messages == 1 ? "" : "s", files, files == 1 ? "" : "s");
+    return text;
+}

@@ -24,11 +24,15 @@ static bool reads_yes(int signals) {
 bool confirm(const struct args *args, int signals, const char *format, ...) {
     char effect[1024];
     va_list list;
-    if (!confirm_asks(args)) return true;
+    if (args->yes) return true;
     va_start(list, format);
     (void)vsnprintf(effect, sizeof effect, format, list);
     va_end(list);
     say("%s", effect);
+    if (!confirm_asks(args)) {
+        say("nothing was changed; add --yes to confirm this without a terminal");
+        return false;
+    }
     if (say_raw(STDERR_FILENO, STR("Continue? [y/N] ")) == 0 && reads_yes(signals)) return true;
     say("nothing was changed; --yes skips this question");
     return false;

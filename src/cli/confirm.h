@@ -7,8 +7,8 @@
 
 // Returns true if confirm would ask: standard input and standard error are terminals, and --yes is absent.
 bool confirm_asks(const struct args *args);
-// Prints what the command is about to do and asks whether to continue. Returns true without a question unless
-// confirm_asks. Any answer but "y" or "yes" is a refusal, and so is a signal on the descriptor `signals`, which
-// may be -1. After false, the command must change nothing and exit with EXIT_REFUSED.
+// Prints what the command is about to do and asks whether to continue. Returns true at once with --yes, and
+// otherwise refuses if it cannot ask. Any answer but "y" or "yes" is a refusal, and so is a signal on the descriptor
+// `signals`, which may be -1. After false, the command must change nothing and exit with EXIT_REFUSED.
 bool confirm(const struct args *args, int signals, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

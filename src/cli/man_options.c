@@ -65,12 +65,13 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "`control.sock` in this directory needs no credentials for administrative commands. This option "
         "overrides "
         "`HERALD_SERVERS`, and for those commands also `HERALD_TOKEN` and the saved token.",
-    [CLI_OPTION_yes] = "`group delete` and `message purge` erase a message history, so they ask first if "
-                       "standard input and standard error are terminals. So do `file purge`, and `group "
-                       "options --max-age`, `settings set` and `settings delete` when they lower a retention "
-                       "limit. Any answer but y or yes changes nothing, and the exit status is 1. `cluster "
-                       "recover` proceeds only with this option, because changes may be lost. Without it, "
-                       "`message import` only prints a preview.",
+    [CLI_OPTION_yes] =
+        "A command that erases messages or files asks first if standard input and standard error are "
+        "terminals, and otherwise needs this option. That includes lowering a retention limit. Any answer "
+        "but y or yes "
+        "changes nothing, and the exit status is 1. `cluster "
+        "recover` proceeds only with this option, because changes may be lost. Without it, "
+        "`message import` only prints a preview.",
     [CLI_OPTION_timeout] =
         "After a lost connection, `post -`, `follow` and `chat` retry indefinitely. With --attach, it is the "
         "time without progress after which the upload ends, by default 2m.",

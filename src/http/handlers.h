@@ -46,7 +46,7 @@ void cluster_token(struct call *call);
 void servers_get(struct call *call);
 void load_get(struct call *call);
 
-extern const struct api_section backup_api;
+extern const struct api_section backup_api, retention_api;
 void backup_get(struct call *call);
 void changes_follow(struct call *call);
 void activities_hear(struct call *call);

@@ -192,7 +192,7 @@ static const struct route routes[] = {
          "one user. The server sets `authenticated_user` to the sender's login. The response to a room "
          "message follows its commit. Without an `Idempotency-Key`, status 500 means that the message may "
          "have been stored. An admin token can publish only with `as`.",
-     .body = "Activity", .gives = "202 Accepted,403,404,409,422,500"},
+     .body = "Activity", .gives = "202 Accepted,403,404,409,422,500,507"},
 
     {METHOD_GET, "/v1/activities", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = activities_hear,
      .limited = true, .room = ROOM_IN_QUERY, .query = "since last rooms to with events heartbeat lastEventId",
@@ -210,7 +210,7 @@ static const struct route routes[] = {
      .tag = "activities", .summary = "Edit a room message",
      .about = "Replaces the activity of a stored room message. Only its author can edit it. The room's "
               "subscribers receive the new activity.",
-     .body = "Activity", .gives = "204,403,404"},
+     .body = "Activity", .gives = "204,403,404,507"},
 
     {METHOD_DELETE, "/v1/activities/{origin}/{number}", WHO_KNOWN, TAKES_NOTHING, JSON_MAX,
      .handle = activities_delete, .limited = true, .room = ROOM_OF_MESSAGE, .operation = "deleteActivity",
@@ -301,7 +301,7 @@ static const struct api_section *const sections[] = {
     &typing_api,       &status_api,      &privacy_api,     &forward_api,         &webhooks_api,
     &incoming_api,     &push_api,        &files_api,       &download_api,        &avatars_api,
     &erasure_api,      &signups_api,     &unix_api,        &account_history_api, &leavers_api,
-    &missed_api,       &user_status_api,
+    &missed_api,       &user_status_api, &retention_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

@@ -397,6 +397,8 @@ static const struct {
     {34, "CREATE INDEX follows_marked ON follows (account, last) WHERE marked NOTNULL;"},
     // The table behind batch level 30.
     {35, REVOKED_SECRETS_MIGRATION},
+    // The column behind batch level 31.
+    {36, "ALTER TABLE history ADD COLUMN keeps_all INTEGER NOT NULL DEFAULT 0;"},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -54,6 +54,9 @@ struct stream;
       "this key belongs to another message; use a new key for each message")                                 \
     X(TOO_MANY_ROOMS, "full",                                                                                \
       TRANSLATABLE("you have started the maximum of 10,000 direct conversations; use a group"))              \
+    X(OVER_QUOTA, "storage_full",                                                                            \
+      TRANSLATABLE("this account has reached its quota of 1 GiB of stored messages; delete large messages, " \
+                   "or ask an admin to free space"))                                                         \
     X(TOO_LARGE, "body_too_large", TRANSLATABLE("a stored message is at most 1 MiB; send a shorter one"))    \
     X(BAD_FILES, "field_invalid",                                                                            \
       TRANSLATABLE(                                                                                          \

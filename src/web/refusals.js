@@ -17,7 +17,7 @@ const rewordings = () => [
   [/\boff\b.*herald\.files|^uploads_off/, t("Uploads are off on this site. Ask an admin.")],
   [/herald\.files\.user/, t("Your storage is too full for this file. Delete some of your files.")],
   [/herald\.files\.max/, t("This file is too large. Send a smaller file.")],
-  [/herald\.files|^storage_full/, t("The server cannot store this file. Ask an admin.")],
+  [/herald\.files|^storage_full(?! this account has reached)/, t("The server cannot store this file. Ask an admin.")],
   [/herald\.public_stream/, t("The public stream is turned off. Write in a room instead.")],
   [/your browser's push service/, t("This site does not support your browser’s push service. Ask an admin.")],
   [/must (first )?set the|--app-passwords/, t("This is not set up for you on this site. Ask an admin.")],

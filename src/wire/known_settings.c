@@ -10,9 +10,10 @@
 #include <string.h>
 #include <strings.h>
 
-#define PREFIX "herald."
-#define KIB    UINT64_C(1024)
-#define DAY_MS UINT64_C(86400000)
+#define PREFIX   "herald."
+#define NO_LIMIT "none never off unlimited"
+#define KIB      UINT64_C(1024)
+#define DAY_MS   UINT64_C(86400000)
 
 static const struct known_setting table[] = {
     {"herald.name", KNOWN_LINE, false, 0, 256, "a line of UTF-8 text of up to 256 bytes", "",
@@ -28,8 +29,8 @@ static const struct known_setting table[] = {
     {"herald.rooms", KNOWN_CREATORS, false, 0, 0, "anyone or admins", "anyone", "who may create user rooms"},
     {"herald.public_stream", KNOWN_SWITCH, false, 0, 0, "on or off", "on", "the public stream"},
     {"herald.history.size", KNOWN_SIZE, true, 64 * KIB, INT64_MAX,
-     "a size of at least 64KiB and below 8388608TiB, such as 500MB or 4.5GiB", "1GiB",
-     "the space for stored messages"},
+     "a size of at least 64KiB and below 8388608TiB, such as 500MB or 4.5GiB, or none", "",
+     "the size at which old messages are deleted"},
     {"herald.history.age", KNOWN_AGE, true, 1000, ROOM_AGE_MAX_MS,
      "a duration from 1s to 36500d, such as 12h or 90d, or none", "",
      "the age at which messages are deleted"},
@@ -174,9 +175,11 @@ static const char *translate(enum known_type type, struct str text, char spellin
         return text_has_caseless("anyone", text)         ? "anyone"
                : text_has_caseless("admins admin", text) ? "admins"
                                                          : NULL;
-    case KNOWN_SIZE: return quantity_parse_size(text, &number) ? quantity_spell_size(number, spelling) : NULL;
+    case KNOWN_SIZE:
+        if (text_has_caseless(NO_LIMIT, text)) return "";
+        return quantity_parse_size(text, &number) ? quantity_spell_size(number, spelling) : NULL;
     case KNOWN_AGE:
-        if (text_has_caseless("none never off unlimited", text)) return "";
+        if (text_has_caseless(NO_LIMIT, text)) return "";
         return quantity_parse_duration(text, &number) ? quantity_spell_duration(number, spelling) : NULL;
     case KNOWN_COUNT: return off || text_has_caseless("none", text) ? "0" : NULL;
     case KNOWN_PROBLEMS: return off || text_has_caseless("none", text) ? "" : NULL;

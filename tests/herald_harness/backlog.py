@@ -25,6 +25,12 @@ def add_backlog(server: Server, count: int, days: int) -> None:
     pass_days(server, days)
 
 
+def charge(server: Server, account: str, total: int) -> None:
+    """Makes the messages of the account with this UUID, which must have posted, count as `total` bytes."""
+    _run(server, f"""UPDATE usage SET bytes = {total} WHERE uuid = x'{account.replace("-", "")}';
+                     UPDATE history SET bytes = (SELECT sum(bytes) FROM usage);""")
+
+
 def pass_days(server: Server, days: int) -> None:
     """Makes all messages this much older."""
     _run(server, f"UPDATE meta SET elapsed_ms = elapsed_ms + {days * DAY_MS}")

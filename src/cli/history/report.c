@@ -187,8 +187,10 @@ static void print_totals(struct report *report) {
     report->status |= buf_printf(&report->rows, " (%s).\n", size_text(job->file_bytes, size));
     if (store_history_state(job->database.store, &history, NULL) == 0)
         report->status |=
-            buf_printf(&report->rows, "The history then takes %s of the %s in herald.history.size.\n",
-                       size_text(history.bytes, size), size_text(job->settings.size, limit));
+            job->settings.size == HISTORY_UNLIMITED
+                ? buf_printf(&report->rows, "The history then takes %s.\n", size_text(history.bytes, size))
+                : buf_printf(&report->rows, "The history then takes %s of the %s in herald.history.size.\n",
+                             size_text(history.bytes, size), size_text(job->settings.size, limit));
     add_text(report,
              "Imported messages and files age from the import, and not from their dates. A message that "
              "precedes one in Herald has the age of that message.\n");

@@ -203,7 +203,7 @@ static bool is_temporary(const struct http_session *session) {
     const struct ask *ask = &session->ask;
     if (ask->end != ASK_ANSWERED) return ask->end != ASK_DISTRUSTED;
     if (ask->status == 200) return session->follows && session->accepted && !session->unreadable;
-    return ask->status == 408 || ask->status == 429 || ask->status >= 500;
+    return ask->status == 408 || ask->status == 429 || (ask->status >= 500 && ask->status != 507);
 }
 
 // As over TCP, a command without --timeout tries each server once at first. After a success it never gives up.

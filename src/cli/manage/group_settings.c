@@ -2,8 +2,10 @@
 #include "cli/manage/group_settings.h"
 
 #include "base/clock.h"
+#include "base/size_text.h"
 #include "base/uuid.h"
 #include "cli/manage/pages.h"
+#include "cli/manage/retention.h"
 #include "wire/change.h"
 
 #include <errno.h>
@@ -267,6 +269,19 @@ static enum exits check_moderator(struct applying *applying, struct str line) {
                   "or delete it");
 }
 
+// An import is often unattended, so it sets no age limit that deletes messages at once.
+static enum exits check_age(struct applying *applying, const char *name, const char *age) {
+    char words[LOSS_TEXT_SIZE], text[512];
+    struct retention_preview preview;
+    if (!retention_preview(applying->api, "to", name, age, &preview) || preview.messages == 0)
+        return EXIT_DONE;
+    (void)snprintf(
+        text, sizeof text,
+        "max_age would delete %s; if you mean it, first run: herald group options GROUP --max-age %s",
+        loss_text(preview.messages, preview.files, words), age);
+    return refuse(applying, text);
+}
+
 enum exits group_settings_import(struct api *api, uint64_t line, struct str text) {
     struct applying applying = {.api = api, .line = line};
     struct group_entry group = {0}, wanted = {0};
@@ -283,9 +298,12 @@ enum exits group_settings_import(struct api *api, uint64_t line, struct str text
         (member && login_parse(value_text(member), &flagged, &err) != 0))
         return refuse(&applying, err.text);
     if (!take_options(object, &wanted)) return refuse(&applying, "max_age must be a duration such as 90d");
+    char age[32];
+    (void)str_copy(value_member_text(object, "max_age"), age, sizeof age);
     bool restricts = restricted != NULL; // Read now: later requests reuse the parser.
     bool guarded = strcmp(flag, "moderator") == 0 && !api->args->allow_self_registered;
     enum exits outcome = guarded ? check_moderator(&applying, text) : EXIT_DONE;
+    if (outcome == EXIT_DONE && age[0]) outcome = check_age(&applying, name.name, age);
     if (outcome != EXIT_DONE || api->args->dry_run) {
         ask_fini(&applying.ask);
         return outcome;

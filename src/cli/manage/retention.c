@@ -40,6 +40,8 @@ void retention_say(const struct known_setting *setting, struct str stored) {
         say("files are kept as long as their messages");
     else if (is_of_files(setting))
         say("files are deleted after %s, and their messages stay", in_words(setting, limit, words));
+    else if (setting->type != KNOWN_AGE && limit == UINT64_MAX)
+        say("the history has no size limit, and each account can store 1 GiB of messages");
     else if (setting->type != KNOWN_AGE)
         say("room messages are kept until the history reaches %s", in_words(setting, limit, words));
     else if (limit == UINT64_MAX)
@@ -49,23 +51,64 @@ void retention_say(const struct known_setting *setting, struct str stored) {
             in_words(setting, limit, words));
 }
 
-enum exits retention_confirm(struct api *api, const struct known_setting *setting, struct str stored) {
-    char from[WORDS_SIZE], to[WORDS_SIZE];
+bool retention_preview(struct api *api, const char *subject, const char *name, const char *value,
+                       struct retention_preview *preview) {
     struct ask ask;
-    if (!confirm_asks(api->args)) return EXIT_DONE;
-    api_fill(api, &ask, "GET", "/v1/settings/", str_of(setting->key));
-    bool answered = api_wait(api, &ask) && ask.end == ASK_ANSWERED;
-    enum exits outcome =
-        answered && (ask.status == 200 || ask.status == 404) ? EXIT_DONE : refusal_say(api, &ask);
-    uint64_t before = known_setting_limit(setting, ask.status == 200 ? buf_str(&ask.answer) : STR(""));
-    uint64_t after = known_setting_limit(setting, stored);
+    api_fill(api, &ask, "GET", "/v1/retention", STR(""));
+    api_add_parameter(&ask, subject, name);
+    api_add_parameter(&ask, "value", value);
+    bool found = api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status == 200;
+    const struct value *counts = found ? api_value(api, &ask) : NULL;
+    *preview = (struct retention_preview){.lowers = value_is_true(value_member(counts, "lowers")),
+                                          .is_denied = ask.end == ASK_ANSWERED &&
+                                                       (ask.status == 401 || ask.status == 403),
+                                          .present = UINT64_MAX,
+                                          .proposed = UINT64_MAX};
+    (void)text_parse_u64(value_member_text(counts, "present"), &preview->present);
+    (void)text_parse_u64(value_member_text(counts, "proposed"), &preview->proposed);
+    found = text_parse_u64(value_member_text(counts, "messages"), &preview->messages) &&
+            text_parse_u64(value_member_text(counts, "files"), &preview->files);
     ask_fini(&ask);
-    if (outcome != EXIT_DONE || after >= before) return outcome;
-    bool confirmed = confirm(api->args, api->signals,
-                             "this lowers %s from %s to %s and permanently deletes the %s beyond that limit",
-                             setting->key, in_words(setting, before, from), in_words(setting, after, to),
-                             is_of_files(setting) ? "files" : "messages");
-    return confirmed ? EXIT_DONE : EXIT_REFUSED;
+    return found;
+}
+
+// A lower limit that deletes nothing yet needs no --yes, so that a script can set up a new server.
+static bool confirm_loss(struct api *api, const struct retention_preview *preview, const char *change) {
+    char words[LOSS_TEXT_SIZE];
+    if (preview->messages + preview->files == 0)
+        return !confirm_asks(api->args) ||
+               confirm(api->args, api->signals, "this %s, which deletes no messages or files now", change);
+    (void)loss_text(preview->messages, preview->files, words);
+    if (api->args->yes && !api->args->json) say("this %s, which permanently deletes %s", change, words);
+    return confirm(api->args, api->signals, "this %s, which permanently deletes %s", change, words);
+}
+
+static bool confirm_limit(struct api *api, const struct known_setting *setting, const char *label,
+                          const struct retention_preview *preview) {
+    char from[WORDS_SIZE], to[WORDS_SIZE], change[512];
+    if (api->interrupted) return false;
+    if (preview == NULL)
+        return confirm(api->args, api->signals,
+                       "the server has not counted what this deletes; if it lowers %s, the messages or files "
+                       "beyond that limit are lost",
+                       label);
+    if (!preview->lowers) return true;
+    (void)snprintf(change, sizeof change, "lowers %s from %s to %s", label,
+                   in_words(setting, preview->present, from), in_words(setting, preview->proposed, to));
+    return confirm_loss(api, preview, change);
+}
+
+enum exits retention_confirm(struct api *api, const struct known_setting *setting, struct str stored) {
+    char value[WORDS_SIZE];
+    struct retention_preview preview;
+    uint64_t limit = known_setting_limit(setting, stored);
+    if (limit == UINT64_MAX && setting->type == KNOWN_AGE) return EXIT_DONE;
+    (void)snprintf(value, sizeof value, "%" PRIu64 "%s", limit, setting->type == KNOWN_AGE ? "ms" : "");
+    bool counted =
+        retention_preview(api, "setting", setting->key, limit != UINT64_MAX ? value : NULL, &preview);
+    return preview.is_denied || confirm_limit(api, setting, setting->key, counted ? &preview : NULL)
+               ? EXIT_DONE
+               : EXIT_REFUSED;
 }
 
 const char *retention_read_room_age(const char *typed, char spelling[QUANTITY_TEXT_SIZE]) {
@@ -80,35 +123,21 @@ const char *retention_read_room_age(const char *typed, char spelling[QUANTITY_TE
     return NULL;
 }
 
-// Returns false if the room cannot be read. A room without its own age limit has the limit `fallback`.
-static bool read_room_age(struct api *api, const char *path, uint64_t fallback, uint64_t *limit) {
-    struct ask ask;
-    api_fill(api, &ask, "GET", path, STR(""));
-    bool found = api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status == 200;
-    if (!found || !text_parse_duration(value_member_text(api_value(api, &ask), "max_age"), limit))
-        *limit = fallback;
-    ask_fini(&ask);
-    return found;
+bool retention_confirm_room(struct api *api, const char *name, const char *uuid, const char *age) {
+    char label[320];
+    struct retention_preview preview;
+    bool counted = retention_preview(api, "to", uuid, strcmp(age, "default") != 0 ? age : NULL, &preview);
+    (void)snprintf(label, sizeof label, "the age limit of %s", name);
+    return preview.is_denied || confirm_limit(api, known_setting_find(STR("herald.history.age")), label,
+                                              counted ? &preview : NULL);
 }
 
-// If a current limit cannot be read, for example with a token's scope, the change counts as a lowering.
-static bool lowers_room_age(struct api *api, const char *path, const char *age) {
-    const struct known_setting *setting = known_setting_find(STR("herald.history.age"));
-    bool to_default = strcmp(age, "default") == 0;
-    struct ask ask;
-    uint64_t before;
-    api_fill(api, &ask, "GET", "/v1/settings/", str_of(setting->key));
-    bool known = api_wait(api, &ask) && ask.end == ASK_ANSWERED && (ask.status == 200 || ask.status == 404);
-    uint64_t fallback = known_setting_limit(setting, ask.status == 200 ? buf_str(&ask.answer) : STR(""));
-    ask_fini(&ask);
-    if (!read_room_age(api, path, fallback, &before) || (to_default && !known)) return true;
-    return (to_default ? fallback : known_setting_limit(setting, str_of(age))) < before;
-}
-
-bool retention_confirm_room(struct api *api, const char *name, const char *path, const char *age) {
-    if (!confirm_asks(api->args) || !lowers_room_age(api, path, age)) return true;
-    return !api->interrupted &&
-           confirm(api->args, api->signals,
-                   "this permanently deletes the messages of %s that are older than %s", name,
-                   strcmp(age, "default") == 0 ? "the server's default age limit" : age);
+bool retention_confirm_deletion(struct api *api, const char *kind, const char *name, const char *uuid) {
+    char change[320];
+    struct retention_preview preview;
+    bool counted = retention_preview(api, "to", uuid, "0", &preview);
+    (void)snprintf(change, sizeof change, "deletes the %s %s", kind, name);
+    if (api->interrupted) return false;
+    return counted ? confirm_loss(api, &preview, change)
+                   : confirm(api->args, api->signals, "this permanently %s and all its messages", change);
 }

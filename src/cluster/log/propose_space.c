@@ -4,6 +4,7 @@
 #include "cluster/log/propose_queue.h"
 #include "store/backup/image.h"
 #include "store/files/file_volume.h"
+#include "store/messages/retention.h"
 #include "wire/file_change.h"
 
 #define ASK_ADMIN "ask an admin to run herald status"
@@ -25,16 +26,12 @@ static const char *find_shortage(struct store *store, uint64_t log_bytes, uint64
     return NULL;
 }
 
-struct proposal *space_take_refused(struct proposal **batch, struct store *store, uint64_t log_bytes,
-                                    const char **why) {
+static struct proposal *take_if(struct proposal **at, bool (*is_refused)(struct proposal *, struct store *),
+                                struct store *store) {
     struct proposal *refused = NULL, **end = &refused;
-    uint64_t new_bytes = 0;
-    for (const struct proposal *p = *batch; p; p = p->next)
-        if (stores_body(p)) new_bytes += p->change.value.len;
-    *why = new_bytes > 0 ? find_shortage(store, log_bytes, new_bytes) : NULL;
-    for (struct proposal **at = batch; *why && *at;) {
+    while (*at) {
         struct proposal *p = *at;
-        if (!stores_body(p)) {
+        if (!stores_body(p) || (is_refused != NULL && !is_refused(p, store))) {
             at = &p->next;
             continue;
         }
@@ -44,6 +41,31 @@ struct proposal *space_take_refused(struct proposal **batch, struct store *store
         end = &p->next;
     }
     return refused;
+}
+
+struct proposal *space_take_refused(struct proposal **batch, struct store *store, uint64_t log_bytes,
+                                    const char **why) {
+    uint64_t new_bytes = 0;
+    for (const struct proposal *p = *batch; p; p = p->next)
+        if (stores_body(p)) new_bytes += p->change.value.len;
+    *why = new_bytes > 0 ? find_shortage(store, log_bytes, new_bytes) : NULL;
+    return *why != NULL ? take_if(batch, NULL, store) : NULL;
+}
+
+// If the database cannot be read, applying the change reports that.
+static bool refuse_over_quota(struct proposal *proposal, struct store *store) {
+    if (store_exceeds_quota(store, &proposal->change, NULL) != 1) return false;
+    proposal->answer =
+        (struct answer){.outcome = OUTCOME_FULL, .kind = proposal->change.kind, .over_quota = true};
+    return true;
+}
+
+// This usually costs one index lookup for the whole batch.
+struct proposal *space_take_over_quota(struct proposal **batch, struct store *store) {
+    const struct proposal *first = *batch;
+    while (first != NULL && !stores_body(first)) first = first->next;
+    if (first == NULL || store_near_quota(store, HISTORY_QUOTA, NULL, NULL, NULL) != 1) return NULL;
+    return take_if(batch, refuse_over_quota, store);
 }
 
 // --- uploads ----------------------------------------------------------------------------------------------

@@ -22,6 +22,10 @@ uint64_t proposer_log_size(struct proposer *proposer); // Returns that size. Any
 struct proposal *space_take_refused(struct proposal **batch, struct store *store, uint64_t log_bytes,
                                     const char **why);
 
+// Removes the proposals whose authors have reached their quota (store/messages/retention.h) from the list *batch, and
+// returns them with their answers. Call it like space_take_refused.
+struct proposal *space_take_over_quota(struct proposal **batch, struct store *store);
+
 #define SPACE_NAME_SIZE 64
 
 // `other` is the report of the node that has the least space for files among the other online nodes. The struct is

@@ -105,6 +105,7 @@ static void respond(const struct publication *publication) {
         [PUBLISH_LIMITED_FILES] = {PROBLEM_FORBIDDEN, "files", NULL},
         [PUBLISH_KEY_REUSED] = {PROBLEM_KEY_REUSED, "Idempotency-Key", NULL},
         [PUBLISH_TOO_MANY_ROOMS] = {PROBLEM_FULL, "with", NULL},
+        [PUBLISH_OVER_QUOTA] = {PROBLEM_STORAGE_FULL, NULL, NULL},
         [PUBLISH_TOO_LARGE] = {PROBLEM_TOO_LARGE, NULL, NULL},
         [PUBLISH_BAD_FILES] = {PROBLEM_FIELD, "files", NULL},
         [PUBLISH_TOO_MANY_FILES] = {PROBLEM_FULL, "files", NULL},

@@ -21,8 +21,8 @@
 #include "store/files/file_bytes.h"
 #include "store/files/file_volume.h"
 #include "store/files/missing_files.h"
-#include "store/messages/messages.h"
 #include "store/messages/missed_mail.h"
+#include "store/messages/retention.h"
 #include "store/send_cursors.h"
 #include "store/signin/push_subscriptions.h"
 #include "wire/known_settings.h"
@@ -168,6 +168,29 @@ static void name_largest_authors(struct store *store, char cause[LISTED_TEXT_SIZ
     }
 }
 
+static bool name_account(const char *login, uint64_t bytes, void *context) {
+    char *cause = context, size[SIZE_TEXT_SIZE];
+    size_t len = strlen(cause);
+    int added =
+        snprintf(cause + len, LISTED_TEXT_SIZE - len, "%s %s (%s%s)", cause[len - 1] == ':' ? "" : ",", login,
+                 size_text(bytes, size), bytes >= HISTORY_QUOTA ? ", refused" : "");
+    if (len + (size_t)added < LISTED_TEXT_SIZE) return true;
+    cause[len] = '\0';
+    return false;
+}
+
+// Like the warning about the whole history, this one ends a little below its threshold.
+static void check_quota(const struct problem_checks *checks) {
+    char cause[LISTED_TEXT_SIZE] = "an account's new messages are refused once it stores 1 GiB:";
+    uint64_t threshold = HISTORY_QUOTA / 100 * (problem_list_has(LISTED_QUOTA) ? 88 : 90);
+    int near = store_near_quota(checks->store, threshold, name_account, cause, NULL);
+    if (near >= 0)
+        report(
+            LISTED_QUOTA, near == 1 && !is_ignored(checks, LISTED_HISTORY), cause,
+            "to delete all messages of the account, run herald message purge --by LOGIN --yes" LISTED_AS_ADMIN
+            "; or set an age limit in Settings, or a size limit for all messages, which replaces the quota");
+}
+
 static void check_history(struct problem_checks *checks) {
     static const char remedy[] =
         "raise the size limit or set an age limit in Settings, or run herald settings set "
@@ -182,6 +205,7 @@ static void check_history(struct problem_checks *checks) {
         store_room_settings(checks->store, &limits, NULL) != 0)
         return;
     log_removal(checks, history.expired_rows);
+    check_quota(checks);
     double percent = 100 * (double)history.bytes / (double)limits.size;
     bool wanted = !is_ignored(checks, LISTED_HISTORY);
     bool near = wanted && is_near_limit(checks->store, &limits, percent);

@@ -15,7 +15,7 @@
 #include "store/disk.h"
 #include "store/files/file_volume.h"
 #include "store/messages/message_index.h"
-#include "store/messages/messages.h"
+#include "store/messages/retention.h"
 #include "wire/json_writer.h"
 
 #include <stdio.h>
@@ -99,7 +99,8 @@ static void put_usage(struct json_writer *json, struct store *store) {
     store_disk(store, &disk);
     json_begin_object(json, "history");
     json_put_int(json, "bytes", (int64_t)history.bytes);
-    json_put_int(json, "limit", limits.size < INT64_MAX ? (int64_t)limits.size : INT64_MAX);
+    json_put_int(json, "limit", (int64_t)limits.size);
+    if (limits.size == HISTORY_UNLIMITED) json_put_int(json, "quota", (int64_t)HISTORY_QUOTA);
     if (history.expired_rows > 0) json_put_int(json, "expired", (int64_t)history.expired_rows);
     if (store_index_lags(store, NULL) == 1) json_put_bool(json, "indexing", true);
     json_end_object(json);
@@ -205,6 +206,11 @@ static const char *const schemas[] = {
     "          properties:",
     "            bytes: {type: integer, format: int64}",
     "            limit: {type: integer, format: int64}",
+    "            quota:",
+    "              type: integer",
+    "              format: int64",
+    "              description: The limit for each account. Present only while `limit` is not set, and is "
+    "2^63-1.",
     "            expired:",
     "              type: integer",
     "              format: int64",

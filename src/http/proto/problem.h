@@ -84,7 +84,7 @@
     X(UNKNOWN, "outcome_unknown", 503, "The outcome of the write is unknown")                                \
     X(STOPPING, "stopping", 503, "The server is stopping")                                                   \
     X(HTTP_VERSION, "http_version", 505, "HTTP version not supported")                                       \
-    X(STORAGE_FULL, "storage_full", 507, "Cannot store this file")
+    X(STORAGE_FULL, "storage_full", 507, "Storage full")
 
 enum problem {
 #define PROBLEM_ENUM(name, code, status, title) PROBLEM_##name,

@@ -3,7 +3,9 @@
 
 #include "base/clock.h"
 #include "base/quantity.h"
+#include "base/size_text.h"
 #include "http/json_entries.h"
+#include "store/messages/retention.h"
 #include "store/messages/room_preferences.h"
 #include "wire/group_name.h"
 
@@ -31,16 +33,22 @@ static uint64_t age_limit(const struct site_entry *entry, const struct room_opti
     return options->max_age_ms != 0 ? options->max_age_ms : entry->plan->history_age_ms;
 }
 
+static bool refuse_lower_age(struct site_entry *entry, const struct group *group) {
+    const struct retention_limit limit = {RETENTION_ROOM_AGE, age_limit(entry, &group->room), group->uuid};
+    struct str age = value_member_text(entry->body, "max_age");
+    struct retention_loss loss;
+    char words[LOSS_TEXT_SIZE];
+    if (store_count_loss(entry->plan->store, &limit, &loss, &entry->err) < 0)
+        return site_refuse_storage(entry);
+    return SITE_REFUSE(entry, "max_age", SITE_LOWERS_LIMIT "herald group options '%s' --max-age %.*s",
+                       loss_text(loss.messages, loss.files, words),
+                       strchr(group->name, '\'') == NULL ? group->name : "GROUP", (int)age.len, age.ptr);
+}
+
 static bool modify(struct site_entry *entry, const struct group *group, const struct room_options *before) {
     const struct room_options *after = &group->room;
-    struct str age = value_member_text(entry->body, "max_age");
     char text[QUANTITY_TEXT_SIZE];
-    if (age_limit(entry, after) < age_limit(entry, before))
-        return SITE_REFUSE(
-            entry, "max_age",
-            "a lower limit deletes messages, so a file cannot set it; if you mean it, first run: "
-            "herald group options '%s' --max-age %.*s",
-            strchr(group->name, '\'') == NULL ? group->name : "GROUP", (int)age.len, age.ptr);
+    if (age_limit(entry, after) < age_limit(entry, before)) return refuse_lower_age(entry, group);
     if (before->live_only != after->live_only) site_note_bool(entry, "history", !before->live_only);
     if (before->past_all != after->past_all)
         site_note_text(entry, "past", before->past_all ? "all" : "joined");

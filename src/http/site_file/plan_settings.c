@@ -2,9 +2,11 @@
 #include "http/site_file/site_entry.h"
 
 #include "base/nearest.h"
+#include "base/size_text.h"
 #include "http/directory/setting_value.h"
 #include "http/ops/privacy.h"
 #include "http/server_private.h"
+#include "store/messages/retention.h"
 
 #include <stdio.h>
 
@@ -21,17 +23,19 @@ static const char *intended_key(struct str key) {
     return intended;
 }
 
-// A run is often unattended, so a slip in the file must not delete history.
-static bool permit(struct site_entry *entry, const struct known_setting *known, struct str before,
-                   struct str after) {
-    if (known->retains && known_setting_limit(known, after) < known_setting_limit(known, before))
-        return SITE_REFUSE(
-            entry, "",
-            "a lower limit deletes messages or files, so a file cannot set it; if you mean it, first run: "
-            "herald settings %s %s%s%.*s",
-            entry->absent ? "delete" : "set", known->key, entry->absent ? "" : " ", (int)after.len,
-            after.ptr);
-    return true;
+// A run is often unattended, so a slip in the file must not delete history. A size limit that the history still fits in
+// is allowed, because the server warns before it evicts. Expiry has no warning.
+static bool permit(struct site_entry *entry, const struct known_setting *known, struct str after) {
+    struct retention_limit limit = {.value = known_setting_limit(known, after)};
+    struct retention_loss loss;
+    char words[LOSS_TEXT_SIZE];
+    if (!retention_kind_of(entry->name, &limit.kind)) return true;
+    if (store_count_loss(entry->plan->store, &limit, &loss, &entry->err) < 0)
+        return site_refuse_storage(entry);
+    if (limit.kind == RETENTION_SIZE ? loss.messages == 0 : loss.proposed >= loss.present) return true;
+    return SITE_REFUSE(entry, "", SITE_LOWERS_LIMIT "herald settings %s %s%s%.*s",
+                       loss_text(loss.messages, loss.files, words), entry->absent ? "delete" : "set",
+                       known->key, entry->absent ? "" : " ", (int)after.len, after.ptr);
 }
 
 static bool plan_value(struct site_entry *entry, struct change *change, struct buf *before) {
@@ -40,7 +44,7 @@ static bool plan_value(struct site_entry *entry, struct change *change, struct b
     struct setting stored;
     int found = store_setting(plan->store, change->setting, &stored, before, &entry->err);
     if (found < 0) return site_refuse_storage(entry);
-    if (known != NULL && !permit(entry, known, buf_str(before), change->value)) return false;
+    if (known != NULL && !permit(entry, known, change->value)) return false;
     if (str_equal_text(entry->name, "herald.history.age"))
         plan->history_age_ms = known_setting_limit(known, change->value);
     if (entry->absent && found == 0) return true;

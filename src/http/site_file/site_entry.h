@@ -52,6 +52,8 @@ site_planner site_plan_token;                                            // plan
 
 // `field` is "" if the cause is the entry as a whole.
 #define SITE_REFUSE(entry, field, ...) app_refuse((entry)->refusal, PROBLEM_FIELD, field, __VA_ARGS__)
+// The format takes the result of loss_text. The command that sets the limit follows.
+#define SITE_LOWERS_LIMIT "a file cannot lower this limit, which now deletes %s; if you mean it, first run: "
 bool site_refuse_storage(struct site_entry *entry); // The cause is in entry->err.
 bool site_refuse_memory(struct site_entry *entry);
 

@@ -64,6 +64,7 @@
       "SELECT coalesce(sum(size - received), 0) FROM files INDEXED BY files_unattached WHERE role = 0")      \
     X(FILE_OLDEST, true, "SELECT since_ms FROM files WHERE role = ?1 ORDER BY since_ms LIMIT 1")             \
     X(FILE_EXPIRED, false, FILE_SELECT "WHERE role = ?1 AND since_ms <= ?2 ORDER BY since_ms, id LIMIT 1")   \
+    X(LOSS_OF_FILES, true, "SELECT 0, count(*) FROM files WHERE role = 1 AND coalesce(since_ms, ?2) <= ?1")  \
     X(FILES_START_AGEING, false, "UPDATE files SET since_ms = ?2 WHERE role = ?1 AND since_ms IS NULL")      \
     X(FILE_ADD, false,                                                                                       \
       "INSERT INTO files (id, uploader, name, size, role, created_ms, confidential) "                        \

@@ -63,18 +63,18 @@ int expiry_find_due_room(struct store *store, struct due_room *due, struct err *
 
 struct cutoff {
     int64_t elapsed_ms;
-    uint64_t id; // The newest row of any room that is from that time or earlier, or 0.
+    uint64_t id; // See expiry_find_cutoff.
 };
 
 // Bisects the IDs, because reading every expired row would take too long for one change.
-static int find_cutoff(struct store *store, int64_t elapsed_ms, struct cutoff *cutoff, struct err *err) {
-    *cutoff = (struct cutoff){.elapsed_ms = elapsed_ms};
-    for (uint64_t highest = store->history.last_id; cutoff->id < highest;) {
-        uint64_t middle = cutoff->id + (highest - cutoff->id) / 2;
+int expiry_find_cutoff(struct store *store, uint64_t highest, int64_t elapsed_ms, uint64_t *id,
+                       struct err *err) {
+    for (*id = 0; *id < highest;) {
+        uint64_t middle = *id + (highest - *id) / 2;
         struct row row = ROW_BEGIN(store, STATEMENT_MESSAGE_NEXT_AGE, AS_NATURAL(middle));
         int found = row_next(&row, err);
         if (found == 1 && row_number(&row, 0) <= elapsed_ms)
-            cutoff->id = row_natural(&row, 1);
+            *id = row_natural(&row, 1);
         else
             highest = middle;
         row_end(&row);
@@ -103,7 +103,10 @@ static int hide_due_rooms(struct store *store, bool announce, struct err *err) {
     while (expiry_find_due_room(store, &due, err) == 0) {
         if (due.due_ms > store->meta.elapsed_ms) return 0;
         int64_t elapsed_ms = store->meta.elapsed_ms - due.age_ms;
-        if (elapsed_ms != cutoff.elapsed_ms && find_cutoff(store, elapsed_ms, &cutoff, err) != 0) break;
+        if (elapsed_ms != cutoff.elapsed_ms &&
+            expiry_find_cutoff(store, store->history.last_id, elapsed_ms, &cutoff.id, err) != 0)
+            break;
+        cutoff.elapsed_ms = elapsed_ms;
         int64_t hidden = hide_room(store, due.room, &cutoff, err);
         if (hidden < 0) break;
         if (hidden == 0 || !announce) continue;

@@ -1,10 +1,11 @@
 // The totals of the message history, and the settings that govern rooms.
 #include "store/files/files_private.h"
 #include "store/messages/habits_private.h"
+#include "store/messages/retention.h"
 
 #include <string.h>
 
-#define DEFAULT_SIZE (UINT64_C(1) << 30)
+#define FORMER_SIZE  (UINT64_C(1) << 30) // the default limit below batch level 31
 #define DEFAULT_RATE (UINT64_C(2) << 20)
 
 static const struct file_settings default_file_settings = {.size = UINT64_C(10) << 30,
@@ -52,6 +53,7 @@ static int read_state(struct store *store, struct history_state *state, struct e
             .file_bytes = row_natural(&row, 11),
             .predates_uploads = row_number(&row, 12) != 0,
             .backfill = (enum backfill)row_number(&row, 13),
+            .keeps_all = row_number(&row, 14) != 0,
         };
     else if (found == 0)
         (void)store_refused(store, SQLITE_CORRUPT, err); // The migration creates the row.
@@ -77,7 +79,8 @@ int history_commit(struct store *store, struct err *err) {
                      AS_NATURAL(state->generation_began), AS_NATURAL(state->rows), AS_NATURAL(state->bytes),
                      AS_NATURAL(state->stored), AS_NATURAL(state->evicted), AS_NATURAL(state->markers),
                      AS_NUMBER(state->hides_expired), AS_NATURAL(state->expired_rows),
-                     AS_NATURAL(state->files), AS_NATURAL(state->file_bytes), AS_NUMBER(state->backfill));
+                     AS_NATURAL(state->files), AS_NATURAL(state->file_bytes), AS_NUMBER(state->backfill),
+                     AS_NUMBER(state->keeps_all));
 }
 
 uint64_t history_next_id(struct store *store, const struct change *change) {
@@ -126,6 +129,16 @@ int history_follow(struct store *store, const struct change *change, const struc
 
 // --- settings ------------------------------------------------------------------------------------------------
 
+void store_lift_default_size(struct store *store) {
+    if (store->history.keeps_all) return;
+    store->history.keeps_all = store->history_changed = true;
+    store->knows_room_settings = false;
+}
+
+uint64_t history_default_size(const struct history_state *state) {
+    return state->keeps_all ? HISTORY_UNLIMITED : FORMER_SIZE;
+}
+
 const char *direct_policy_name(enum direct_policy policy) {
     static const char *const names[] = {
         [DIRECT_OFF] = "off", [DIRECT_SHARED] = "shared", [DIRECT_ANYONE] = "anyone"};
@@ -159,7 +172,8 @@ static void take_file_setting(struct file_settings *settings, struct str key, st
 static void take_setting(struct room_settings *settings, struct str key, struct str value) {
     uint64_t number;
     if (str_equal_text(key, "herald.history.size")) {
-        if (text_parse_size(value, &number) && number > 0) settings->size = number;
+        if (text_parse_size(value, &number) && number > 0)
+            settings->size = number < HISTORY_UNLIMITED ? number : HISTORY_UNLIMITED;
     } else if (str_equal_text(key, "herald.history.rate")) {
         if (text_parse_size(value, &number) && number > 0) settings->rate = number;
     } else if (str_equal_text(key, "herald.history.age")) {
@@ -182,7 +196,7 @@ static int read_settings(struct store *store, struct room_settings *settings, st
     struct str key, value;
     int more;
     if (store_history_state(store, &state, err) != 0) return -1;
-    *settings = (struct room_settings){.size = DEFAULT_SIZE,
+    *settings = (struct room_settings){.size = history_default_size(&state),
                                        .rate = DEFAULT_RATE,
                                        .general = !state.upgraded,
                                        .public_stream = true,

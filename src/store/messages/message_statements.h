@@ -50,17 +50,22 @@
 // Retention selects the rows to remove with these columns (retention.c).
 #define REMOVAL_SELECT "SELECT id, room, author, kind, elapsed_ms, length(body) FROM messages "
 
+// Counts the messages that users can read, and their files (retention_count.c).
+#define LOSS_SELECT      "SELECT count(*), coalesce(sum((SELECT count(*) FROM files WHERE message = m.id)), 0) "
+#define LOSS_IS_READABLE "m.id > max(r.cleared, r.expired) AND m.kind = 1 AND NOT " MESSAGE_IS_PURGED
+
 // The key of the search index's block that covers ID ?2 of room ?1 (message_index.c).
 #define BLOCK_FIRST "(SELECT max(first) FROM signatures WHERE room = ?1 AND first <= ?2)"
 
 #define MESSAGE_STATEMENTS(X)                                                                                \
     X(HISTORY, true,                                                                                         \
       "SELECT last_id, generation_began, row_count, bytes, stored, evicted, markers, upgraded, "             \
-      "hides_expired, expired_rows, files, file_bytes, predates_user_rooms, backfill FROM history")          \
+      "hides_expired, expired_rows, files, file_bytes, predates_user_rooms, backfill, keeps_all FROM "       \
+      "history")                                                                                             \
     X(HISTORY_KEEP, false,                                                                                   \
       "UPDATE history SET last_id = ?1, generation_began = ?2, row_count = ?3, bytes = ?4, stored = ?5, "    \
       "evicted = ?6, markers = ?7, hides_expired = ?8, expired_rows = ?9, files = ?10, file_bytes = ?11, "   \
-      "backfill = ?12")                                                                                      \
+      "backfill = ?12, keeps_all = ?13")                                                                     \
     X(ROOM_SETTINGS, true,                                                                                   \
       "SELECT key, value FROM settings WHERE key BETWEEN 'herald.direct' AND 'herald.public_stream'")        \
     X(ROOM_USER, true, "SELECT created, credential_version FROM accounts WHERE uuid = ?1 AND NOT disabled")  \
@@ -142,7 +147,7 @@
     X(AUTHORED_BEFORE, true, AUTHORED_SELECT "ORDER BY id DESC LIMIT 1")                                     \
     X(NEAR_FILE_AFTER, true, NEAR_FILE_AFTER_SELECT "ORDER BY id LIMIT 1")                                   \
     X(NEAR_FILE_BEFORE, true, NEAR_FILE_BEFORE_SELECT "ORDER BY id DESC LIMIT 1")                            \
-    X(MESSAGE_NEXT_AGE, false, "SELECT elapsed_ms, id FROM messages WHERE id > ?1 ORDER BY id LIMIT 1")      \
+    X(MESSAGE_NEXT_AGE, true, "SELECT elapsed_ms, id FROM messages WHERE id > ?1 ORDER BY id LIMIT 1")       \
     X(MESSAGE_AFTER_EXPIRED, false,                                                                          \
       "SELECT id FROM messages WHERE id >= (SELECT min(next_removal) FROM rooms "                            \
       "WHERE next_removal IS NOT NULL) ORDER BY id LIMIT 1 OFFSET ?1")                                       \
@@ -166,7 +171,7 @@
     X(MESSAGES_REMOVE, false, "DELETE FROM messages WHERE id BETWEEN ?1 AND ?2")                             \
     X(REMOVALS_FROM, false, REMOVAL_SELECT "WHERE id >= ?1 ORDER BY id")                                     \
     X(REMOVALS_OF_ROOM, false, REMOVAL_SELECT "WHERE room = ?1 AND id > ?2 AND id <= ?3 ORDER BY id")        \
-    X(REMOVALS_OF_AUTHOR, false, REMOVAL_SELECT "WHERE author = ?1 AND id > ?2 AND id <= ?3 ORDER BY id")    \
+    X(REMOVALS_OF_AUTHOR, true, REMOVAL_SELECT "WHERE author = ?1 AND id > ?2 AND id <= ?3 ORDER BY id")     \
     X(INDEX_BOUNDARY, true, "SELECT id FROM signatures_until WHERE format = ?1")                             \
     X(INDEX_BOUNDARY_SET, false, "UPDATE signatures_until SET format = ?1, id = ?2")                         \
     X(INDEX_SOURCE, false, "SELECT id, room, kind, body FROM messages WHERE id > ?1 ORDER BY id")            \
@@ -194,6 +199,19 @@
     X(USAGE_LARGEST, false, "SELECT author FROM usage ORDER BY bytes DESC, author DESC LIMIT 1")             \
     X(USAGE_RANKED, true,                                                                                    \
       "SELECT uuid, bytes FROM usage ORDER BY bytes DESC, author DESC LIMIT 1 OFFSET ?1")                    \
+    X(USAGE_ALL, true, "SELECT author, bytes FROM usage ORDER BY bytes DESC, author DESC")                   \
+    X(USAGE_ABOVE, true,                                                                                     \
+      "SELECT login, bytes FROM usage INDEXED BY usage_bytes CROSS JOIN accounts ON created = author "       \
+      "WHERE bytes >= ?1 AND NOT disabled ORDER BY bytes DESC")                                              \
+    X(USAGE_OF_ACCOUNT, true,                                                                                \
+      "SELECT bytes FROM accounts a CROSS JOIN usage ON author = created WHERE a.uuid = ?1")                 \
+    X(LOSS_OF_ROOMS, true,                                                                                   \
+      LOSS_SELECT                                                                                            \
+      "FROM rooms r CROSS JOIN messages m INDEXED BY messages_room ON m.room = r.id "                        \
+      "WHERE iif(?1 IS NULL, r.max_age_ms = 0, r.group_uuid = ?1) AND m.id <= ?2 AND " LOSS_IS_READABLE)     \
+    X(LOSS_OF_AUTHOR, true,                                                                                  \
+      LOSS_SELECT "FROM messages m CROSS JOIN rooms r ON r.id = m.room "                                     \
+                  "WHERE m.author = ?1 AND m.id <= ?2 AND " LOSS_IS_READABLE)                                \
     X(PURGE_ADD, false,                                                                                      \
       "INSERT INTO purges (author, room, until, progress) SELECT author, ?2, ?3, 0 FROM usage "              \
       "WHERE uuid = ?1 ORDER BY author")                                                                     \

@@ -31,6 +31,7 @@ struct history_state {
     uint64_t markers;     // The number of changes to read markers, to `follows` and to the state in habits.h.
     bool upgraded;        // The database was created by a release without General and direct messages.
     bool hides_expired;   // See store_adopt_hiding.
+    bool keeps_all;       // See store_lift_default_size.
     // The number of expired rows that await their removal. It stays too high until the end of that removal if a
     // bulk deletion takes some of them.
     uint64_t expired_rows;

@@ -168,6 +168,9 @@ struct due_room {
 };
 // Finds the room whose oldest readable row expires first. If no row can expire, due_ms is INT64_MAX.
 int expiry_find_due_room(struct store *store, struct due_room *due, struct err *err);
+// Sets *id to the newest row up to `highest`, in any room, that is from `elapsed_ms` or earlier, or to 0.
+int expiry_find_cutoff(struct store *store, uint64_t highest, int64_t elapsed_ms, uint64_t *id,
+                       struct err *err);
 // Corrects the age of a cluster's newest rows after elapsed time has advanced by `tick_ms`.
 int expiry_restamp(struct store *store, uint32_t tick_ms, struct err *err);
 // Hides every row that has expired, provided that store_adopt_hiding has taken effect. With `announce`, the
@@ -186,8 +189,7 @@ int expiry_advance(struct store *store, uint64_t until, size_t count, struct err
 
 // --- retention.c ---------------------------------------------------------------------------------------------
 
-// Evicts rows while the history is larger than herald.history.size.
-int retention_evict(struct store *store, struct err *err);
+int retention_evict(struct store *store, struct err *err); // while the history exceeds herald.history.size
 // Hides or removes rows after elapsed time has advanced by `ms`. See store_adopt_hiding.
 int retention_tick(struct store *store, uint32_t ms, struct err *err);
 // Applies an ERASE with a scope other than ERASE_ONE.

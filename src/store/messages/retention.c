@@ -5,18 +5,16 @@
 #include "store/messages/message_index_private.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/moderation.h"
+#include "store/messages/retention_private.h"
 
 #include <stdlib.h>
 
-#define CHUNK_ROWS  64   // rows that are selected at a time, and evicted from one author
 #define SWEEP_ROOMS 16   // rooms whose updates can be deferred at a time
 #define STEP_ROWS   1000 // the most rows that one change or tick removes
 // Removed pages are overwritten with zeros, so a row counts once more for each of these many bytes.
 #define BYTES_PER_ROW         16384
 #define REMOVAL_BYTES_PER_ROW 4096 // the same in store_remove_rows, which removes more rows
 #define SWEEP_MS              100 // A busy server ticks with every batch, but looks for work only this often.
-// Eviction frees up to this much more than necessary, so that it need not run for every message.
-#define EVICTION_SLACK (UINT64_C(64) << 10)
 
 struct candidate {
     uint64_t id;
@@ -140,7 +138,7 @@ static int evict(struct sweep *sweep, uint64_t limit) {
     struct store *store = sweep->store;
     struct chunk chunk;
     int64_t author = 0;
-    uint64_t goal = limit - (limit / 64 < EVICTION_SLACK ? limit / 64 : EVICTION_SLACK);
+    uint64_t goal = retention_goal(limit);
     struct row largest = ROW_BEGIN(store, STATEMENT_USAGE_LARGEST);
     if (row_take_number(&largest, &author, sweep->err) < 0 ||
         select_chunk(sweep, STATEMENT_REMOVALS_OF_AUTHOR, author, 0, MESSAGE_ID_MAX, &chunk) != 0)

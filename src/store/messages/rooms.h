@@ -22,10 +22,12 @@ struct file_settings {
     uint64_t rate;   // herald.files.rate, in bytes per second
 };
 
+#define HISTORY_UNLIMITED ((uint64_t)INT64_MAX)
+
 // The replicated `herald.*` settings. A missing or invalid value means the default. In a database that was
 // upgraded from a release without them, General, direct messages and uploads are off by default.
 struct room_settings {
-    uint64_t size;             // herald.history.size, in bytes
+    uint64_t size;             // herald.history.size, in bytes, or HISTORY_UNLIMITED
     uint64_t age_ms;           // herald.history.age; 0 means no limit
     uint64_t rate;             // herald.history.rate, in bytes per second
     bool general;              // herald.general

@@ -72,7 +72,7 @@ interface ListedProblem {
 }
 interface ServerStatus {
   private: boolean;
-  history: { bytes: number; limit: number; expired?: number };
+  history: { bytes: number; limit: number; quota?: number; expired?: number };
   backup?: { directory: string; last: string | null; next: string | null };
   problems: ListedProblem[];
 }

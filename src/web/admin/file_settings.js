@@ -1,6 +1,6 @@
 // The controls of the `herald.files.*` settings on the Settings admin page.
 import { section } from "../account/account_section.js";
-import { ageOf, AGES, dropDown } from "./room_options.js";
+import { AGES, dropDown } from "./room_options.js";
 import { readText } from "./settings.js";
 
 export const FILE_KEYS = {
@@ -34,7 +34,6 @@ export async function loadFileSettings(herald) {
 export function fileSettings(saved) {
   /** @type {(field: keyof FileValues, label: string, choices: Choice[], hint?: string) => ReturnType<typeof dropDown>} */
   const control = (field, label, choices, hint) => dropDown(field, label, choices, saved[field], hint);
-  const age = control("filesAge", "Delete old files", [["", "Only with their message"], ...AGES], "The messages stay.");
   const controls = [
     control(
       "filesSize",
@@ -44,7 +43,7 @@ export function fileSettings(saved) {
     ),
     control("filesUser", "Storage for each user", sizes(["100MiB", "250MiB", "1GiB", "5GiB", "10GiB"], "1GiB")),
     control("filesMax", "Largest file", sizes(["10MiB", "25MiB", "100MiB", "500MiB", "1GiB"], "100MiB")),
-    age,
+    control("filesAge", "Delete old files", [["", "Only with their message"], ...AGES], "The messages stay."),
     control(
       "filesRate",
       "Upload speed of a cluster node",
@@ -55,6 +54,5 @@ export function fileSettings(saved) {
   return {
     whole: section("Files", ...controls.map(({ whole }) => whole)),
     values: () => Object.fromEntries(controls.map(({ input }) => [input.name, input.value])),
-    deletes: () => ageOf(age.input.value) < ageOf(saved.filesAge),
   };
 }

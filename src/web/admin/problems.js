@@ -15,6 +15,7 @@ const WEBHOOKS = ["#webhooks", "Go to Webhooks"];
 const REMEDIES = [
   ["admin private", "Review the accounts, or set the option “open” for a public server.", ...SETTINGS],
   ["settings set herald.history.size", "Raise the size limit, or set an age limit.", ...SETTINGS],
+  ["message purge --by LOGIN", "Set an age limit, or a size limit for all messages, which replaces the quota.", ...SETTINGS],
   ["settings set herald.files.size 0", "Free or add space on that disk, delete files, or turn uploads off.", ...SETTINGS],
   ["settings set herald.files.size", "Delete files, raise their size limit, or set an age limit.", ...SETTINGS],
   ["user modify ADMIN --email", "Add your e-mail address, and verify it.", "#account", "Go to Account settings"],

@@ -36,7 +36,7 @@ export function sessionSettings(saved) {
   const control = (field, label, values, hint) => {
     const choices = values.map((value) => choice(value, DEFAULTS[field])),
       { input, whole } = dropDown(field, label, choices, saved[field], hint);
-    return { input, whole, isLower: () => ageOf(input.value || DEFAULTS[field]) < ageOf(saved[field] || DEFAULTS[field]) };
+    return { input, whole };
   };
   const controls = [
     control(
@@ -61,13 +61,17 @@ export function sessionSettings(saved) {
   return {
     whole: section("Sessions", ...controls.map(({ whole }) => whole)),
     values: () => Object.fromEntries(controls.map(({ input }) => [input.name, input.value])),
-    // Asks before a lifetime is lowered. Resolves to false if the admin cancels.
-    confirm: async () =>
-      !controls.some(({ isLower }) => isLower()) ||
-      confirmAction(
-        "Shorten existing sessions?",
-        ["Sessions beyond the new limit end now. This can include yours."],
-        "Save and shorten",
-      ),
   };
+}
+
+// Asks before a lifetime falls below the server's present value. Resolves to false if the admin cancels.
+/** @param {Herald} herald @param {Partial<SessionValues>} changes */
+export async function confirmLifetimes(herald, changes) {
+  const fields = /** @type {(keyof SessionValues)[]} */ (Object.keys(SESSION_KEYS)).filter((field) => field in changes);
+  if (fields.length === 0) return true;
+  const present = await loadSessionSettings(herald);
+  return (
+    !fields.some((field) => ageOf(changes[field] || DEFAULTS[field]) < ageOf(present[field] || DEFAULTS[field])) ||
+    confirmAction("Shorten existing sessions?", ["Sessions beyond the new limit end now. This can include yours."], "Save and shorten")
+  );
 }

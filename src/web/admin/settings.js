@@ -4,7 +4,7 @@ import { serverLink } from "../download.js";
 import { Refused } from "../herald.js";
 import { address, date, list, search } from "../list.js";
 import { columns, panel } from "../panel.js";
-import { confirmDeletion } from "./room_options.js";
+import { confirmLimits } from "./room_options.js";
 import { perhaps } from "./server_status.js";
 
 /** @type {Stored} */
@@ -16,17 +16,6 @@ const KNOWN = {
   "cluster.election":
     "How the coordinator is elected: stable, bully, random, rank, or chain followed by node names in order of preference, such as: chain s2 s1 s3",
 };
-
-// Asks before a write that can delete messages or files, which Undo would not bring back. Resolves to false if the admin
-// cancels. Without a size limit, the default applies.
-/** @param {string} key @param {BlobPart | null} bytes */
-async function confirmWrite(key, bytes) {
-  if (key === "herald.history.size" || (key === "herald.history.age" && bytes !== null))
-    return confirmDeletion("If the new limit is lower, messages beyond it will be deleted.");
-  if (key === "herald.files.age" && bytes !== null)
-    return confirmDeletion("If the new limit is lower, files beyond it will be deleted.", "Delete old files?");
-  return true;
-}
 
 /** @param {string} key */
 const path = (key) => `/v1/settings/${key.split("/").map(encodeURIComponent).join("/")}`;
@@ -93,10 +82,11 @@ async function editor({ herald }, key, on) {
   /** @param {BlobPart | null} bytes Null deletes the setting. @param {Stored} [old] The version to replace. */
   const put = async (bytes, old = there) => {
     wrong.textContent = "";
-    if (!(await confirmWrite(key, bytes))) return;
     /** @type {Record<string, string>} */
     const only = old.tag ? { "If-Match": old.tag } : { "If-None-Match": "*" };
     try {
+      // Undo would not bring back what a lower limit deletes.
+      if (!(await confirmLimits(herald, [{ setting: key, value: await new Blob([bytes ?? ""]).text() }]))) return;
       if (bytes === null) await herald.ask("DELETE", path(key), undefined, only);
       else await herald.ask("PUT", path(key), new Blob([bytes]), only);
       const now = await read(herald, key);

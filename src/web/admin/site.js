@@ -1,14 +1,15 @@
 // The Settings admin page: access, the site's name and logo, the chat's rooms and retention. Each control but the
 // logo's edits one `herald.*` setting. settings.js edits all settings as keys and values.
 import { section } from "../account/account_section.js";
+import { byteSize } from "../byte_size.js";
 import { button, fill, form, inRow, loadFailure, make, reopen, toast, when } from "../dom.js";
 import { checkbox } from "../panel.js";
 import { usageMeter } from "../usage.js";
 import { FILE_KEYS, fileSettings, loadFileSettings } from "./file_settings.js";
 import { logoEditor } from "./logo_editor.js";
 import { loadPrivacy, privacySection } from "./privacy.js";
-import { ageOf, AGES, confirmDeletion, dropDown, NO_AGE } from "./room_options.js";
-import { loadSessionSettings, SESSION_KEYS, sessionSettings } from "./session_settings.js";
+import { AGES, confirmLimits, dropDown, NO_AGE } from "./room_options.js";
+import { confirmLifetimes, loadSessionSettings, SESSION_KEYS, sessionSettings } from "./session_settings.js";
 import { readText, writeText } from "./settings.js";
 import { languageChoices } from "../language_menu.js";
 import { SEE_OPTIONS } from "./manual.js";
@@ -28,13 +29,13 @@ const KEYS = {
 };
 /** @typedef {Record<keyof KEYS, string>} Values */
 
-const DEFAULT_SIZE = "1GiB";
 /** @type {Choice[]} */
 const SIZES = [
+  ["", "No limit (default)"],
   ["128MiB", "128 MiB"],
   ["256MiB", "256 MiB"],
   ["512MiB", "512 MiB"],
-  ["", "1 GiB (default)"],
+  ["1GiB", "1 GiB"],
   ["2GiB", "2 GiB"],
   ["4GiB", "4 GiB"],
 ];
@@ -50,13 +51,6 @@ const CREATORS = [
   ["anyone", "Every user"],
   ["admins", "Only admins"],
 ];
-
-// Converts a size such as "512MiB" to bytes. An empty or invalid one means the default.
-/** @param {string} text @returns {number} */
-function bytesOf(text) {
-  const [, count, unit = "b"] = /^(\d+)(?:([kmg])(?:ib)?)?$/i.exec(text) || [];
-  return Number(count) * 1024 ** "bkmg".indexOf(unit.toLowerCase()) || bytesOf(DEFAULT_SIZE);
-}
 
 // Returns the values in force, and the keys of the switches that nobody has set yet.
 /** @param {AppPage} page @returns {Promise<[Values, string[]]>} */
@@ -79,7 +73,7 @@ async function load({ herald, about }) {
     rooms,
     stream: now.public_stream === false ? "off" : "on",
     age,
-    size: size === DEFAULT_SIZE ? "" : size,
+    size,
     factor: factor === "on" ? factor : "",
     ...files,
     ...sessions,
@@ -137,20 +131,27 @@ export const siteLanguageField = (value) =>
   );
 
 /** @param {ServerStatus["history"]} history */
-const usage = ({ bytes, limit, expired }) =>
-  usageMeter(
-    bytes,
-    limit,
-    expired
-      ? make("small", {}, `Expired messages are hidden and are being removed. Remaining: ${expired.toLocaleString()}`)
-      : null,
-  );
+function usage({ bytes, limit, quota, expired }) {
+  const removal = expired
+    ? make("small", {}, `Expired messages are hidden and are being removed. Remaining: ${expired.toLocaleString()}`)
+    : null;
+  return quota ? make("p", "usage", `${byteSize(bytes)} used`, removal) : usageMeter(bytes, limit, removal);
+}
+
+// Returns the label of a control with its value, such as "Delete old messages (After 7 days)".
+/** @param {HTMLElement} whole @param {string} field */
+function describe(whole, field) {
+  const input = /** @type {HTMLInputElement | HTMLSelectElement} */ (whole.querySelector(`[name="${field}"]`));
+  const label = document.createTreeWalker(input.closest("label") ?? input, NodeFilter.SHOW_TEXT).nextNode()?.textContent;
+  if (input instanceof HTMLSelectElement) return `${label} (${input.selectedOptions[0].text})`;
+  return `${label} (${input.type !== "checkbox" ? input.value.trim() || "none" : input.checked ? "on" : "off"})`;
+}
 
 /**
- * @param {Values} saved @param {ServerStatus} status @param {HTMLElement} logo
- * @param {(changes: Partial<Values>) => Promise<void>} save
+ * @param {Herald} herald @param {Values} saved @param {ServerStatus} status @param {HTMLElement} logo
+ * @param {(changes: Partial<Values>, report: string) => Promise<void>} finish Runs after all changes are stored.
  */
-function settingsForm(saved, status, logo, save) {
+function settingsForm(herald, saved, status, logo, finish) {
   const title = siteNameField(saved.name);
   const language = siteLanguageField(saved.language);
   const general = checkbox("General", "A room for all users. While registration is open, anyone can join and read it.", {
@@ -185,7 +186,7 @@ function settingsForm(saved, status, logo, save) {
     "Storage for all messages",
     SIZES,
     saved.size,
-    "When it is full, the user who has written most loses their oldest messages.",
+    "Without a limit, each account can store 1 GiB. At a limit, the user who has written most loses their oldest messages.",
   );
   const files = fileSettings(saved);
   const sessions = sessionSettings(saved);
@@ -194,6 +195,8 @@ function settingsForm(saved, status, logo, save) {
     "An admin who signs in with only a password has no admin rights until they set one up. This includes you.",
     { name: "factor", checked: saved.factor === "on" },
   );
+  /** @type {Set<string>} The fields whose last write failed. The server may have stored them all the same. */
+  const uncertain = new Set();
   const changes = () =>
     Object.fromEntries(
       Object.entries({
@@ -208,9 +211,27 @@ function settingsForm(saved, status, logo, save) {
         ...files.values(),
         ...sessions.values(),
         factor: factor.input.checked ? "on" : "", // It is saved last, because it can end this admin's rights.
-      }).filter(([key, value]) => value !== saved[/** @type {keyof Values} */ (key)]),
+      }).filter(([key, value]) => uncertain.has(key) || value !== saved[/** @type {keyof Values} */ (key)]),
     );
-  return when(
+  /** @param {Partial<Values>} wanted */
+  const save = async (wanted) => {
+    const fields = /** @type {(keyof Values)[]} */ (Object.keys(wanted));
+    const limits = fields.map((field) => ({ setting: KEYS[field], value: wanted[field] ?? "" }));
+    if (!(await confirmLimits(herald, limits)) || !(await confirmLifetimes(herald, wanted))) return;
+    const names = fields.map((field) => describe(whole, field));
+    for (const [i, field] of fields.entries()) {
+      uncertain.add(field);
+      await writeText(herald, KEYS[field], limits[i].value).catch((why) => {
+        const stored = i > 0 ? `Saved: ${names.slice(0, i).join(", ")}. ` : "";
+        why.message = `${stored}Not saved: ${names.slice(i).join(", ")}. ${why.message}`;
+        throw why;
+      });
+      uncertain.delete(field);
+      saved[field] = limits[i].value;
+    }
+    await finish(wanted, `Saved. Changed: ${names.join(", ")}.`);
+  };
+  const whole = when(
     form(
       [
         section("Site", title.whole, language.whole, logo),
@@ -221,16 +242,11 @@ function settingsForm(saved, status, logo, save) {
         section("Security", factor.whole),
       ],
       "Save",
-      async () => {
-        const shrinks = ageOf(age.input.value) < ageOf(saved.age) || bytesOf(size.input.value) < bytesOf(saved.size);
-        if (shrinks && !(await confirmDeletion("Messages beyond the new limit will be deleted."))) return;
-        if (files.deletes() && !(await confirmDeletion("Files beyond the new age limit will be deleted.", "Delete old files?")))
-          return;
-        if (await sessions.confirm()) await save(changes());
-      },
+      () => save(changes()),
     ),
     () => Object.keys(changes()).length > 0,
   );
+  return whole;
 }
 
 /** @type {Tab} */
@@ -260,11 +276,15 @@ export const open = (root, page) => {
   const save = async (changes) => {
     for (const [key, value] of Object.entries(changes))
       await writeText(page.herald, KEYS[/** @type {keyof Values} */ (key)], value);
+    await finish(changes, "Saved.");
+  };
+  /** @param {Partial<Values>} changes @param {string} report */
+  const finish = async (changes, report) => {
     if (changes.factor && (await page.herald.request("GET", "/v1/sessions/self")).needs_second_factor) return location.reload();
     await draw();
     page.refreshBanner();
     heading.focus({ preventScroll: true });
-    toast("Saved.");
+    toast(report);
   };
   const draw = async () => {
     const [[saved, unset], status, privacy] = await Promise.all([
@@ -293,7 +313,7 @@ export const open = (root, page) => {
           button("Keep them off", () => save({ general: "off", direct: "off" })),
         ),
       );
-    fill(body, offer, access, settingsForm(saved, status, logoEditor(page), save), options);
+    fill(body, offer, access, settingsForm(page.herald, saved, status, logoEditor(page), finish), options);
   };
   return {
     shown: () => {

@@ -148,11 +148,11 @@ def test_lower_retention_needs_the_printed_command(site):
     def confirm(file):
         site.by_hand(*shlex.split(re.search(r"first run: herald (.*)", site.refusal(file))[1]))
         site.apply(file)
-    for key, value in ("herald.history.age", "90 days"), ("herald.files.age", "30d"), ("herald.history.size", "500MB"):
+    for key, value in ("herald.history.age", "90 days"), ("herald.files.age", "30d"):
         confirm({"settings": {key: value}})
     assert len(site.converge({"settings": {"herald.history.size": "2GiB", "herald.files.age": {"absent": True}},
                               "groups": {"family": {"max-age": "120d"}, "new": {"max-age": "1d"}}})) == 4
-    confirm({"settings": {"herald.history.size": {"absent": True}}})
+    assert site.converge({"settings": {"herald.history.size": {"absent": True}}})
     for age in "default", "30d":
         confirm({"groups": {"family": {"max-age": age}}})
 

@@ -78,8 +78,8 @@ def test_changes_of_messages_are_reported_except_in_a_pipe(site):
     assert site.objects(f"ann: message delete {first} {second}") == [{"deleted": first}, {"deleted": second}]
     assert site.terminal(f"ann: message delete {third}") == [f"deleted message {third}"]
     assert site.terminal("message purge --by bob --to 7b --yes") == ["deleted all messages by bob in 7b"]
-    assert site.objects("message purge --to 8a") == [{"purged": True, "to": "8a"}]
-    for line in f"ann: message edit {fourth} new", f"ann: message delete {fourth}", "message purge --to 7b":
+    assert site.objects("message purge --to 8a --yes") == [{"purged": True, "to": "8a"}]
+    for line in f"ann: message edit {fourth} new", f"ann: message delete {fourth}", "message purge --to 7b --yes":
         done = site.pipe(line)
         assert (done.stdout, done.stderr) == ("", "")
 
@@ -96,7 +96,7 @@ def test_changes_of_files_are_reported_except_in_a_pipe(site):
     assert site.objects("file logo", "") == [{"logo": False}]
     for words in ("ann: file get --force", third, copy), ("ann: file delete", third), ("file logo", site.picture):
         assert site.pipe(*words).stdout == ""
-    assert site.objects("file purge ann") == [{"purged": "ann", "files": 1, "bytes": len(PNG)}]
+    assert site.objects("file purge ann --yes") == [{"purged": "ann", "files": 1, "bytes": len(PNG)}]
     assert site.terminal("file purge ann --yes") == ["deleted 0 files (0 B) of ann"]
 
 

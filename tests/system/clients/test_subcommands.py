@@ -183,7 +183,7 @@ def test_the_age_limit_of_a_room_asks_only_when_it_is_lowered(start, home):
     assert [asks(age) for age in ("90d", "default", "7d", "default")] == [False, True, True, False]
 
 
-def test_a_group_is_deleted_after_yes_or_without_a_terminal(site):
+def test_a_group_without_messages_is_deleted_after_yes_or_without_a_terminal(site):
     name = new_name()
     for answer, options in (("y\n", []), ("", ["--yes"])):
         site.run("group", "add", name)

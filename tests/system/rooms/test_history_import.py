@@ -191,7 +191,7 @@ def test_bots_webhooks_and_leavers_get_names_that_no_account_has(start, tmp_path
     assert sorted(authors) == ["bob (imported)", "ci (imported)", "gone (imported)", "webhook (imported)"]
     assert (by_webhook["with"], by_webhook["activity"]["actor"]["name"]) == ("ann", "bob (imported)")
     assert move.get("bob", f"/v1/read?with={authors['gone (imported)']}")["rooms"][0]["name"] == "gone (imported)"
-    purge = herald_run(tmp_path, "message", "purge", "--by", authors["ci (imported)"], "--data", move.data)
+    purge = herald_run(tmp_path, "message", "purge", "--yes", "--by", authors["ci (imported)"], "--data", move.data)
     cards = "Build ❌\nLog\nok\nBranch\nmain"
     assert purge.returncode == DONE and move.texts("bob") == [cards, "ping", cards, "farewell"]
 
@@ -201,7 +201,7 @@ def test_a_used_server_keeps_its_unread_messages_and_its_deletions(start, tmp_pa
     export.post("town", "cy", "purged", ("bob", "reply"), attachments=[export.file("a", b"a")])
     move = Move(start, tmp_path, export)
     move.publish("cy", "with=bob", "regret")
-    assert herald_run(tmp_path, "message", "purge", "--by", "cy", "--data", move.data).returncode == DONE
+    assert herald_run(tmp_path, "message", "purge", "--yes", "--by", "cy", "--data", move.data).returncode == DONE
     taken = move.publish("bob", "with=ann", "unread")
     eventually(lambda: time.time() * 1e6 > taken + 3000, "a later millisecond begins")
     for _ in range(1001):  # These take every ID of the millisecond.

@@ -49,12 +49,13 @@ def test_users_create_list_join_and_leave_rooms(school):
 def test_a_moderator_deletes_a_temporary_room(school):
     run(school, "tina", "room", "create", "game", "--temporary")
     assert run(school, "otto", "room", "list") == "@game: 1 member, temporary\n"
-    assert "moderator" in run(school, "otto", "room", "delete", "game", status=REFUSED)
+    assert "moderator" in run(school, "otto", "room", "delete", "game", "--yes", status=REFUSED)
+    assert "add --yes" in run(school, "tina", "room", "delete", "game", status=REFUSED)
     assert run(school, "tina", "room", "delete", "game", "--yes") == "@game: deleted the room and all its messages\n"
     uuid = json.loads(run(school, "tina", "room", "create", "game", "--temporary", "--json"))["uuid"]
-    assert json.loads(run(school, "tina", "room", "delete", uuid, "--json")) == {"room": uuid, "deleted": True}
+    assert json.loads(run(school, "tina", "room", "delete", uuid, "--yes", "--json")) == {"room": uuid, "deleted": True}
     run(school, "tina", "room", "create", "game")
-    assert "only admins" in run(school, "tina", "room", "delete", "game", status=REFUSED)
+    assert "only admins" in run(school, "tina", "room", "delete", "game", "--yes", status=REFUSED)
 
 
 @pytest.mark.long

@@ -102,8 +102,8 @@ def test_backends_room_options_and_bulk_deletion(rooms):
     rooms.run(None, *words, "--server", url(rooms.server), status=REFUSED)
     rooms.post("tina", "--to", "7b", "thanks")
     assert rooms.texts("carla", "--to", "7b") == ["otto: Build passed", "tina: thanks"]
-    rooms.run("tina", "message", "purge", "--by", "otto", status=REFUSED)
-    rooms.run(None, "message", "purge", "--by", "otto", "--to", "7b")
+    rooms.run("tina", "message", "purge", "--yes", "--by", "otto", status=REFUSED)
+    rooms.run(None, "message", "purge", "--yes", "--by", "otto", "--to", "7b")
     eventually(lambda: rooms.texts("carla", "--to", "7b") == ["tina: thanks"], "the purge is complete")
     assert rooms.group("options", "7b") == "7b: history yes, past joined, max age default\n"
     assert rooms.group("options", "7b", "--past", "all", "--max-age", "90d") == "7b: history yes, past all, max age 90d\n"

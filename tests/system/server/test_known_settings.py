@@ -87,7 +87,7 @@ def test_each_spelling_of_on_requires_a_second_factor(site):
 
 def test_other_values_are_refused_and_change_nothing(site):
     for key, values in {
-        SIZE: ["10", "65535", "0", "", "unlimited", "-1GiB", "1,5GB", "1.GB", "4GiB 2", "99999999999TiB", "1GiB\0x"],
+        SIZE: ["10", "65535", "0", "-1GiB", "1,5GB", "1.GB", "4GiB 2", "99999999999TiB", "1GiB\0x"],
         AGE: ["30", "0", "999ms", "101y", "6 months", "6M", "6 M"], RATE: ["0", "0.1b", "fast"],
         "herald.general": ["", "perhaps"], "herald.direct": ["all"], "herald.name": ["\nSchool"],
     }.items():
@@ -111,7 +111,7 @@ def test_the_manual_has_the_table_of_the_code(site):
     defaults = {key: default for key, _, default in table}
     assert read == defaults.keys() | {"herald.private"}  # That key only records a review.
     before = site.metric("herald_history_limit_bytes")
-    assert site.put(SIZE, defaults[SIZE]).status == 201 and site.metric("herald_history_limit_bytes") == before
+    assert site.put(SIZE, defaults[SIZE] or "none").status == 201 and site.metric("herald_history_limit_bytes") == before
 
 
 def test_the_log_has_known_values_and_unknown_keys_are_refused(site):
@@ -136,8 +136,8 @@ def test_the_command_prints_a_limit_and_asks_before_it_lowers_one(site):
     assert "reaches 10 GB" in site.run("settings", "set", SIZE, "10GB").stderr
     assert site.on_terminal(b"", "set", SIZE, "20GiB") == (DONE, False)
     assert site.on_terminal(b"\n", "set", SIZE, "2GiB") == (REFUSED, True)
-    assert site.on_terminal(b"n\n", "delete", SIZE) == (REFUSED, True)
     assert site.get(SIZE) == "20GiB"
+    assert site.on_terminal(b"", "delete", SIZE) == (DONE, False)
     assert site.on_terminal(b"", "delete", AGE) == (DONE, False)
     assert site.on_terminal(b"y\n", "set", AGE, "1y") == (DONE, True)
     assert site.get(AGE) == "365d"
@@ -157,7 +157,7 @@ def test_an_invalid_stored_value_keeps_its_meaning_and_is_reported(site):
         database.execute("UPDATE settings SET value = ? WHERE key = ?", [b"10GB", SIZE])
     ready = site.request("GET", "/health/ready")
     assert ready.status == 200 and SIZE in ready.json["trouble"]
-    assert site.metric("herald_history_limit_bytes") == 1 << 30
+    assert site.metric("herald_history_limit_bytes") >= 2 ** 63 - 1
     site.put(SIZE, "10GB")
     assert "trouble" not in site.request("GET", "/health/ready").json
 

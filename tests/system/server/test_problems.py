@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from herald_harness import Http, control, eventually, needs, new_name, reserve_port
+from herald_harness.backlog import charge
 from herald_harness.cluster import Cluster, ask, await_health, needs_etcd
 from herald_harness.command import herald_run, url
 from herald_harness.disk import SlowDisk
@@ -138,6 +139,14 @@ def eviction(site):
     site.fill_history(120)
     yield ["eviction"]
     site.set("herald.ignore", "history")
+
+
+def quota(site):
+    site.open()
+    assert site.post(10) == 202
+    site.restart(lambda: charge(site.server, site.school["ann"].uuid, 950 << 20))
+    yield ["quota"]
+    site.set(SIZE, "2GiB")
 
 
 def file_space(site):
@@ -327,7 +336,7 @@ def check_repair(site, home, scenario):
 @pytest.mark.long
 @pytest.mark.parametrize("provoke", [history, eviction, disk, messages, full_disk, failing_writes, hung_disk, moved_directory,
                                      damage, clock_behind, message_ids_ahead, settings, connections, mail, mail_deferred,
-                                     file_space, files_missing])
+                                     file_space, files_missing, quota])
 def test_a_problem_appears_once_in_every_channel_and_clears(site, home, provoke):
     scenario = provoke(site.with_mail())
     names = next(scenario)
@@ -453,7 +462,7 @@ def test_the_command_shows_as_much_as_its_credentials_allow(site, home):
     full = herald_run(home, *remote, "--json", HERALD_TOKEN=token)
     status = json.loads(full.stdout)
     assert full.returncode == 1 and status["problems"][0] == problems(server)["settings"]
-    assert status["history"] == {"bytes": 0, "limit": 1 << 30} and 0 < status["disk"]["free"] <= status["disk"]["total"]
+    assert status["history"] == {"bytes": 0, "limit": 2 ** 63 - 1, "quota": 1 << 30} and 0 < status["disk"]["free"] <= status["disk"]["total"]
     control(server, command="admin_add", login="ann")
     assert "remedy: set it to on" in herald_run(home, *remote, "-u", "ann", "--password", site.school["ann"].secret).stdout
     assert herald_run(home, *remote, "--data", server.directory).returncode == 2

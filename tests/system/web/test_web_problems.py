@@ -51,7 +51,7 @@ def test_a_problem_appears_on_every_page_of_an_admin_and_clears(driver, start):
         fits(root)
         root.press("Go to Settings")
         root.wait("/ of 128 KiB used \\(8\\d%\\)/.test(document.querySelector('.usage').innerText)")
-        assert root.run("return document.querySelector('[name=age]').selectedOptions[0].text") == "Only when the storage is full"
+        assert root.run("return document.querySelector('[name=age]').selectedOptions[0].text") == "Not by age"
         root.find("#banner [data-problem=history]")
         root.press("Health")
         root.reads("1 problem needs attention.")

@@ -6,6 +6,7 @@ import pytest
 from herald_harness import Http, Server, eventually, new_name
 from herald_harness.admin_page import (act_on_member, ask, fits, load, look, member_is, show, signed_in, tick, unfold, user,
                                        with_admin)
+from herald_harness.backlog import add_backlog
 from herald_harness.browser import Driver
 from herald_harness.released import RELEASED
 
@@ -83,6 +84,7 @@ def test_a_moderator_posts_in_a_read_only_room_without_a_helper_group(window, se
     window.wait("!document.querySelector('dialog')")
     assert not ask(server, "GET", f"/v1/groups/{uuid}").get("max_age")
     window.press("Save history settings")
+    window.reads("The lower age limit of this room deletes 0 messages and 0 files now.")
     window.press("Save and delete")
     eventually(lambda: ask(server, "GET", f"/v1/groups/{uuid}").get("max_age") == "90d", "the limit is saved")
     assert ask(server, "GET", f"/v1/groups/{uuid}")["past"] == "all"
@@ -109,9 +111,57 @@ def test_the_site_is_named_and_its_chat_is_configured(window, server):
         "shared", "512MiB", None, None]
     window.reads("Saved.")  # The title changes before the form is drawn again.
     look(window, "settings")
-    choose(window, "Storage for all messages", "1 GiB (default)")
+    choose(window, "Storage for all messages", "No limit (default)")
     window.press("Save")
     eventually(lambda: setting(server, "herald.history.size") is None, "the default is restored")
+
+
+@pytest.mark.long
+def test_a_save_compares_with_the_present_limits_and_reports_what_it_stored(start):
+    server = with_admin(start())
+    load(server, f"login,password,groups\nida,{PASSWORD},7b\n")
+    uuid = ask(server, "GET", "/v1/groups?name=7b")["uuid"]
+    post(server, "ida", uuid)
+    server.stop()
+    add_backlog(server, 2, days=10)
+    server = with_admin(start.restart(server))
+
+    def set_age(value):
+        with Http(server) as http:
+            assert http.request("PUT", "/v1/settings/herald.history.age", value, token=server.token).status < 300
+
+    with Driver() as driver:
+        window = signed_in(driver, server)
+        set_age(b"365d")
+        show(window, "settings")
+        window.run("""const real = fetch; globalThis.fetch = (url, options) => {
+            if (options?.method !== 'PUT' || !String(url).endsWith('herald.files.user')) return real(url, options);
+            globalThis.fetch = real;
+            return new Response('{"code":"internal","detail":"The disk has failed."}', { status: 500 });
+        }""")
+        choose(window, "Delete old messages", "After 30 days")
+        choose(window, "Storage for each user", "5 GiB")
+        window.press("Save")
+        window.press("Save and delete")
+        window.reads("Saved: Delete old messages (After 30 days). Not saved: Storage for each user (5 GiB).")
+        choose(window, "Delete old messages", "After 1 year")
+        window.press("Save")
+        window.reads("Saved. Changed: Delete old messages (After 1 year), Storage for each user (5 GiB).")
+        assert setting(server, "herald.history.age") == "365d"
+
+        # The page shows a limit of 30 days, and another admin removes it.
+        set_age(b"30d")
+        window.reload()
+        choose(window, "Delete old messages", "After 90 days")
+        set_age(b"none")
+        window.press("Save")
+        window.reads("The lower age limit for messages deletes 0 messages and 0 files now.")
+        window.press("Cancel")
+        choose(window, "Delete old messages", "After 7 days")
+        window.press("Save")
+        window.reads("The lower age limit for messages deletes 3 messages and 0 files now.")
+        window.press("Cancel")
+        assert not setting(server, "herald.history.age") and len(history(server, "ida", uuid)) == 3
 
 
 @pytest.mark.long

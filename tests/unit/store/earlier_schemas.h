@@ -14,7 +14,8 @@
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
 static inline void undo_migrations_after_34(struct store *store) {
-    assert_int_equal(store_exec(store, "DROP TABLE revoked_secrets", NULL), 0);
+    assert_int_equal(
+        store_exec(store, "DROP TABLE revoked_secrets; ALTER TABLE history DROP COLUMN keeps_all", NULL), 0);
 }
 
 static inline void undo_migrations_after_33(struct store *store) {

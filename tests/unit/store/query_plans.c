@@ -67,8 +67,19 @@ static void lists_of_keys_and_members_come_from_an_index_in_order(void **state) 
     }
 }
 
+// Every batch of messages runs the first statement, and may run the second for each message.
+static void the_quota_of_messages_is_checked_through_indexes(void **state) {
+    static const enum statement checks[] = {STATEMENT_USAGE_ABOVE, STATEMENT_USAGE_OF_ACCOUNT};
+    struct store *store = store_of(state);
+    for (size_t i = 0; i < sizeof checks / sizeof *checks; i++) {
+        assert_int_equal(statement_prepare(store, checks[i]), SQLITE_OK);
+        assert_no_scan(store, sqlite3_sql(store->statements[checks[i]]), false);
+    }
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {CHAT_TEST(disabling_and_deleting_a_user_uses_indexes),
+    const struct CMUnitTest tests[] = {CHAT_TEST(the_quota_of_messages_is_checked_through_indexes),
+                                       CHAT_TEST(disabling_and_deleting_a_user_uses_indexes),
                                        CHAT_TEST(lists_of_keys_and_members_come_from_an_index_in_order)};
     return cmocka_run_group_tests_name("query_plans", tests, NULL, NULL);
 }

@@ -1,6 +1,8 @@
 // Eviction, expiry and bulk deletion of room messages.
 #include "chat.h"
 
+#include "store/messages/retention.h"
+
 #define ROOM group_room(CLASS)
 #define HOUR 3600000u
 
@@ -52,6 +54,11 @@ static void invalid_settings_mean_the_defaults(void **state) {
     assert_int_equal(settings.rate, 2 << 20);
     assert_int_equal(settings.age_ms, 0);
     assert_int_equal(settings.direct, DIRECT_ANYONE);
+    assert_int_equal(store_begin(store, NULL), 0);
+    store_lift_default_size(store);
+    assert_int_equal(store_commit(store, NULL), 0);
+    assert_int_equal(store_room_settings(store, &settings, NULL), 0);
+    assert_int_equal(settings.size, HISTORY_UNLIMITED);
 }
 
 static void messages_expire_by_elapsed_time_and_the_rooms_own_age_wins(void **state) {
