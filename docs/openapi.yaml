@@ -102,7 +102,7 @@ paths:
           description: "Return only the members of this group. Admins only."
         - name: inactive
           in: query
-          schema: {type: string, pattern: '^[0-9]{1,5}d$'}
+          schema: {type: string, example: 90d}
           description: "Return only users with no recorded activity today or in this many days before, such as `90d`. Admins only."
         - name: without
           in: query

@@ -1,6 +1,8 @@
 // Asking the system for the time, and writing it down.
 #include "base/clock.h"
 
+#include "base/quantity.h"
+
 #include <assert.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -133,7 +135,7 @@ bool clock_parse_since(struct str text, int64_t now_ms, uint64_t *since_ms) {
     uint64_t ago_ms;
     int64_t wall_ms;
     if (text.len >= 13 && text_parse_u64(text, since_ms)) return true;
-    if (text_parse_duration(text, &ago_ms)) {
+    if (quantity_parse_duration(text, &ago_ms)) {
         *since_ms = now_ms > 0 && ago_ms < (uint64_t)now_ms ? (uint64_t)now_ms - ago_ms : 0;
         return true;
     }

@@ -9,7 +9,6 @@
 #define END_OF_DAY_MS (DAY_MS - 1000)
 #define DATE_LEN      10
 #define WRITE_A_DATE  "write the date as YYYY-MM-DD, such as 2027-07-31"
-#define UNITS         "s, min, h, d, w or y, such as 30d"
 
 static int refuse(struct err *err, const char *reason) {
     return err_set(err, ERR_INVALID, "%s", reason);
@@ -98,9 +97,8 @@ int expiry_parse_date(struct str text, int64_t *expires_ms, struct err *err) {
 static int parse_duration(struct str text, int64_t now_ms, int64_t *expires_ms, struct err *err) {
     uint64_t ms;
     if (!quantity_parse_duration(text, &ms))
-        return refuse(err, "a duration is a number with the unit " UNITS "; or " WRITE_A_DATE);
-    if (text.ptr[text.len - 1] == 'm' || text.ptr[text.len - 1] == 'M')
-        return refuse(err, "the unit m could mean minutes or months; use " UNITS);
+        return err_set(err, ERR_INVALID, "write a date such as 2027-07-31, or a duration such as 30d%s",
+                       quantity_duration_hint(text));
     if (ms > EXPIRY_MAX_MS) return refuse(err, "the duration is too long; write never for no expiry");
     if (ms == 0) return refuse(err, "a duration of 0 could mean now or never; write a longer one, or never");
     return accept_in_range((now_ms + (int64_t)ms + 999) / 1000 * 1000, expires_ms, err);

@@ -16,8 +16,8 @@
 
 // Accepts a date (2027-07-31) or an RFC 3339 time with a zone, whose seconds may be omitted.
 int expiry_parse_date(struct str text, int64_t *expires_ms, struct err *err);
-// Also accepts the dates of expiry_normalize_date, "never" in any case, and a duration after `now_ms` (base/quantity.h)
-// in any unit but m. The result is rounded up to a whole second.
+// Also accepts the dates of expiry_normalize_date, "never" in any case, and a duration after `now_ms` (base/quantity.h).
+// The result is rounded up to a whole second.
 int expiry_parse(struct str text, int64_t now_ms, int64_t *expires_ms, struct err *err);
 
 // Rewrites a date such as 2027/7/31 at the start of `text` as 2027-07-31. Returns its length in `text`, or 0 for no date.

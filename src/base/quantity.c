@@ -64,9 +64,27 @@ bool quantity_parse_duration(struct str text, uint64_t *ms) {
                                         {"w week weeks", 7 * DAY_MS},
                                         {"y year years", 365 * DAY_MS},
                                         {NULL, 0}};
-    // Other programs read "1.5M" as months, so M means minutes only in the spelling that released versions accept.
-    if (text.len > 0 && text.ptr[text.len - 1] == 'M') return text_parse_duration(text, ms);
-    return parse(text, units, ms);
+    if (str_equal_text(text, "0")) text = STR("0s");
+    return parse(text, units, ms) && text.ptr[text.len - 1] != 'M';
+}
+
+bool quantity_parse_duration_within(struct str text, uint64_t least_ms, uint64_t most_ms, uint64_t *ms) {
+    return quantity_parse_duration(text, ms) && *ms >= least_ms && *ms <= most_ms;
+}
+
+const char *quantity_duration_hint(struct str text) {
+    if (quantity_parse_duration(text, &(uint64_t){0})) return "";
+    (void)take(&text, '\0', ' ');
+    struct str number = take(&text, '0', '9');
+    if (take(&text, '.', '.').len > 0) (void)take(&text, '0', '9');
+    (void)take(&text, '\0', ' ');
+    struct str unit = take(&text, 'A', 'z');
+    (void)take(&text, '\0', ' ');
+    if (number.len == 0 || text.len > 0) return "";
+    if (unit.len == 0) return "; the unit is missing: add ms, s, min, h or d";
+    return str_equal_text(unit, "M") || text_has_caseless("mo mon month months", unit)
+               ? "; M and months are not units: write min for minutes, or d for days, as in 180d"
+               : "";
 }
 
 // The last unit has the factor 1.
@@ -84,10 +102,4 @@ const char *quantity_spell_size(uint64_t bytes, char text[QUANTITY_TEXT_SIZE]) {
 const char *quantity_spell_duration(uint64_t ms, char text[QUANTITY_TEXT_SIZE]) {
     static const struct unit units[] = {{"d", DAY_MS}, {"h", 3600000}, {"m", 60000}, {"s", 1000}, {"ms", 1}};
     return spell(units, ms, text);
-}
-
-const char *quantity_respell_duration(const char *typed, char text[QUANTITY_TEXT_SIZE]) {
-    uint64_t ms;
-    if (text_parse_duration(str_of(typed), &ms) || !quantity_parse_duration(str_of(typed), &ms)) return typed;
-    return quantity_spell_duration(ms, text);
 }

@@ -40,12 +40,9 @@ static int take_number(struct walk *walk, const char *name, const char *value, u
 }
 
 static int take_time(struct walk *walk, const char *value) {
-    uint64_t *time = &walk->args->timeout_ms;
-    bool bare = text_parse_u64(str_of(value), time);
-    if (!(bare || quantity_parse_duration(str_of(value), time)) || *time == 0 || *time > INT32_MAX)
-        return args_refuse(walk, "--timeout", "needs a duration of at most 24d, such as 500ms, 30s or 5m");
-    if (bare) say("warning: --timeout %s means %sms; add a unit, as in %ss", value, value, value);
-    return 0;
+    if (quantity_parse_duration_within(str_of(value), 1, INT32_MAX, &walk->args->timeout_ms)) return 0;
+    return args_refuse(walk, "--timeout", "needs a duration of at most 24d, such as 500ms, 30s or 5m%s",
+                       quantity_duration_hint(str_of(value)));
 }
 
 // An ID is a time in microseconds. A shorter number is more likely a duration without its unit.
@@ -59,12 +56,16 @@ bool args_is_room_position(const char *text) {
 static int take_since(struct walk *walk, const char *value) {
     static char spelling[QUANTITY_TEXT_SIZE];
     uint64_t time;
-    walk->args->since = quantity_respell_duration(value, spelling);
-    if (args_is_room_position(value)) return 0;
-    if (value[0] == 'A' || (quantity_parse_duration(str_of(value), &time) && time > 0)) return 0;
+    walk->args->since = value;
+    if (args_is_room_position(value) || value[0] == 'A') return 0;
+    if (quantity_parse_duration_within(str_of(value), 1, INT64_MAX, &time)) {
+        walk->args->since = quantity_spell_duration(time, spelling);
+        return 0;
+    }
     if (strchr(value, '-') != NULL && clock_parse_since(str_of(value), 0, &time)) return 0;
     return args_refuse(walk, "--since",
-                       "needs a duration, such as 30s, 5m or 2h, a date, a message ID, a cursor or start");
+                       "needs a duration, such as 30s, 5m or 2h, a date, a message ID, a cursor or start%s",
+                       quantity_duration_hint(str_of(value)));
 }
 
 // Parses the value of --to. `follow` and `chat` do not accept a UUID, because they filter messages by the

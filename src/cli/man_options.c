@@ -51,7 +51,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_disabled] = "A disabled user cannot log in, and the login stays taken.",
     [CLI_OPTION_expires] =
         "The account is then disabled, or the token refused. A date means the end of that day in UTC. A time "
-        "needs a zone, as in 2027-07-31T17:00+02:00. In a duration, write minutes as min.",
+        "needs a zone, as in 2027-07-31T17:00+02:00.",
     [CLI_OPTION_full] = "The object gains `groups`, `has_password`, `second_factors`, `last_active`, `apps` "
                         "and `unix`. It is not meant as the input of an import.",
     [CLI_OPTION_avatar] = "It must be a PNG, JPEG, GIF or WebP image.",

@@ -1,6 +1,7 @@
 // What can be told, and what is wrong with it: setting one option with its place, defaults, comparing.
 #include "daemon/config.h"
 
+#include "base/quantity.h"
 #include "base/secret.h"
 #include "daemon/parts.h"
 #include "store/backup/backup_files.h"
@@ -64,6 +65,7 @@ static void complain_value(enum option_id id, struct str value, struct config_or
         buf_append_text(&text, mistake);
     else
         option_permitted(id, &text);
+    if (option_of(id)->type == TYPE_DURATION) buf_append_text(&text, quantity_duration_hint(value));
     complain(complaints, place, "%.*s", (int)text.len, text.data ? text.data : "");
     buf_free(&text);
 }

@@ -1,6 +1,7 @@
 // The command line: `--key VALUE`, `--key=VALUE`, and the few flags that are no options.
 #include "base/boolean.h"
 #include "base/nearest.h"
+#include "base/quantity.h"
 #include "base/secret.h"
 #include "daemon/parts.h"
 
@@ -87,6 +88,15 @@ static void set_option(struct config *config, enum option_id id, const char *fla
     wipe_argument(value);
 }
 
+// The course's flag takes milliseconds without a unit.
+static void set_announce_interval(struct config *config, const char *flag, char *value, struct walk *walk) {
+    char spelling[QUANTITY_TEXT_SIZE];
+    uint64_t ms;
+    bool is_bare = text_parse_u64(str_of(value), &ms);
+    if (is_bare) (void)quantity_spell_duration(ms, spelling);
+    set_option(config, OPTION_announce_interval, flag, is_bare ? spelling : value, walk);
+}
+
 static int port_of(const char *flag, const char *value, uint64_t least, struct walk *walk) {
     uint64_t port;
     if (text_parse_u64(str_of(value), &port) && port >= least && port <= 65535) return (int)port;
@@ -135,7 +145,7 @@ static void apply_flag(struct config *config, const struct flag *flag, char *val
     case COURSE_CONNECT_PORT: course->connect_port = port_of(flag->name, value, 1, walk); return;
     case COURSE_CONNECT_HOST: take_host(flag->name, value, course->connect_host, walk); return;
     case COURSE_SECRET: set_option(config, OPTION_secret, flag->name, value, walk); return;
-    case COURSE_ANNOUNCE: set_option(config, OPTION_announce_interval, flag->name, value, walk); return;
+    case COURSE_ANNOUNCE: set_announce_interval(config, flag->name, value, walk); return;
     }
 }
 

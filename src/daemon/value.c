@@ -27,7 +27,7 @@ static const void *field_in(const struct config *config, enum option_id id) {
 static bool number_parse(enum option_type type, struct str text, uint64_t *value) {
     switch (type) {
     case TYPE_SIZE: return quantity_parse_size(text, value);
-    case TYPE_DURATION: return text_parse_u64(text, value) || quantity_parse_duration(text, value);
+    case TYPE_DURATION: return quantity_parse_duration(text, value);
     case TYPE_COUNT: return text_parse_u64(text, value);
     default: return false;
     }
@@ -75,8 +75,6 @@ static int number_set(struct config *config, enum option_id id, struct str text)
     const struct option *option = option_of(id);
     uint64_t value, least = 0, most = 0, also = 0;
     if (!number_parse(option->type, text, &value)) return -1;
-    // A bare number means milliseconds, so 86400 would replace a week of backups within minutes.
-    if (id == OPTION_backup_every && isdigit((unsigned char)text.ptr[text.len - 1])) return -1;
     bool table = number_parse(option->type, str_of(option->least), &least) &&
                  number_parse(option->type, str_of(option->most), &most) &&
                  (!option->also || number_parse(option->type, str_of(option->also), &also));
@@ -403,9 +401,6 @@ int option_permitted(enum option_id id, struct buf *out) {
         return buf_printf(out, "%s to %s%s%s, such as 4096, 64KiB or 1MiB", option->least, option->most,
                           comma, also);
     case TYPE_DURATION:
-        if (id == OPTION_backup_every)
-            return buf_printf(out, "%s to %s, such as 6h or 1d; the unit is required", option->least,
-                              option->most);
         return buf_printf(out, "%s to %s%s%s, such as 250ms, 5s or 2m", option->least, option->most, comma,
                           also);
     case TYPE_COUNT:

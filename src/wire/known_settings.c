@@ -191,9 +191,10 @@ static const char *translate(enum known_type type, struct str text, char spellin
 bool known_setting_accept(const struct known_setting *setting, struct str typed,
                           char spelling[KNOWN_SPELLING_SIZE], struct str *stored) {
     struct str text = trim(typed);
-    // Other programs read "6M" as months. Reading it as minutes would delete the history.
-    if (setting->type == KNOWN_AGE && text.len > 0 && text.ptr[text.len - 1] == 'M') return false;
-    if (!known_setting_is_valid(setting, typed)) {
+    // A stored age may have a spelling that the grammar of typed durations refuses.
+    bool is_well_formed =
+        setting->type != KNOWN_AGE || quantity_parse_duration(text, &(uint64_t){0}) || text.len == 0;
+    if (!is_well_formed || !known_setting_is_valid(setting, typed)) {
         const char *translated = translate(setting->type, text, spelling);
         if (!translated || !known_setting_is_valid(setting, str_of(translated))) return false;
         typed = str_of(translated);

@@ -1,15 +1,14 @@
 // Encodes the changes of sign-up links. See signup_change.h.
 #include "wire/signup_change.h"
 
+#include "base/quantity.h"
 #include "wire/change.h"
 
 #include <assert.h>
 #include <string.h>
 
-// A number without a unit would mean milliseconds, which no admin intends.
 bool signup_parse_lifetime(struct str text, uint64_t *ms) {
-    return !text_parse_u64(text, ms) && text_parse_duration(text, ms) && *ms > 0 &&
-           *ms <= 365 * SIGNUP_DAY_MS;
+    return quantity_parse_duration_within(text, 1, 365 * SIGNUP_DAY_MS, ms);
 }
 
 static void code_terms(struct coder *coder, struct signup_terms *terms) {

@@ -2,6 +2,7 @@
 #include "cli/manage/group_settings.h"
 
 #include "base/clock.h"
+#include "base/quantity.h"
 #include "base/size_text.h"
 #include "base/uuid.h"
 #include "cli/manage/pages.h"
@@ -48,19 +49,20 @@ struct group_entry {
     bool empty;
 };
 
-// Reads `history`, `past` and `max_age` from a JSON object. Returns false if `max_age` is not a plain duration.
+// Reads `history`, `past` and `max_age` from a JSON object. Returns false if `max_age` is not a duration.
 static bool take_options(const struct value *object, struct group_entry *group) {
     const struct value *history = value_member(object, "history");
     struct str age = value_member_text(object, "max_age");
+    char spelling[QUANTITY_TEXT_SIZE];
     uint64_t ms;
     bool live_only = value_kind(history) == VALUE_BOOL && !value_is_true(history);
     bool past_all = str_equal_text(value_member_text(object, "past"), "all");
-    if (age.len > 0 && (age.len > 24 || !text_parse_duration(age, &ms))) return false;
+    if (age.len > 0 && (age.len > 24 || !quantity_parse_duration(age, &ms))) return false;
     int len = snprintf(group->options, sizeof group->options, "%s%s", live_only ? ",\"history\":false" : "",
                        past_all ? ",\"past\":\"all\"" : "");
     if (age.len > 0)
-        (void)snprintf(group->options + len, sizeof group->options - (size_t)len, ",\"max_age\":\"%.*s\"",
-                       (int)age.len, age.ptr);
+        (void)snprintf(group->options + len, sizeof group->options - (size_t)len, ",\"max_age\":\"%s\"",
+                       quantity_spell_duration(ms, spelling));
     return true;
 }
 
@@ -297,9 +299,13 @@ enum exits group_settings_import(struct api *api, uint64_t line, struct str text
         (value_text(restricted).len > 0 && group_name_parse(value_text(restricted), &speakers, &err) != 0) ||
         (member && login_parse(value_text(member), &flagged, &err) != 0))
         return refuse(&applying, err.text);
-    if (!take_options(object, &wanted)) return refuse(&applying, "max_age must be a duration such as 90d");
     char age[32];
     (void)str_copy(value_member_text(object, "max_age"), age, sizeof age);
+    if (!take_options(object, &wanted)) {
+        (void)err_set(&err, ERR_INVALID, "max_age must be a duration such as 90d%s",
+                      quantity_duration_hint(value_member_text(object, "max_age")));
+        return refuse(&applying, err.text);
+    }
     bool restricts = restricted != NULL; // Read now: later requests reuse the parser.
     bool guarded = strcmp(flag, "moderator") == 0 && !api->args->allow_self_registered;
     enum exits outcome = guarded ? check_moderator(&applying, text) : EXIT_DONE;

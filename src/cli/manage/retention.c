@@ -114,12 +114,10 @@ enum exits retention_confirm(struct api *api, const struct known_setting *settin
 const char *retention_read_room_age(const char *typed, char spelling[QUANTITY_TEXT_SIZE]) {
     uint64_t ms;
     if (strcmp(typed, "default") == 0) return typed;
-    if (quantity_parse_duration(str_of(typed), &ms) && ms >= 1000 && ms <= ROOM_AGE_MAX_MS) {
-        if (typed[strlen(typed) - 1] == 'M')
-            say("warning: %s means minutes; for months, use days, such as 180d", typed);
+    if (quantity_parse_duration_within(str_of(typed), 1000, ROOM_AGE_MAX_MS, &ms))
         return quantity_spell_duration(ms, spelling);
-    }
-    say("--max-age: must be a duration from 1s to 100y, such as 12h or 90d, or default");
+    say("--max-age: must be a duration from 1s to 100y, such as 12h or 90d, or default%s",
+        quantity_duration_hint(str_of(typed)));
     return NULL;
 }
 

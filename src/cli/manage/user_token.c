@@ -28,13 +28,10 @@ enum exits user_token_run(struct args *args) {
     uint64_t ttl_ms = 0;
     struct api api;
     enum exits outcome;
-    bool bare = text_parse_u64(str_of(ttl), &ttl_ms);
-    if (!bare) (void)quantity_parse_duration(str_of(ttl), &ttl_ms);
-    if (ttl != NULL && (ttl_ms < 1000 || ttl_ms > TTL_MOST_MS)) {
-        say("--ttl needs a duration from 1s to 24h, such as 15m");
+    if (ttl != NULL && !quantity_parse_duration_within(str_of(ttl), 1000, TTL_MOST_MS, &ttl_ms)) {
+        say("--ttl needs a duration from 1s to 24h, such as 15m%s", quantity_duration_hint(str_of(ttl)));
         return EXIT_USAGE;
     }
-    if (bare) say("warning: --ttl %s means %sms; add a unit, as in %ss", ttl, ttl, ttl);
     if (!api_open(&api, args, &outcome)) return outcome;
     outcome = api_identify(&api, args->user, false) ? api_find_uuid(&api, args->words[0], uuid) : EXIT_USAGE;
     if (outcome == EXIT_DONE) outcome = request_token(&api, uuid, ttl_ms);

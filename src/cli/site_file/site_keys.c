@@ -3,7 +3,6 @@
 
 #include "base/boolean.h"
 #include "base/nearest.h"
-#include "base/quantity.h"
 #include "wire/user_attributes.h"
 
 #include <stdlib.h>
@@ -172,10 +171,7 @@ static void put_option(struct site_file *file, struct site_object *object, const
             site_mistake(file, pair->line, object, pair->key, "contradicts the key room; use only one");
         json_put_text(json, field->name, NULL);
     } else if (field->type == FIELD_TEXT) {
-        char spelling[QUANTITY_TEXT_SIZE];
-        const char *text = site_read_text(file, object, pair->key, pair->value);
-        if (field->option == CLI_OPTION_max_age) text = quantity_respell_duration(text, spelling);
-        json_put_text(json, field->name, text);
+        json_put_text(json, field->name, site_read_text(file, object, pair->key, pair->value));
     } else {
         json_begin_array(json, field->name);
         for (const struct tree_node *item = NULL; (item = site_next_item(file, pair->value, item)) != NULL;) {

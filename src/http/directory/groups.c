@@ -198,13 +198,13 @@ static bool take_room_options(struct call *call, const struct field fields[FIELD
     room->options.past_all = str_equal_text(value_text(past), "all");
     if (past && !room->options.past_all && !str_equal_text(value_text(past), "joined"))
         return call_refuse(call, PROBLEM_FIELD, "past must be \"joined\" or \"all\"", "past");
-    if (value_kind(age) != VALUE_TEXT || room_age_parse(value_text(age), &room->options.max_age_ms))
-        return true;
-    return call_refuse(
-        call, PROBLEM_FIELD,
-        "max_age must be a duration with a unit, such as \"90d\" or \"12h\", from 1s to 36500d, or "
-        "null for the server's default",
-        "max_age");
+    return value_kind(age) != VALUE_TEXT ||
+           quantity_parse_duration_within(value_text(age), 1000, ROOM_AGE_MAX_MS,
+                                          &room->options.max_age_ms) ||
+           call_refuse_duration(
+               call, PROBLEM_FIELD,
+               "max_age must be a duration from 1s to 36500d, such as 90d, or null for the server's default",
+               "max_age", value_text(age));
 }
 
 // Tells requests apart for an idempotency key. It is `sets` alone for a request without the room's fields.

@@ -1,4 +1,5 @@
 // GET /v1/retention, which counts the messages and files that a lower limit would delete.
+#include "base/quantity.h"
 #include "http/api_section.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
@@ -71,8 +72,9 @@ static enum step_result step_count_request(struct call *call) {
     if (!has_value) value = STR("");
     if (request->limit.kind == RETENTION_ROOM_AGE && str_equal_text(value, "0")) return STEP_DONE;
     if (!known_setting_accept(known, value, spelling, &value)) {
-        (void)err_set(&why, ERR_INVALID, "%s must be %s",
-                      request->limit.kind == RETENTION_ROOM_AGE ? "max_age" : known->key, known->values);
+        (void)err_set(&why, ERR_INVALID, "%s must be %s%s",
+                      request->limit.kind == RETENTION_ROOM_AGE ? "max_age" : known->key, known->values,
+                      known->type == KNOWN_AGE ? quantity_duration_hint(value) : "");
         return step_refuse(call, PROBLEM_PARAMETER, why.text, "value");
     }
     request->limit.value = known_setting_limit(known, value);

@@ -1,4 +1,5 @@
 // Settings over HTTP: bytes under a key, in the same log under the same clock as the accounts.
+#include "base/quantity.h"
 #include "cluster/members/member_election.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
@@ -159,7 +160,8 @@ int setting_value_accept(const struct http_server *server, struct change *change
     const char *intended = known_setting_nearest(str_of(change->setting));
     if (intended != NULL) return err_set(err, ERR_ABSENT, KNOWN_SETTING_MISSPELLED, intended);
     if (!known || known_setting_accept(known, change->value, spelling, &change->value)) return 0;
-    return err_set(err, ERR_INVALID, "%s must be %s", known->key, known->values);
+    return err_set(err, ERR_INVALID, "%s must be %s%s", known->key, known->values,
+                   known->type == KNOWN_AGE ? quantity_duration_hint(change->value) : "");
 }
 
 static bool prepare(struct call *call, enum change_kind kind) {

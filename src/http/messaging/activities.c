@@ -12,6 +12,8 @@
 //   id: AQjTq1lYEhgy
 //   event: gone
 //   data: ["east",5]                                                                     it was taken back
+#include "base/clock.h"
+#include "base/quantity.h"
 #include "http/handlers.h"
 #include "http/messaging/websocket.h"
 
@@ -248,17 +250,27 @@ static struct follow *subscribe(struct call *call, struct subscriber_ask ask,
     return NULL;
 }
 
+// A misspelled duration is refused. Any other unreadable value can be a foreign cursor, and gets the event `missed`.
+static bool take_since(struct call *call, struct str *since) {
+    const char *field;
+    if (!follow_since(call, since, &field)) return false;
+    return !str_equal_text(str_of(field), "since") || quantity_duration_hint(*since)[0] == '\0' ||
+           clock_parse_since(*since, 0, &(uint64_t){0}) ||
+           call_refuse_duration(call, PROBLEM_PARAMETER,
+                                "since must be a duration such as 5m, a time, a message ID or a cursor",
+                                field, *since);
+}
+
 struct follow *activities_follow(struct call *call, subscriber_write *write) {
     struct subscriber_ask ask = {.write = write, .more = on_more, .send = send_events, .context = call->conn};
     struct room_selection selection;
     struct buf room = {0};
     struct follow *follow = NULL;
-    const char *field;
     uint64_t heartbeat_s;
     bool rooms;
     if (take_last(call, &ask.last) && take_heartbeat(call, &heartbeat_s) &&
         take_rooms(call, &room, &selection, &rooms) && take_events(call, &selection, rooms) &&
-        follow_since(call, &ask.since, &field) && credentials_hold(call))
+        take_since(call, &ask.since) && credentials_hold(call))
         follow = subscribe(call, ask, rooms ? &selection : NULL);
     if (follow != NULL) follow->heartbeat_ms = heartbeat_s * 1000;
     buf_free(&room);

@@ -6,6 +6,7 @@
 #include "auth/uses.h"
 #include "base/clock.h"
 #include "base/expiry_date.h"
+#include "base/quantity.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/call_read.h"
@@ -177,14 +178,15 @@ static bool read_ttl(struct call *call, uint64_t *ttl_ms) {
     if (call->request->body.len > 0 && !fields_read(call, &ttl, 1)) return false;
     if (ttl.value == NULL) return true;
     struct str text = value_text(ttl.value);
-    if (text_parse_u64(text, &seconds))
+    if (value_kind(ttl.value) == VALUE_NUMBER && text_parse_u64(text, &seconds))
         *ttl_ms = seconds <= BACKEND_TTL_MAX_MS ? seconds * 1000 : 0;
-    else if (!text_parse_duration(text, ttl_ms))
+    else if (!quantity_parse_duration(text, ttl_ms))
         *ttl_ms = 0;
     if (*ttl_ms >= 1000 && *ttl_ms <= BACKEND_TTL_MAX_MS) return true;
-    return call_refuse(
+    return call_refuse_duration(
         call, PROBLEM_FIELD,
-        "ttl must be a number of seconds from 1 to 86400, or a duration up to a day, such as \"15m\"", "ttl");
+        "ttl must be a number of seconds from 1 to 86400, or a duration up to a day, such as \"15m\"", "ttl",
+        value_kind(ttl.value) == VALUE_TEXT ? text : STR(""));
 }
 
 static enum step_result step_issue(struct call *call) {

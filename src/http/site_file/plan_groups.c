@@ -24,8 +24,9 @@ static bool read_options(struct site_entry *entry, struct room_options *options)
     if (age == NULL) return true;
     options->max_age_ms = 0;
     return str_equal_text(value_text(age), "default") ||
-           room_age_parse(value_text(age), &options->max_age_ms) ||
-           SITE_REFUSE(entry, "max_age", "must be a duration from 1s to 36500d, such as 90d, or default");
+           quantity_parse_duration_within(value_text(age), 1000, ROOM_AGE_MAX_MS, &options->max_age_ms) ||
+           SITE_REFUSE(entry, "max_age", "must be a duration from 1s to 36500d, such as 90d, or default%s",
+                       quantity_duration_hint(value_text(age)));
 }
 
 // The former limit uses the planned setting too, so that a repeat after an interruption reaches the same decision.

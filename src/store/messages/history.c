@@ -151,7 +151,7 @@ struct str setting_trim_end(struct str value) {
 }
 
 // An age needs its unit, because "3600" would otherwise delete every message after 3.6 seconds.
-bool room_age_parse(struct str text, uint64_t *ms) {
+static bool room_age_parse(struct str text, uint64_t *ms) {
     uint64_t bare;
     return !text_parse_u64(text, &bare) && text_parse_duration(text, ms) && *ms >= 1000 &&
            *ms <= ROOM_AGE_MAX_MS;

@@ -37,8 +37,6 @@ struct room_settings {
 };
 int store_room_settings(struct store *store, struct room_settings *settings, struct err *err);
 const char *direct_policy_name(enum direct_policy policy);
-// Parses an age limit such as "90d", from one second to ROOM_AGE_MAX_MS. The unit is required.
-bool room_age_parse(struct str text, uint64_t *ms);
 
 // --- one account's view of a room ------------------------------------------------------------------------------
 

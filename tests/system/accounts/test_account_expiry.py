@@ -94,7 +94,7 @@ def test_the_api_refuses_unclear_dates_and_recognizes_a_repeated_request(site):
 def test_the_commands_set_show_and_explain_a_date(site, home, tmp_path):
     for line, cause in [("user add ida --expires 03/04/2027", "ambiguous"),
                         ("user modify ida --expires 2020-01-01", "in the past"),
-                        ("admin token add x --expires 6m", "minutes or months"),
+                        ("admin token add x --expires 6M", "write min for minutes"),
                         ("user add ida --expires 1d --expires 2d", "once"),
                         ("user list --expires 1d", "--expires")]:
         assert cause in run(site, home, line, USAGE).stderr

@@ -1,9 +1,13 @@
 """Both programs read durations and sizes with one grammar, and the client sends a spelling that released servers accept."""
 
 import json
+import os
 import subprocess
 
+import pytest
+
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run
+from herald_harness.http import Http
 from herald_harness.room_commands import School, said
 from herald_harness.server import binary
 
@@ -32,12 +36,11 @@ def test_every_option_takes_the_units_of_the_settings(start, home, tmp_path):
     assert said(school.follow("carla", "--to", "7b", "--since", "1w", "-n", 1)) == ["tina: earlier"]
 
 
-def test_messages_name_the_option_the_missing_unit_and_the_exact_limit(start, home, tmp_path):
+def test_messages_name_the_option_and_the_exact_limit(start, home, tmp_path):
     school = School(start, home)
-    for age in "90", "500ms", "101y", "1.5M":
+    for age in "0", "500ms", "101y":
         refusal = school.group("options", "7b", "--max-age", age, status=USAGE)
         assert refusal.startswith("herald: --max-age: must be a duration") and refusal.endswith("or default\n")
-    assert "warning: --timeout 9000 means 9000ms" in run(school, "group", "list", "--timeout", "9000").stderr
     assert run(school, "group", "list", "--timeout", "9s").stderr == ""
     run(school, "settings", "set", "herald.files.max", "20KB")
     (tmp_path / "large").write_bytes(bytes(20001))
@@ -45,8 +48,47 @@ def test_messages_name_the_option_the_missing_unit_and_the_exact_limit(start, ho
 
 
 def test_heraldd_takes_the_units_of_the_settings(tmp_path):
-    (tmp_path / "herald.conf").write_text("backup_every = 1 week\nheartbeat = 1.5min\nlogin_delay = 250\n")
-    done = subprocess.run([binary(), "-c", "herald.conf", "--max-message", "20MB", "--print-config"],
+    (tmp_path / "herald.conf").write_text("backup_every = 1 week\nheartbeat = 1.5min\nlogin_delay = 0\n")
+    done = subprocess.run([binary(), "-c", "herald.conf", "--max-message", "20MB", "-a", "700", "--print-config"],
                           cwd=tmp_path, capture_output=True, text=True, check=False)
-    for line in "backup_every = 168h", "heartbeat = 90s", "login_delay = 250ms", "max_message = 20000000":
+    for line in "backup_every = 168h", "heartbeat = 90s", "login_delay = 0", "announce_interval = 700ms",\
+            "max_message = 20000000":
         assert line in done.stdout, done.stderr
+
+
+MISSPELLED = {"6M": "write min for minutes, or d for days", "9000": "the unit is missing: add ms, s, min, h or d"}
+
+
+@pytest.mark.parametrize("typed", MISSPELLED)
+def test_heraldd_refuses_months_and_bare_numbers_from_every_source(tmp_path, typed):
+    (tmp_path / "herald.conf").write_text(f"backup_every = {typed}\n")
+    done = subprocess.run([binary(), "-c", "herald.conf", "--heartbeat", typed, "--print-config"], cwd=tmp_path,
+                          env={**os.environ, "HERALD_LOCK_WINDOW": typed}, capture_output=True, text=True, check=False)
+    assert done.returncode == 2 and done.stderr.count(MISSPELLED[typed]) == 3, done.stderr
+
+
+def test_commands_files_and_the_api_refuse_months_and_bare_numbers(start, home, tmp_path):
+    school = School(start, home)
+    http = start.keep(Http(school.server))
+    admin = {"Authorization": f"Bearer {school.token}"}
+    backend = herald_run(home, *"admin token add backend --act-for 7b --data".split(), school.server.directory).stdout.strip()
+    carla = json.loads(run(school, "user", "show", "carla", "--json").stdout)["uuid"]
+    for typed, advice in MISSPELLED.items():
+        for line in ("group options 7b --max-age", "group list --timeout", "signup add --expires", "user token carla --ttl",
+                     "user modify otto --expires", "user list --inactive", "follow --since"):
+            assert advice in run(school, *line.split(), typed, status=USAGE).stderr, line
+        assert advice in run(school, "settings", "set", "herald.history.age", typed, status=REFUSED).stderr
+        (tmp_path / "groups.jsonl").write_text(json.dumps({"group_settings": "7b", "max_age": typed}) + "\n")
+        assert advice in run(school, "user", "import", tmp_path / "groups.jsonl", status=REFUSED).stderr
+        for text in f"groups:\n  9c: {{max-age: {typed}}}\n", f"settings:\n  herald.files.age: {typed}\n":
+            (tmp_path / "site.yaml").write_text(text)
+            applied = herald_run(home, "apply", tmp_path / "site.yaml", "--data", school.server.directory)
+            assert applied.returncode != DONE and advice in applied.stderr, text
+        for response in (http.request("POST", "/v1/groups", {"name": "9c", "max_age": typed}, **admin),
+                         http.request("POST", "/v1/signups", {"expires": typed}, **admin),
+                         http.request("POST", f"/v1/identities/{carla}/tokens", {"ttl": typed}, Authorization=f"Bearer {backend}"),
+                         http.request("GET", f"/v1/identities?inactive={typed}", **admin),
+                         http.request("GET", f"/v1/retention?to=7b&value={typed}", **admin),
+                         http.request("GET", f"/v1/activities?since={typed}", **admin)):
+            assert response.status in (400, 422) and advice in response.json["detail"], response.json
+    assert http.request("POST", "/v1/groups", {"name": "9c", "max_age": "6min"}, **admin).json["max_age"] == "6m"

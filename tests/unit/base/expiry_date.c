@@ -53,7 +53,7 @@ static void a_refusal_names_its_cause(void **state) {
         {"2027-07-31T24:00Z", "time of day"},
         {"1970-01-01T00:00Z", "2000 to 9999"},
         {"9999-12-31T23:00-05:00", "2000 to 9999"},
-        {"6m", "minutes or months"},
+        {"6M", "write min for minutes"},
         {"1 month", "unit"},
         {"30", "unit"},
         {"0d", "now or never"},

@@ -127,13 +127,16 @@ static void a_mistake_names_what_was_meant(void **state) {
     assert_wrong("herald login a b", "b: unexpected argument; use: herald login [USER]");
     assert_wrong("herald login a --timeout soon",
                  "--timeout: needs a duration of at most 24d, such as 500ms, 30s or 5m");
+    assert_wrong("herald follow --since 5",
+                 "--since: needs a duration, such as 30s, 5m or 2h, a date, a message ID, a "
+                 "cursor or start; the unit is missing: add ms, s, min, h or d");
     parse("herald follow --since 2h");
     assert_string_equal(args.since, "2h");
     parse("herald chat --since AQ1zL0aJ");
     parse("herald follow --since 2026-01-31");
     parse("herald follow -u alice --to 7b --since start");
     assert_string_equal(args.since, "start");
-    static const char *const since[] = {"yesterday", "5", "0s", "07:15", "2026-02-30"};
+    static const char *const since[] = {"yesterday", "0", "0s", "07:15", "2026-02-30"};
     for (size_t i = 0; i < sizeof since / sizeof *since; i++) {
         char line[60];
         (void)snprintf(line, sizeof line, "herald follow --since %s", since[i]);
