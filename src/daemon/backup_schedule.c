@@ -9,8 +9,11 @@
 #include "cluster/members/member.h"
 #include "net/loop.h"
 #include "net/thread.h"
-#include "store/backup/backup_files.h"
+#include "store/backup/backup_space.h"
 #include "store/backup/backup_volume.h"
+#include "store/backup/image.h"
+#include "store/backup/old_copies.h"
+#include "store/damage.h"
 #include "store/store.h"
 #include "stream/links/server_id.h"
 
@@ -30,6 +33,7 @@
 #define LATE_LEAST_MS 10000u
 #define LATE_MOST_MS  3600000u
 #define CLOSE_S       2
+#define SWEEP_MS      3600000 // between searches for old copies
 
 struct backup_schedule {
     // Constant.
@@ -68,10 +72,12 @@ struct round {
     int64_t retry_ms;
     unsigned backoff_ms;
     bool failed;        // An attempt has failed in this round.
-    bool empty;         // A backup is due, but the database has no accounts.
+    bool empty;         // The first backup is due, but the database has no accounts.
     bool lacked_space;  // This process took the last backup, and had no space for some files.
     bool inspected;     // `health` is current.
     bool may_add_extra; // No backup was written since the start or the last reload.
+    int64_t swept_ms;   // wall clock time of the last search for old copies, or 0 if another is due
+    bool has_surplus;   // Some backups on the data disk can give way.
     struct backup_health health;
     struct err rotation_error; // of the last backup
     const char *remedy;        // NULL while all is well
@@ -131,23 +137,34 @@ static int anchor(const char *data, struct round *round) {
         return -1;
     round->made_ms = elapsed_ms() - (round->last_ms < now_ms ? now_ms - round->last_ms : 0);
     round->anchored = true;
+    round->swept_ms = 0;
     round->inspected = false;
     return 0;
 }
 
 // Sets round->empty, because after the loss of the data directory, a backup of the new database would look like the
 // best one to restore. A backup of another epoch would not count for the schedule, and so be repeated without end.
-// If the database cannot be read, the backup reports that.
-static int check_database(const char *data, struct round *round) {
+// If the database cannot be read, the backup reports that. *bytes gets the size of a snapshot, or 0 if none can be taken.
+static int check_database(const char *data, struct round *round, uint64_t *bytes) {
     struct store_meta meta;
+    struct image_space space;
     struct err err;
     struct store *store = store_open_reader(data, &err);
     bool readable = store != NULL && store_meta(store, &meta, &err) == 0;
+    *bytes = readable && !store_is_damaged(store) && store_image_space(store, &space)
+                 ? space.database - space.unused
+                 : 0;
     store_close(store);
-    round->empty = readable && meta.accounts == 0;
+    round->empty = readable && meta.accounts == 0 && round->last_ms == 0;
     if (!readable || round->empty || meta.epoch == round->series.epoch) return 0;
     return err_set(&round->err, ERR_SYSTEM,
                    "the data directory now holds another database; see the problem writes");
+}
+
+static struct backup_disk disk_of(struct backup_schedule *schedule, const struct round *round) {
+    return (struct backup_disk){
+        .request = {.directory = schedule->data, .stop = &schedule->stop, .watch = &schedule->watch},
+        .current = round->anchored ? &round->series : NULL};
 }
 
 static int back_up(struct backup_schedule *schedule, struct round *round) {
@@ -163,8 +180,14 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
                                        .stop = &schedule->stop,
                                        .watch = &schedule->watch,
                                        .is_extra = began_ms < due_ms(round)};
-    if (check_database(schedule->data, round) != 0) return -1;
+    const struct backup_disk disk = disk_of(schedule, round);
+    uint64_t bytes;
+    if (check_database(schedule->data, round, &bytes) != 0) return -1;
     if (round->empty) return 0;
+    (void)backup_space_count(&disk);
+    if (!order.is_extra && store_image_is_on_disk(schedule->data, round->options.directory))
+        (void)backup_space_free(&disk, bytes + bytes / 64); // The margin covers a list of shared copies.
+    round->swept_ms = 0;
     if (backup_files_add(&round->series, &order, &added, &round->err) != 0) {
         if (!atomic_load(&schedule->stop)) return -1;
         return err_set(&round->err, ERR_SYSTEM, "the backup was aborted, because it stalled for ten minutes");
@@ -221,6 +244,18 @@ static void run_round(struct backup_schedule *schedule, struct round *round) {
     round->backoff_ms = 0;
 }
 
+// Deletes old copies whose time is over, and backups whose space is needed.
+static void clean_up(struct backup_schedule *schedule, struct round *round) {
+    const struct backup_disk disk = disk_of(schedule, round);
+    const int64_t now_ms = clock_wall_ms();
+    if (round->swept_ms == 0 || llabs(now_ms - round->swept_ms) >= SWEEP_MS) {
+        old_copies_sweep(schedule->data, round->options.directory[0] ? &round->series : NULL, now_ms);
+        round->has_surplus = backup_space_count(&disk) > 0;
+        round->swept_ms = now_ms;
+    }
+    if (backup_space_free(&disk, 0)) round->inspected = false;
+}
+
 // --- the thread, with the mutex ----------------------------------------------------------------------------
 
 static void take_options(struct backup_schedule *schedule, struct round *round) {
@@ -232,6 +267,7 @@ static void take_options(struct backup_schedule *schedule, struct round *round) 
     round->backoff_ms = 0;
     round->inspected = false;
     round->may_add_extra = true;
+    round->swept_ms = 0;
     schedule->reloaded = false;
 }
 
@@ -302,16 +338,18 @@ static void pause_for(struct backup_schedule *schedule, int64_t ms) {
 // Returns the length of the pause that follows.
 static int64_t take_turn(struct backup_schedule *schedule, struct round *round) {
     if (schedule->reloaded) take_options(schedule, round);
-    if (!round->options.directory[0]) return LATE_MOST_MS;
+    const bool is_on = round->options.directory[0] != '\0';
     if (member_is_starting(schedule->member)) return STARTING_MS; // Its database may be outdated.
     uint64_t epoch = proposer_epoch(schedule->proposer);
     if (epoch != round->series.epoch) round->anchored = false;
     round->series.epoch = epoch;
     atomic_store(&schedule->stop, false);
     pthread_mutex_unlock(&schedule->mutex);
-    run_round(schedule, round);
+    if (is_on) run_round(schedule, round);
+    if (!atomic_load(&schedule->cancel)) clean_up(schedule, round);
     pthread_mutex_lock(&schedule->mutex);
     if (atomic_load(&schedule->cancel)) return 0;
+    if (!is_on) return round->has_surplus ? LOOK_MS : SWEEP_MS;
     report(schedule, round);
     if (round->empty) return EMPTY_MS;
     int64_t remaining = remaining_ms(round);
@@ -414,10 +452,8 @@ void backup_schedule_configure(struct backup_schedule *schedule, const struct co
     if (!is_on) problem_list_clear(LISTED_BACKUP);
     pthread_cond_signal(&schedule->changed);
     pthread_mutex_unlock(&schedule->mutex);
-    if (is_on)
-        start(schedule);
-    else
-        timer_stop(schedule->timer);
+    start(schedule);
+    if (!is_on) timer_stop(schedule->timer);
 }
 
 void backup_schedule_stop(struct backup_schedule *schedule) {

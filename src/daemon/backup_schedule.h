@@ -2,11 +2,12 @@
 //
 //   main thread     configure ──► options ──┐        timer: reports a backup thread that is stuck, and aborts its backup
 //   backup thread   every few seconds:  check the directory ──► is a backup due? ──► backup_files_add
+//                   also while backups are off:  delete old copies (old_copies.h), and free space (backup_space.h)
 //
 // The thread takes the time of the last backup from the directory when it starts, when the directory changes or
 // returns, and in a new epoch. Backups that are dated in the future do not count, so a clock that was ahead
 // cannot stop the schedule. From then on the thread measures elapsed time, so a clock that jumps neither adds
-// nor skips a backup, and another program may move the files away. A database without accounts gets no backup.
+// nor skips a backup, and another program may move the files away. The first backup waits for an account.
 //
 // At the same moments, after each backup and at each reload, the thread reads from the directory whether backups lack
 // files, so a restart hides no such problem. If the newest backup lacks files at startup or at a reload, the thread takes

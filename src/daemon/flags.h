@@ -6,7 +6,7 @@
 #define FLAGS(X)                                                                                             \
     X("-c", "FILE", CONFIG_FILE, "read options from FILE (herald.conf)")                                     \
     X("--config", "FILE", CONFIG_FILE, NULL)                                                                 \
-    X("--check", NULL, CHECK, "validate the configuration and exit")                                         \
+    X("--check", NULL, CHECK, "check the configuration, and the disk space for an upgrade")                  \
     X("--print-config", NULL, PRINT, "print the effective configuration as a herald.conf")                   \
     X("-h", NULL, HELP, NULL)                                                                                \
     X("--help", NULL, HELP, "print this help")                                                               \

@@ -6,6 +6,7 @@
 #include "daemon/crash.h"
 #include "daemon/daemon.h"
 #include "daemon/data_owner.h"
+#include "store/backup/upgrade_copy.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -48,6 +49,15 @@ static int cannot_start(const struct err *err) {
     return CANNOT_START;
 }
 
+// A user who cannot read the data directory can still validate a configuration.
+static bool check_data(const struct config *config) {
+    struct err err;
+    if (upgrade_copy_check(config->data, &err) == 0) return true;
+    const bool is_refused = err.code == ERR_LIMIT || err.code == ERR_VERSION;
+    (void)fprintf(stderr, "heraldd: %s%s\n", is_refused ? "" : "the database was not checked: ", err.text);
+    return !is_refused;
+}
+
 static int serve(struct config *config, const struct machine *machine, struct settings *settings) {
     struct err err = {0};
     log_info(L_MSG("starting"), L_STR("version", HERALD_VERSION), L_STR("name", config->name),
@@ -83,6 +93,8 @@ int main(int argc, char **argv) {
 
     if (!told)
         status = WRONG_OPTIONS;
+    else if (config.wish == CONFIG_CHECK && !check_data(&config))
+        status = CANNOT_START;
     else if (!grant(&config))
         status = serve(&config, &machine, &settings);
     config_wipe(&config);

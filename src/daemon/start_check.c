@@ -8,6 +8,7 @@
 #include "base/user_name.h"
 #include "cluster/members/member.h"
 #include "store/backup/reset.h"
+#include "store/backup/upgrade_copy.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -128,7 +129,7 @@ static int lock_directory(const char *data, int *lock, struct err *err) {
 
 int start_check(const struct config *config, struct data_lock *lock, struct buf *token, struct err *err) {
     if (lock_directory(config->data, &lock->fd, err) != 0 || check_data(config, token, err) != 0) return -1;
-    if (lock->fd >= 0) return 0;
+    if (lock->fd >= 0) return upgrade_copy_make(config->data, err);
     lock->is_new = access(config->data, F_OK) != 0;
     return atomic_file_directory(config->data, err) == 0 ? lock_directory(config->data, &lock->fd, err) : -1;
 }

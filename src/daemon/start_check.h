@@ -19,7 +19,8 @@ struct data_lock {
 };
 
 // Locks the data directory against commands that need a stopped server, and applies the table. A refusal creates
-// nothing. On success `token` holds the join token, or an empty string, with a terminator.
+// nothing. It then copies a database that needs a migration (store/backup/upgrade_copy.h).
+// On success `token` holds the join token, or an empty string, with a terminator.
 // Whatever the result, the caller wipes `token`, and calls start_check_unlock when the server stops.
 int start_check(const struct config *config, struct data_lock *lock, struct buf *token, struct err *err);
 // Also removes a new directory that is still empty, because the start has failed.

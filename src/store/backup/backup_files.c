@@ -25,9 +25,24 @@
 #define UNFINISHED ".herald-%s-unfinished-" // SQLite's journal starts with the same words
 #define STAMP_SIZE 17                       // "20270131T031500Z" and the terminator
 #define LABEL_SIZE 65
-#define PATH_SIZE  4200
+#define PATH_SIZE  BACKUP_PATH_SIZE
 
 // --- the node and the directory ----------------------------------------------------------------------------
+
+bool backup_series_equal(const struct backup_series *a, const struct backup_series *b) {
+    struct stat x, y;
+    return a->epoch == b->epoch && strcmp(a->node, b->node) == 0 &&
+           (strcmp(a->directory, b->directory) == 0 ||
+            (stat(a->directory, &x) == 0 && stat(b->directory, &y) == 0 && x.st_dev == y.st_dev &&
+             x.st_ino == y.st_ino));
+}
+
+bool backup_files_default_folder(const char *data, char path[BACKUP_PATH_SIZE]) {
+    struct stat folder, parent;
+    (void)snprintf(path, BACKUP_PATH_SIZE, "%s/" BACKUP_DEFAULT_FOLDER, data);
+    return lstat(path, &folder) == 0 && S_ISDIR(folder.st_mode) && stat(data, &parent) == 0 &&
+           folder.st_dev == parent.st_dev;
+}
 
 // The file has one line, "ID PLACE".
 int backup_files_node(const char *data, const char *place, char node[BACKUP_NODE_SIZE], struct err *err) {
@@ -104,7 +119,7 @@ struct file {
     char name[BACKUP_NAME_SIZE];
     int64_t at_ms;
     uint64_t number, size;
-    bool is_deleted;
+    bool is_deleted, is_surplus;
     enum backup_completeness completeness;
 };
 
@@ -140,6 +155,22 @@ static bool parse_name(const struct backup_series *series, const char *name, str
     memcpy(file->name, name, len + 1);
     return clock_parse(str_of(at), &file->at_ms) &&
            text_parse_u64((struct str){number, (size_t)(suffix - number)}, &file->number);
+}
+
+enum backup_entry backup_files_identify(const char *name, struct backup_series *series) {
+    const size_t node_len = BACKUP_NODE_SIZE - 1;
+    struct shared_folder folder;
+    struct file file;
+    const bool is_file = strncmp(name, PREFIX, strlen(PREFIX)) == 0;
+    const char *end = is_file ? strrchr(name, '-') : name + strlen(name);
+    const char *dash = memrchr(name, '-', (size_t)(end - name));
+    if (dash == NULL || (size_t)(dash - name) < node_len ||
+        !text_parse_u64((struct str){dash + 1, (size_t)(end - dash - 1)}, &series->epoch))
+        return BACKUP_ENTRY_OTHER;
+    (void)str_copy((struct str){dash - node_len, node_len}, series->node, sizeof series->node);
+    if (is_file) return parse_name(series, name, &file) ? BACKUP_ENTRY_FILE : BACKUP_ENTRY_OTHER;
+    shared_folder_locate(&folder, series->directory, series->node, series->epoch);
+    return strcmp(name, folder.name) == 0 ? BACKUP_ENTRY_SHARED : BACKUP_ENTRY_OTHER;
 }
 
 // --- listing -----------------------------------------------------------------------------------------------
@@ -218,9 +249,17 @@ static bool may_need_copies(const struct shared_folder *folder, const char *path
     return stat(path, &found) == 0 ? S_ISREG(found.st_mode) : errno != ENOENT;
 }
 
-// Collects the records of all copies that the files in the directory list.
+static bool is_surplus(const struct listing *listing, const char *name) {
+    for (size_t i = 0; listing != NULL && i < listing->count; i++)
+        if (listing->files[i].is_surplus && strcmp(listing->files[i].name, name) == 0) return true;
+    return false;
+}
+
+// Collects the records of all copies that the files in the directory list. It skips the surplus of `listing`, unless that
+// is NULL.
 static int read_lists(const struct backup_series *series, const struct shared_folder *folder,
-                      struct buf *records, char unreadable[BACKUP_NAME_SIZE], struct err *err) {
+                      const struct listing *listing, struct buf *records, char unreadable[BACKUP_NAME_SIZE],
+                      struct err *err) {
     char path[PATH_SIZE + NAME_MAX];
     int rc = 0;
     DIR *directory = opendir(series->directory);
@@ -230,7 +269,7 @@ static int read_lists(const struct backup_series *series, const struct shared_fo
         const struct dirent *entry = readdir(directory);
         if (entry == NULL && errno != 0) rc = err_system(err, errno, "cannot read %s", series->directory);
         if (entry == NULL) break;
-        if (strstr(entry->d_name, ".backup") == NULL) continue;
+        if (strstr(entry->d_name, ".backup") == NULL || is_surplus(listing, entry->d_name)) continue;
         (void)snprintf(path, sizeof path, "%s/%s", series->directory, entry->d_name);
         rc = shared_lists_read(folder, path, records, err);
         if (rc == 0 && may_need_copies(folder, path, entry->d_name))
@@ -249,9 +288,29 @@ int backup_files_health(const struct backup_series *series, struct backup_health
         .newest = listing.count > 0 ? listing.files[listing.count - 1].completeness : BACKUP_COMPLETE};
     free(listing.files);
     shared_folder_locate(&folder, series->directory, series->node, series->epoch);
-    if (rc == 0) rc = read_lists(series, &folder, &records, health->unreadable, err);
+    if (rc == 0) rc = read_lists(series, &folder, NULL, &records, health->unreadable, err);
     if (rc == 0) health->lost_copies = shared_lists_count_lost(&folder, buf_str(&records));
     if (access(folder.path, F_OK) != 0) health->unreadable[0] = '\0';
+    buf_free(&records);
+    return rc;
+}
+
+// Also collects the records of the copies that stay.
+static int prune(const struct backup_series *series, const struct shared_folder *folder, struct buf *records,
+                 struct err *err) {
+    char unreadable[BACKUP_NAME_SIZE] = "";
+    // A power failure must not bring back a deleted backup without its copies.
+    if (atomic_file_sync_name(folder->path) != 0)
+        return err_system(err, errno, "cannot sync %s", series->directory);
+    if (read_lists(series, folder, NULL, records, unreadable, err) != 0) return -1;
+    return unreadable[0] == '\0' ? shared_lists_prune(folder, buf_str(records), err) : 0;
+}
+
+int backup_files_prune(const struct backup_series *series, struct err *err) {
+    struct shared_folder folder;
+    struct buf records = {0};
+    shared_folder_locate(&folder, series->directory, series->node, series->epoch);
+    int rc = access(folder.path, F_OK) == 0 ? prune(series, &folder, &records, err) : 0;
     buf_free(&records);
     return rc;
 }
@@ -260,18 +319,14 @@ int backup_files_health(const struct backup_series *series, struct backup_health
 // `backup_files` has changed, until the last shared backup is gone.
 static int rotate_copies(const struct backup_series *series, const struct backup_request *request,
                          const char *name, struct err *err) {
-    char path[PATH_SIZE], unreadable[BACKUP_NAME_SIZE] = "";
+    char path[PATH_SIZE];
     struct shared_run run = {.request = request};
     struct buf records = {0}, verified = {0};
     shared_folder_locate(&run.folder, series->directory, series->node, series->epoch);
     if (access(run.folder.path, F_OK) != 0) return 0;
     (void)snprintf(path, sizeof path, "%s/%s", series->directory, name);
-    // A power failure must not bring back a deleted backup without its copies.
-    if (atomic_file_sync_name(path) != 0) return err_system(err, errno, "cannot sync %s", series->directory);
-    int rc = read_lists(series, &run.folder, &records, unreadable, err);
-    const bool prune_failed =
-        rc == 0 && unreadable[0] == '\0' && shared_lists_prune(&run.folder, buf_str(&records), err) != 0;
-    if (rc == 0 && shared_lists_read(&run.folder, path, &verified, err) < 0) rc = -1;
+    const bool prune_failed = prune(series, &run.folder, &records, err) != 0;
+    int rc = shared_lists_read(&run.folder, path, &verified, err) < 0 ? -1 : 0;
     shared_lists_subtract(&records, buf_str(&verified));
     if (rc == 0) rc = shared_copies_maintain(&run, buf_str(&records), err);
     buf_free(&records);
@@ -316,6 +371,14 @@ static bool is_restorable(const struct backup_series *series, const struct backu
     return false;
 }
 
+static bool delete_early(struct adding *adding, struct file *file) {
+    if (!delete_backup(adding, file)) return false;
+    log_warn(L_MSG("deleted an old backup early, because disk space is short"), L_STR("file", file->name),
+             L_STR("cure", "free some disk space, lower backup_keep, use backup_files = shared, or set "
+                           "backup_dir to another disk"));
+    return true;
+}
+
 // Deletes only backups with files that precede the newest complete backup, because an incomplete backup can have a
 // file's last copy. Deletes nothing if the files would still not fit.
 static void free_space(const struct backup_request *request, uint64_t needed, uint64_t wanted) {
@@ -330,14 +393,9 @@ static void free_space(const struct backup_request *request, uint64_t needed, ui
     if (available == 0 || available < needed || adding->added->backup.epoch != adding->series->epoch ||
         !is_restorable(adding->series, request, &older->files[kept]))
         return;
-    for (size_t i = 0; i < kept && freed < wanted; i++) {
-        if (older->files[i].completeness == BACKUP_WITHOUT_FILES || !delete_backup(adding, &older->files[i]))
-            continue;
-        freed += older->files[i].size;
-        log_warn(L_MSG("deleted an old backup early, because disk space is short"),
-                 L_STR("file", older->files[i].name),
-                 L_STR("cure", "free some disk space, lower backup_keep, or use backup_files = shared"));
-    }
+    for (size_t i = 0; i < kept && freed < wanted; i++)
+        if (older->files[i].completeness != BACKUP_WITHOUT_FILES && delete_early(adding, &older->files[i]))
+            freed += older->files[i].size;
 }
 
 // An older backup makes its predecessors unnecessary only if it can still be restored.
@@ -409,4 +467,70 @@ int backup_files_add(struct backup_series *series, const struct backup_order *or
     // The backup exists, so this is no failure. Retries would quickly rotate all older backups away.
     if (rc == 0 && rotate_copies(series, &request, added->name, err) != 0) added->rotation_error = *err;
     return rc;
+}
+
+// --- giving way to messages and uploads --------------------------------------------------------------------
+
+// A backup is surplus if a newer one is at least as complete. With a request, the newer one must also be restorable.
+static void mark_surplus(const struct backup_series *series, const struct backup_request *request,
+                         struct listing *listing) {
+    int best = -1;
+    for (size_t i = listing->count; i-- > 0;) {
+        struct file *file = &listing->files[i];
+        file->is_surplus = (int)file->completeness <= best;
+        if (!file->is_surplus && i > 0 && (request == NULL || is_restorable(series, request, file)))
+            best = (int)file->completeness;
+    }
+}
+
+// Returns the size of the shared copies that only the surplus lists.
+static uint64_t measure_copies(const struct backup_series *series, const struct listing *listing) {
+    char unreadable[BACKUP_NAME_SIZE] = "";
+    struct shared_folder folder;
+    struct buf all = {0}, kept = {0};
+    struct backup_record record;
+    uint64_t bytes = 0;
+    shared_folder_locate(&folder, series->directory, series->node, series->epoch);
+    if (access(folder.path, F_OK) == 0 && read_lists(series, &folder, NULL, &all, unreadable, NULL) == 0 &&
+        read_lists(series, &folder, listing, &kept, unreadable, NULL) == 0 && unreadable[0] == '\0') {
+        shared_lists_subtract(&all, buf_str(&kept));
+        for (size_t at = 0; at < all.len; at += BACKUP_RECORD_SIZE)
+            if (backup_record_decode(all.data + at, &record)) bytes += record.size;
+    }
+    buf_free(&all);
+    buf_free(&kept);
+    return bytes;
+}
+
+static uint64_t measure_surplus(const struct backup_series *series, const struct listing *listing) {
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < listing->count; i++)
+        if (listing->files[i].is_surplus && !listing->files[i].is_deleted) bytes += listing->files[i].size;
+    return bytes > 0 ? bytes + measure_copies(series, listing) : 0;
+}
+
+uint64_t backup_files_surplus(const struct backup_series *series) {
+    struct listing listing;
+    if (list(series, &listing, NULL) == 0) mark_surplus(series, NULL, &listing);
+    const uint64_t bytes = measure_surplus(series, &listing);
+    free(listing.files);
+    return bytes;
+}
+
+uint64_t backup_files_trim(const struct backup_series *series, const struct backup_request *request,
+                           uint64_t needed) {
+    struct backup_added added = {0};
+    struct adding adding = {.series = series, .added = &added};
+    struct listing *listing = &adding.older;
+    struct err err;
+    if (list(series, listing, NULL) == 0) mark_surplus(series, request, listing);
+    const uint64_t before = measure_surplus(series, listing);
+    uint64_t left = before;
+    for (size_t i = 0; i < listing->count && left + needed > before; i++)
+        if (listing->files[i].is_surplus && delete_early(&adding, &listing->files[i]))
+            left = measure_surplus(series, listing);
+    free(listing->files);
+    if (left < before && backup_files_prune(series, &err) != 0)
+        log_warn(L_MSG("cannot delete the files of old backups"), L_STR("why", err.text));
+    return left < before ? before - left : 0;
 }

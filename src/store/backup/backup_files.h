@@ -3,8 +3,9 @@
 //   herald-20270131T031500Z-mail.example.org-3fa9c2d1-1798506123456-17.backup
 //          time (UTC)       server name      node     epoch         number
 //
-// A server owns only the backups and the folder of shared copies that have its node and its epoch, and changes
-// nothing else. The server name is for humans and decides nothing, because a container may get a new host name
+// Rotation changes only the backups and the folder of shared copies that have the server's node and epoch. Others are
+// deleted only from the default folder (old_copies.h, backup_space.h).
+// The server name is for humans and decides nothing, because a container may get a new host name
 // at each start. The number orders a server's backups, because the times are wrong if the clock was.
 //
 // The name ends with ".incomplete.backup" if some uploaded files were missing, and with ".nofiles.backup" if all were
@@ -23,12 +24,24 @@
 
 #define BACKUP_NODE_SIZE 9 // 8 hex digits and the terminator
 #define BACKUP_NAME_SIZE 176
+#define BACKUP_PATH_SIZE 4200
 
 struct backup_series { // the backups of one node in one epoch
     const char *directory;
     char node[BACKUP_NODE_SIZE];
     uint64_t epoch;
 };
+
+// Returns true for the same node and epoch in the same directory, however its path is spelled.
+bool backup_series_equal(const struct backup_series *a, const struct backup_series *b);
+
+// Writes the path of the default folder. Returns false if the folder is absent, a symbolic link or another file system.
+// Other servers may use it in the last two cases.
+bool backup_files_default_folder(const char *data, char path[BACKUP_PATH_SIZE]);
+
+// If `name` is that of a scheduled backup or of a folder of shared copies, sets the node and the epoch of `series`.
+enum backup_entry { BACKUP_ENTRY_OTHER, BACKUP_ENTRY_FILE, BACKUP_ENTRY_SHARED };
+enum backup_entry backup_files_identify(const char *name, struct backup_series *series);
 
 // Reads the ID that tells this data directory's backups from others. It creates a new ID if there is none, or if
 // the ID was created for another `place` (see server_id_place; empty if unknown), as in a copy of the directory.
@@ -83,3 +96,15 @@ struct backup_added {
 // Otherwise a failure deletes no backup.
 int backup_files_add(struct backup_series *series, const struct backup_order *order,
                      struct backup_added *added, struct err *err);
+
+// No backup may be in progress during the remaining functions.
+
+// Returns the size of the backups that rotation to a single backup would delete, and of the shared copies that only they
+// list. It assumes that all backups are intact.
+uint64_t backup_files_surplus(const struct backup_series *series);
+// Deletes such backups, the oldest first, until it has freed `needed` bytes. It first verifies the backups that stay.
+// Returns the number of freed bytes.
+uint64_t backup_files_trim(const struct backup_series *series, const struct backup_request *request,
+                           uint64_t needed);
+// Deletes the shared copies that no backup lists. Returns 0 or -1.
+int backup_files_prune(const struct backup_series *series, struct err *err);

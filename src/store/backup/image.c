@@ -2,8 +2,10 @@
 #include "store/backup/image.h"
 
 #include "base/clock.h"
+#include "store/backup/backup_space.h"
 #include "store/damage.h"
-#include "store/files/file_space.h"
+#include "store/files/file_bytes.h"
+#include "store/files/file_volume.h"
 #include "store/internal.h"
 #include "store/messages/message_index.h"
 
@@ -43,6 +45,7 @@ struct making {
     bool lasting;
     atomic_uint *progress; // of a lasting snapshot
     uint64_t leaves;       // the free space that the disk of `directory` must keep
+    uint64_t reserve;      // the uploads' reserve, if it applies to the disk of `path`
     uint64_t look_ms;
     // The snapshot is using up the disk space reserved for other writers.
     bool crowds;
@@ -71,7 +74,7 @@ bool store_image_space(struct store *store, struct image_space *space) {
     if (measure(store, &bytes, &unused, NULL) != 0) return false;
     *space = (struct image_space){.database = bytes + unused, .unused = unused};
     if (!store_room(store->directory, &room)) return false;
-    space->free = room.free;
+    space->free = backup_space_add_surplus(room.free, reserve_of(&room));
     space->needed = bytes + reserve_of(&room);
     return true;
 }
@@ -96,7 +99,8 @@ static int look_around(void *context) {
         if (clock_monotonic_ms() < making->look_ms) return 0;
         making->look_ms = clock_monotonic_ms() + LASTING_LOOK_MS;
     }
-    if (store_room(making->path, &room) && room.free < reserve_of(&room)) making->crowds = true;
+    if (store_room(making->path, &room) && (room.free < reserve_of(&room) || room.free < making->reserve))
+        making->crowds = true;
     if (making->leaves > 0 && store_room(making->directory, &room) && room.free < making->leaves)
         making->crowds = true;
     return making->crowds || (making->stop && atomic_load_explicit(making->stop, memory_order_relaxed));
@@ -145,13 +149,40 @@ int store_image_make(const char *directory, const char *path, const atomic_bool 
     return make(&(struct making){.directory = directory, .path = path, .stop = stop}, err);
 }
 
+static bool is_same_device(const char *one, const char *other) {
+    struct stat x, y;
+    return stat(one, &x) == 0 && stat(other, &y) == 0 && x.st_dev == y.st_dev;
+}
+
 // Btrfs subvolumes, ZFS datasets and a container's overlay have device numbers of their own, but report the free
 // space that they share.
-static bool share_space(const char *one, const struct store_room *a, const char *other,
-                        const struct store_room *b) {
-    struct stat x, y;
-    if (stat(one, &x) == 0 && stat(other, &y) == 0 && x.st_dev == y.st_dev) return true;
-    return (a->free > b->free ? a->free - b->free : b->free - a->free) < MIB / 4;
+static bool shares_space(const char *directory, const char *path, const struct store_room *target) {
+    struct store_room room;
+    return is_same_device(directory, path) ||
+           (store_room(directory, &room) &&
+            (room.free > target->free ? room.free - target->free : target->free - room.free) < MIB / 4);
+}
+
+// Any two full disks seem to share their space.
+bool store_image_is_on_disk(const char *directory, const char *path) {
+    struct store_room target;
+    return is_same_device(directory, path) ||
+           (store_room(path, &target) && target.free > 2 * STORE_IMAGE_LEAVES &&
+            shares_space(directory, path, &target));
+}
+
+// Returns the uploads' reserve if it applies to the disk of `path`, and otherwise 0.
+static uint64_t upload_reserve(const char *directory, const char *path, const struct store_room *target) {
+    char name[FILE_PATH_SIZE];
+    struct stat database;
+    struct file_space empty = {.is_known = true};
+    file_folder_path(directory, name);
+    if (!shares_space(directory, path, target) &&
+        (file_volume_latest().space.is_down || !is_same_device(name, path)))
+        return 0;
+    (void)snprintf(name, sizeof name, "%s/" STORE_FILE, directory);
+    if (stat(name, &database) == 0) empty.database = (uint64_t)database.st_size;
+    return (uint64_t)-file_space_spare(&empty);
 }
 
 static int plan_space(struct making *making, uint64_t bytes, struct err *err) {
@@ -165,23 +196,22 @@ static int plan_space(struct making *making, uint64_t bytes, struct err *err) {
     // If that disk is already short of space, a backup to another disk is all the more important.
     making->leaves = data.free >= leaves ? leaves : 0;
     if (!store_room(parent, &target)) return 0;
-    bool shared = share_space(making->directory, &data, parent, &target);
-    uint64_t reserve = shared ? leaves : reserve_of(&target);
+    making->reserve = upload_reserve(making->directory, parent, &target);
+    uint64_t reserve = making->reserve > 0 ? making->reserve : reserve_of(&target);
     if (target.free >= bytes + reserve) return 0;
     return err_set(err, ERR_LIMIT,
                    "too little disk space: a backup needs %" PRIu64 " MiB and must leave %" PRIu64
                    " MiB%s, but %" PRIu64 " MiB are free",
                    (bytes + MIB - 1) / MIB, (reserve + MIB - 1) / MIB,
-                   shared ? " for the database on the same disk" : "", target.free / MIB);
+                   making->reserve > 0 ? " for messages and uploads on the same disk" : "",
+                   target.free / MIB);
 }
 
 int64_t store_image_spare(const char *directory, const char *path) {
-    struct store_room data, target;
+    struct store_room target;
     if (!store_room(path, &target) || target.free > INT64_MAX) return INT64_MAX;
-    const int64_t spare = (int64_t)target.free - (int64_t)reserve_of(&target);
-    if (!store_room(directory, &data) || !share_space(directory, &data, path, &target)) return spare;
-    const struct file_space space = file_space_measure(directory);
-    return file_space_spare(&space) < spare ? file_space_spare(&space) : spare;
+    const uint64_t reserve = upload_reserve(directory, path, &target);
+    return (int64_t)target.free - (int64_t)(reserve > 0 ? reserve : reserve_of(&target));
 }
 
 int store_image_make_lasting(const char *directory, const char *path, const atomic_bool *stop,

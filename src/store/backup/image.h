@@ -17,23 +17,25 @@
 #define STORE_IMAGE_LEAVES (16u << 20)
 int store_image_make(const char *directory, const char *path, const atomic_bool *stop, struct err *err);
 
-// Like store_image_make, for a snapshot that stays on its disk. It also leaves the disk of `directory` the space
-// that store_image_fits demands, and some for growth. It checks the space before and while it writes, and fails
+// Like store_image_make, for a snapshot that stays on its disk. It writes nothing into the uploads' reserve,
+// and leaves the disk of `directory` the space that store_image_fits demands. It checks the space before and while it writes, and fails
 // with ERR_LIMIT if there is too little, or with ERR_INVALID if the database is damaged. It keeps advancing
 // *progress while it copies.
 int store_image_make_lasting(const char *directory, const char *path, const atomic_bool *stop,
                              atomic_uint *progress, struct err *err);
 
-// Returns the number of bytes that a backup may still write to the disk of `path`, which can be negative. On the disk
-// of `directory`, it must leave the space that uploads need. Returns INT64_MAX if the free space is unknown.
+// Returns the number of bytes that a backup may still write to the disk of `path`, which can be negative. On the disks
+// of `directory` and of its files, it must leave the uploads' reserve. Returns INT64_MAX if the free space is unknown.
 int64_t store_image_spare(const char *directory, const char *path);
+// Returns true if deleting a file below `path` frees space on the disk of `directory`.
+bool store_image_is_on_disk(const char *directory, const char *path);
 
 // Returns false if the disk would have no space for a snapshot after the database has grown by `growth` bytes.
 // Free pages of the database do not count, so deleting rows helps. Returns true if the sizes are unknown.
 bool store_image_fits(struct store *store, uint64_t growth);
 
 struct image_space {   // in bytes
-    uint64_t free;     // on the disk
+    uint64_t free;     // on the disk, including backups that would give way (backup_space.h)
     uint64_t needed;   // for a snapshot, including the space that it leaves to other writers
     uint64_t database; // the size of the database once its write-ahead log is emptied
     uint64_t unused;   // the free pages within `database`

@@ -1,6 +1,8 @@
 // Measures the disk space that is left for uploaded files. See file_space.h.
 #include "store/files/file_space.h"
 
+#include "store/backup/backup_space.h"
+#include "store/backup/image.h"
 #include "store/files/file_bytes.h"
 #include "store/files/files_private.h"
 
@@ -14,9 +16,11 @@ struct file_space file_space_measure(const char *directory) {
     struct store_room room;
     struct stat database;
     if (!store_room(directory, &room)) return (struct file_space){0};
-    struct file_space space = {.is_known = true, .free = room.free};
+    struct file_space space = {.is_known = true,
+                               .free = backup_space_add_surplus(room.free, FILE_SPACE_RESERVE / 4)};
     file_folder_path(directory, path);
-    if (store_room(path, &room) && room.free < space.free) space.free = room.free;
+    if (store_room(path, &room) && room.free < space.free && !store_image_is_on_disk(directory, path))
+        space.free = room.free;
     (void)snprintf(path, sizeof path, "%s/" STORE_FILE, directory);
     if (stat(path, &database) == 0) space.database = (uint64_t)database.st_size;
     return space;

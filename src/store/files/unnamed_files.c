@@ -100,13 +100,17 @@ static int remove_all(const struct sweep *sweep, struct err *err) {
     return 0;
 }
 
+bool unnamed_files_wait_is_valid(int64_t since_ms, int64_t now_ms) {
+    return since_ms >= EARLIEST_MS && since_ms <= now_ms;
+}
+
 int unnamed_files_sweep(struct store *reader, int64_t now_ms, const atomic_bool *stop, struct err *err) {
     struct sweep sweep = {.reader = reader, .stop = stop};
     int64_t since_ms;
     (void)snprintf(sweep.record, sizeof sweep.record, "%s/" RECORD, reader->directory);
     int rc = find_all(&sweep, err);
     if (rc == 0 && sweep.ids.len > 0) {
-        if (!read_record(&sweep, &since_ms) || since_ms < EARLIEST_MS || since_ms > now_ms)
+        if (!read_record(&sweep, &since_ms) || !unnamed_files_wait_is_valid(since_ms, now_ms))
             rc = begin_wait(&sweep, now_ms, err);
         else
             rc = now_ms - since_ms < UNNAMED_FILES_MS ? 1 : remove_all(&sweep, err);

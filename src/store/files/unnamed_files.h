@@ -14,6 +14,9 @@
 
 #define UNNAMED_FILES_MS (30 * 24 * 3600 * INT64_C(1000))
 
+// Returns false if a wait that began at `since_ms` must begin again, because the clock was wrong then or is wrong now.
+bool unnamed_files_wait_is_valid(int64_t since_ms, int64_t now_ms);
+
 // Looks for unnamed files, and removes them if their time is over. Returns 1 if some remain, 0 if not, or -1. It reads the
 // whole folder, and fails soon after *stop becomes true. `now_ms` is the wall clock time.
 int unnamed_files_sweep(struct store *reader, int64_t now_ms, const atomic_bool *stop, struct err *err);

@@ -183,6 +183,7 @@ def test_heraldd_8_has_every_file_of_the_data_directory(start, tmp_path):
     there.add("signup_summary")  # It needs a waiting sign-up, which test_signup_mail.py creates.
     there.add("registrations")  # It needs a federated server, which test_saved_locks.py links.
     there.add("imported_files")  # A start removes it, which test_history_import_refusals.py checks.
+    there |= {"backups", "old_copies"}  # See test_old_copies.py.
     there |= {"restored", "was_reset"}  # A start removes them, which test_cluster_reset.py checks.
     server.stop()
     assert sorted(written) == sorted(there | {path.name for path in server.directory.iterdir()})

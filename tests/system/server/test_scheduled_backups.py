@@ -549,18 +549,16 @@ def filled(start):
 
 @pytest.mark.long
 def test_backups_on_the_data_disk_leave_space_for_messages(start, filled, tmp_path):
-    disk, (directory, ann) = Tmpfs(tmp_path / "disk", size="32m"), filled
+    disk, (directory, ann) = Tmpfs(tmp_path / "disk", size="1049m"), filled  # The uploads' reserve is 1 GiB and more.
     server = start(data=disk.directory / "data", under=copy_to(disk, directory), reel_segments=4,
                    backup_dir=disk.directory / "backups", backup_every="1s")
     line = server.wait_log("problem=backup").fields
-    assert "for the database on the same disk" in line["why"] and "backup_keep" in line["cure"]
+    assert "for messages and uploads on the same disk" in line["why"] and "backup_keep" in line["cure"]
+    (backup,) = (disk.inside(server) / "backups").iterdir()
+    backup.unlink()
+    server.wait_log("problem resolved.*problem=backup")
     for number in range(20):
         publish(server, ann, f"note-{number}", content="x" * 10000)
-    backups = list((disk.inside(server) / "backups").iterdir())
-    assert backups
-    for backup in backups:
-        backup.unlink()
-    server.wait_log("problem resolved.*problem=backup")
 
 
 @pytest.mark.long
@@ -576,13 +574,13 @@ def test_a_backup_to_another_disk_needs_no_space_on_the_data_disk(start, filled,
 
 @pytest.mark.long
 def test_a_backup_gives_way_when_the_data_disk_fills_up(start, filled, fault, tmp_path):
-    disk, (file, env) = Tmpfs(tmp_path / "disk", size="32m"), fault
+    disk, (file, env) = Tmpfs(tmp_path / "disk", size="1060m"), fault
     file.write_text("stall")
     server = start(data=disk.directory / "data", under=copy_to(disk, filled[0]), reel_segments=4,
                    backup_dir=disk.directory / "backups", env=env)
     backups = disk.inside(server) / "backups"
     eventually(lambda: names(backups), "the backup begins")
-    (disk.inside(server) / "filler").write_bytes(bytes(shutil.disk_usage(backups).free - (10 << 20)))
+    (disk.inside(server) / "filler").write_bytes(bytes(shutil.disk_usage(backups).free - (1034 << 20)))
     file.unlink()
     assert "ran short" in server.wait_log("problem=backup").fields["why"]
     assert not names(backups)
