@@ -59,10 +59,11 @@ def test_it_reads_its_configuration_again(machine):
     machine.run(*add)
 
 
-def test_backups_are_off_until_their_directory_is_set(machine):
+def test_backups_go_to_the_data_directory_until_another_is_set(machine):
     """The service also starts without the directory, which `meson install` does not create."""
     backups, conf = machine.path("/var/backups/herald"), machine.path("/etc/herald/herald.conf")
     assert machine.run("stat", "-c", "%U %a", "/var/backups/herald").stdout == "herald 700\n"
+    eventually(lambda: list(machine.path("/var/lib/herald/backups").glob("*.backup")), "the default folder has a backup")
     backups.rmdir()
     machine.run("systemctl", "restart", "herald")
     machine.run("systemd-tmpfiles", "--create", "herald-backups.conf")

@@ -1,11 +1,9 @@
 """Installing and upgrading the Debian package asks nothing, and never changes an existing herald.conf."""
 
-import re
 import shutil
 import subprocess
 
 import pytest
-from herald_harness import eventually
 from herald_harness.earlier import PREVIOUS, earlier_package
 from herald_harness.machine import Machine
 from herald_harness.server import ROOT
@@ -85,9 +83,13 @@ def edit(machine):
     return text
 
 
+def main_pid(machine):
+    return machine.run("systemctl", "show", "--value", "-p", "MainPID", "herald").stdout.strip()
+
+
 def check_running(machine, edited):
     """The service must run the installed program, with the options of herald.conf."""
-    pid = machine.run("systemctl", "show", "--value", "-p", "MainPID", "herald").stdout.strip()
+    pid = main_pid(machine)
     assert machine.run("readlink", f"/proc/{pid}/exe").stdout == "/usr/bin/heraldd\n"  # A replaced file is marked "(deleted)".
     assert machine.run("herald", "settings", "list", "--server", "127.0.0.1", check=False).returncode == 1  # It is private.
     assert ("edited" in machine.run("herald", "status", "--data", "/var/lib/herald", check=False).stdout) == edited
@@ -132,7 +134,9 @@ def test_an_upgrade_keeps_an_unedited_file(machine, release):
 def test_an_upgrade_does_not_start_the_server_with_defaults_in_place_of_a_deleted_file(machine, release):
     install(machine, release)
     machine.path(CONF).unlink()
-    install(machine, "current")
+    check_refused(machine, f"{CONF}: No such file")
+    machine.run("systemctl", "stop", "herald")
+    machine.run("dpkg", "--configure", "herald", DEBIAN_FRONTEND="noninteractive")
     assert configuration_files(machine) == {}
     assert machine.run("systemctl", "is-active", "herald", check=False).stdout == "failed\n"
     assert f"{CONF}: No such file" in machine.run("journalctl", "--invocation=0", "-u", "herald").stdout
@@ -151,19 +155,65 @@ def test_an_upgrade_completes_one_that_stopped_at_the_question_of_0_4_0(machine)
 def test_the_documented_rollback_keeps_the_file_and_restores_the_accounts(machine):
     install(machine, "previous")
     machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonderland")
-    machine.run("herald", "backup", "/srv/before-upgrade.backup")
     install(machine, "current")
-    text = edit(machine)
-    install(machine, "previous", "--allow-downgrades")
-    assert machine.path(CONF).read_text() == text
-    current, previous, *_ = re.findall(r"(?m)^\| \d+\.\d+\.\w+ \|.* (\d+) \|$", (ROOT / "docs/admin/upgrading.md").read_text())
-    if current != previous:  # These are the schemas in the table of releases.
-        eventually(lambda: "written by a newer Herald" in machine.run("journalctl", "-u", "herald").stdout, "the server refuses")
-    section = (ROOT / "docs/admin/backup.md").read_text().split("### Restore in place")[1]
-    recipe = section.split("```sh")[1].split("```")[0]
-    machine.run("sh", "-ec", recipe.replace("/var/backups/herald/FILE", "/srv/before-upgrade.backup"))
+    machine.path(CONF).write_text(text := f"{machine.path(CONF).read_text()}name = edited\n")
+    machine.run("cp", "/srv/previous.deb", "/root/herald_0.7.0-1_any.deb")
+    recipe = (ROOT / "docs/admin/upgrading.md").read_text().split("## Roll back")[1].split("```sh")[1].split("```")[0]
+    machine.run("sh", "-ec", "cd /root" + recipe.replace("apt install", "apt -y --no-install-recommends install"),
+                DEBIAN_FRONTEND="noninteractive")
+    assert machine.path(CONF).read_text() == text + "private = yes\n"
     check_running(machine, edited=True)
+    assert machine.run("heraldd", "--version").stdout == "heraldd 0.7.0\n"
     assert "Alice Liddell" in machine.run("herald", "user", "show", "alice", "--data", "/var/lib/herald").stdout
+
+
+def check_refused(machine, cause):
+    """The upgrade must fail with the remedy, and leave the old server running."""
+    pid = main_pid(machine)
+    done = apt_install(machine, "current")
+    output = done.stdout + done.stderr
+    assert done.returncode != 0 and cause in output and "sudo dpkg --configure herald" in output, output
+    assert main_pid(machine) == pid != "0"
+    machine.run("herald", "admin", "health", "--data", "/var/lib/herald")
+
+
+def test_an_invalid_configuration_keeps_the_old_server_running_until_it_is_corrected(machine):
+    install(machine, "previous")
+    text = edit(machine)
+    machine.path(CONF).write_text(text + "colour = blue\n")
+    check_refused(machine, 'unknown option "colour"')
+    machine.path(CONF).write_text(text)
+    machine.run("dpkg", "--configure", "herald", DEBIAN_FRONTEND="noninteractive")
+    check_running(machine, edited=True)
+
+
+def test_too_little_space_for_the_copy_keeps_the_old_server_running(machine):
+    machine.run("sh", "-ec", "mkdir /var/lib/herald; mount -t tmpfs -o size=12m,mode=700 tmpfs /var/lib/herald")
+    try:
+        install(machine, "previous")
+        check_refused(machine, "free some space on the disk of /var/lib/herald")
+        machine.run("mount", "-o", "remount,size=64m", "/var/lib/herald")
+        machine.run("dpkg", "--configure", "herald", DEBIAN_FRONTEND="noninteractive")
+        check_running(machine, edited=False)
+        assert machine.run("stat", "-c", "%U %a", "/var/lib/herald/before-upgrade.db").stdout == "herald 600\n"
+    finally:
+        machine.run("sh", "-ec", "systemctl stop herald; umount /var/lib/herald")
+
+
+def test_the_check_sees_the_credentials_and_variables_of_the_service(machine):
+    install(machine, "previous")
+    machine.run("sh", "-ec", f"""
+        (umask 077; echo mail-password > /etc/herald/smtp_password)
+        printf '%s\\n' [Service] LoadCredential=smtp:/etc/herald/smtp_password Environment=HERALD_MAIL_FROM=herald@example.org \\
+            Environment=HERALD_SECRET=a-secret-of-the-federation | systemctl edit herald --stdin --drop-in=test
+        printf '%s\\n' 'smtp = smtps://herald@127.0.0.1' 'smtp_password_file = /run/credentials/herald.service/smtp' \\
+            'connect = 127.0.0.1:4780' >> {CONF}
+        systemctl restart herald""")
+    try:
+        install(machine, "current")
+        check_running(machine, edited=False)
+    finally:
+        machine.run("systemctl", "revert", "herald")
 
 
 def test_the_first_installation_creates_the_file(machine):
