@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 #include "base/quantity.h"
-#include "base/size_text.h"
 #include "base/uuid.h"
 #include "cli/manage/pages.h"
 #include "cli/manage/retention.h"
@@ -271,17 +270,15 @@ static enum exits check_moderator(struct applying *applying, struct str line) {
                   "or delete it");
 }
 
-// An import is often unattended, so it sets no age limit that deletes messages at once.
 static enum exits check_age(struct applying *applying, const char *name, const char *age) {
-    char words[LOSS_TEXT_SIZE], text[512];
-    struct retention_preview preview;
-    if (!retention_preview(applying->api, "to", name, age, &preview) || preview.messages == 0)
-        return EXIT_DONE;
-    (void)snprintf(
-        text, sizeof text,
-        "max_age would delete %s; if you mean it, first run: herald group options GROUP --max-age %s",
-        loss_text(preview.messages, preview.files, words), age);
-    return refuse(applying, text);
+    char why[RETENTION_WHY_SIZE];
+    struct ask ask;
+    api_fill(applying->api, &ask, "GET", RETENTION_PATH, STR(""));
+    retention_query_room(&ask, name, age);
+    (void)api_wait(applying->api, &ask);
+    bool refuses = retention_refuses(applying->api, &ask, "group options GROUP --max-age", why);
+    ask_fini(&ask);
+    return refuses ? refuse(applying, why) : EXIT_DONE;
 }
 
 enum exits group_settings_import(struct api *api, uint64_t line, struct str text) {

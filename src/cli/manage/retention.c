@@ -11,6 +11,13 @@
 
 #define WORDS_SIZE 48
 
+// The response of GET /v1/retention. A limit of UINT64_MAX means none.
+struct retention_preview {
+    unsigned status; // 0 without a response
+    bool lowers;
+    uint64_t present, proposed, messages, files;
+};
+
 struct unit {
     const char *name;
     uint64_t factor;
@@ -51,25 +58,75 @@ void retention_say(const struct known_setting *setting, struct str stored) {
             in_words(setting, limit, words));
 }
 
-bool retention_preview(struct api *api, const char *subject, const char *name, const char *value,
-                       struct retention_preview *preview) {
-    struct ask ask;
-    api_fill(api, &ask, "GET", "/v1/retention", STR(""));
-    api_add_parameter(&ask, subject, name);
-    api_add_parameter(&ask, "value", value);
-    bool found = api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status == 200;
-    const struct value *counts = found ? api_value(api, &ask) : NULL;
-    *preview = (struct retention_preview){.lowers = value_is_true(value_member(counts, "lowers")),
-                                          .is_denied = ask.end == ASK_ANSWERED &&
-                                                       (ask.status == 401 || ask.status == 403),
+// Returns false if the response has no count.
+static bool read_preview(struct api *api, const struct ask *ask, struct retention_preview *preview) {
+    unsigned status = ask->end == ASK_ANSWERED ? ask->status : 0;
+    const struct value *counts = status == 200 ? api_value(api, ask) : NULL;
+    *preview = (struct retention_preview){.status = status,
+                                          .lowers = value_is_true(value_member(counts, "lowers")),
                                           .present = UINT64_MAX,
                                           .proposed = UINT64_MAX};
     (void)text_parse_u64(value_member_text(counts, "present"), &preview->present);
     (void)text_parse_u64(value_member_text(counts, "proposed"), &preview->proposed);
-    found = text_parse_u64(value_member_text(counts, "messages"), &preview->messages) &&
-            text_parse_u64(value_member_text(counts, "files"), &preview->files);
-    ask_fini(&ask);
-    return found;
+    return text_parse_u64(value_member_text(counts, "messages"), &preview->messages) &&
+           text_parse_u64(value_member_text(counts, "files"), &preview->files);
+}
+
+static bool fetch_preview(struct api *api, struct ask *ask, struct retention_preview *preview) {
+    (void)api_wait(api, ask);
+    bool counted = read_preview(api, ask, preview);
+    ask_fini(ask);
+    return counted;
+}
+
+// The user is not an admin, so the server will refuse a change of the limit too.
+static bool is_denied(const struct retention_preview *preview) {
+    return preview->status == 401 || preview->status == 403;
+}
+
+void retention_query_room(struct ask *ask, const char *room, const char *age) {
+    api_add_parameter(ask, "to", room);
+    api_add_parameter(ask, "value", strcmp(age, "default") != 0 ? age : NULL);
+}
+
+static bool preview_room(struct api *api, const char *room, const char *age,
+                         struct retention_preview *preview) {
+    struct ask ask;
+    api_fill(api, &ask, "GET", RETENTION_PATH, STR(""));
+    retention_query_room(&ask, room, age);
+    return fetch_preview(api, &ask, preview);
+}
+
+bool retention_may_delete(struct str key, struct str value) {
+    const struct known_setting *setting = known_setting_find(key);
+    char spelling[KNOWN_SPELLING_SIZE];
+    // Without a size limit, a cluster that is being upgraded still has the former default.
+    return setting != NULL && setting->retains && known_setting_accept(setting, value, spelling, &value) &&
+           (setting->type != KNOWN_AGE || known_setting_limit(setting, value) != UINT64_MAX);
+}
+
+void retention_query_setting(struct ask *ask, struct str key, struct str value) {
+    const struct known_setting *setting = known_setting_find(key);
+    char spelling[KNOWN_SPELLING_SIZE], text[WORDS_SIZE];
+    (void)known_setting_accept(setting, value, spelling, &value);
+    uint64_t limit = known_setting_limit(setting, value);
+    (void)snprintf(text, sizeof text, "%" PRIu64 "%s", limit, setting->type == KNOWN_AGE ? "ms" : "");
+    api_add_parameter(ask, "setting", setting->key);
+    api_add_parameter(ask, "value", limit != UINT64_MAX ? text : NULL);
+}
+
+bool retention_refuses(struct api *api, const struct ask *ask, const char *command,
+                       char why[RETENTION_WHY_SIZE]) {
+    char words[LOSS_TEXT_SIZE];
+    struct retention_preview preview;
+    // After a client error, the room does not exist yet, the server cannot count, or it will refuse the change.
+    if (!read_preview(api, ask, &preview) && preview.status / 100 != 4)
+        return str_copy(STR("the server has not counted what this limit deletes; try again"), why,
+                        RETENTION_WHY_SIZE);
+    (void)snprintf(why, RETENTION_WHY_SIZE,
+                   "this limit would delete %s; if you mean it, first set it with herald %s",
+                   loss_text(preview.messages, preview.files, words), command);
+    return preview.messages + preview.files > 0;
 }
 
 // A lower limit that deletes nothing yet needs no --yes, so that a script can set up a new server.
@@ -99,14 +156,13 @@ static bool confirm_limit(struct api *api, const struct known_setting *setting, 
 }
 
 enum exits retention_confirm(struct api *api, const struct known_setting *setting, struct str stored) {
-    char value[WORDS_SIZE];
     struct retention_preview preview;
-    uint64_t limit = known_setting_limit(setting, stored);
-    if (limit == UINT64_MAX && setting->type == KNOWN_AGE) return EXIT_DONE;
-    (void)snprintf(value, sizeof value, "%" PRIu64 "%s", limit, setting->type == KNOWN_AGE ? "ms" : "");
-    bool counted =
-        retention_preview(api, "setting", setting->key, limit != UINT64_MAX ? value : NULL, &preview);
-    return preview.is_denied || confirm_limit(api, setting, setting->key, counted ? &preview : NULL)
+    struct ask ask;
+    if (!retention_may_delete(str_of(setting->key), stored)) return EXIT_DONE;
+    api_fill(api, &ask, "GET", RETENTION_PATH, STR(""));
+    retention_query_setting(&ask, str_of(setting->key), stored);
+    bool counted = fetch_preview(api, &ask, &preview);
+    return is_denied(&preview) || confirm_limit(api, setting, setting->key, counted ? &preview : NULL)
                ? EXIT_DONE
                : EXIT_REFUSED;
 }
@@ -124,16 +180,16 @@ const char *retention_read_room_age(const char *typed, char spelling[QUANTITY_TE
 bool retention_confirm_room(struct api *api, const char *name, const char *uuid, const char *age) {
     char label[320];
     struct retention_preview preview;
-    bool counted = retention_preview(api, "to", uuid, strcmp(age, "default") != 0 ? age : NULL, &preview);
+    bool counted = preview_room(api, uuid, age, &preview);
     (void)snprintf(label, sizeof label, "the age limit of %s", name);
-    return preview.is_denied || confirm_limit(api, known_setting_find(STR("herald.history.age")), label,
-                                              counted ? &preview : NULL);
+    return is_denied(&preview) || confirm_limit(api, known_setting_find(STR("herald.history.age")), label,
+                                                counted ? &preview : NULL);
 }
 
 bool retention_confirm_deletion(struct api *api, const char *kind, const char *name, const char *uuid) {
     char change[320];
     struct retention_preview preview;
-    bool counted = retention_preview(api, "to", uuid, "0", &preview);
+    bool counted = preview_room(api, uuid, "0", &preview);
     (void)snprintf(change, sizeof change, "deletes the %s %s", kind, name);
     if (api->interrupted) return false;
     return counted ? confirm_loss(api, &preview, change)

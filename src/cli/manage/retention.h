@@ -4,15 +4,18 @@
 #include "cli/manage/api.h"
 #include "wire/known_settings.h"
 
-// The response of GET /v1/retention. A limit of UINT64_MAX means none.
-struct retention_preview {
-    bool lowers;
-    bool is_denied; // The user is not an admin, so the server would refuse a change of the limit too.
-    uint64_t present, proposed, messages, files;
-};
-// `subject` is "setting" or "to", and a NULL `value` means the default. Returns false silently without a count.
-bool retention_preview(struct api *api, const char *subject, const char *name, const char *value,
-                       struct retention_preview *preview);
+#define RETENTION_PATH     "/v1/retention"
+#define RETENTION_WHY_SIZE 192
+
+// Returns true if the key is that of a limit, and the value is valid and could be below the present one.
+bool retention_may_delete(struct str key, struct str value);
+// These complete a GET of RETENTION_PATH that api_fill has prepared. retention_may_delete must hold for the setting.
+void retention_query_setting(struct ask *ask, struct str key, struct str value);
+void retention_query_room(struct ask *ask, const char *room, const char *age);
+// Imports and the mirror cannot ask, so they set no limit that deletes something at once. Returns true, with `why`, if
+// the response to such a request forbids the change. `command` is the subcommand that can ask.
+bool retention_refuses(struct api *api, const struct ask *ask, const char *command,
+                       char why[RETENTION_WHY_SIZE]);
 
 // The next three functions say how much a change deletes, and ask on a terminal. Elsewhere they need --yes, unless
 // nothing is deleted now. After a refusal they have printed the cause, and the command must change nothing.

@@ -3,6 +3,7 @@
 
 #include "base/atomic_file.h"
 #include "cli/local/place.h"
+#include "cli/manage/retention.h"
 #include "cli/manage/setting.h"
 #include "cli/mirror/mirror_settings.h"
 #include "store/backup/server_files.h"
@@ -71,11 +72,29 @@ bool edits_know(const struct setting_files *settings, const struct mirror_settin
     return again;
 }
 
+// Returns EXIT_REFUSED if the value must not be uploaded, and EXIT_UNREACHABLE if the upload must be retried.
+static enum exits check_limit(struct api *api, const char *key, struct str value) {
+    char why[RETENTION_WHY_SIZE];
+    struct ask ask;
+    if (!retention_may_delete(str_of(key), value)) return EXIT_DONE;
+    api_fill(api, &ask, "GET", RETENTION_PATH, STR(""));
+    retention_query_setting(&ask, str_of(key), value);
+    bool answered = api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status < 500;
+    enum exits outcome = !answered                                           ? EXIT_UNREACHABLE
+                         : retention_refuses(api, &ask, "settings set", why) ? EXIT_REFUSED
+                                                                             : EXIT_DONE;
+    if (outcome == EXIT_REFUSED) say("%s: was not uploaded: %s", key, why);
+    ask_fini(&ask);
+    return outcome;
+}
+
 static enum exits send_value(struct setting_files *settings, struct mirror_setting *setting, struct str value,
                              const char *sum) {
     char condition[CONDITION_SIZE];
     struct intent intent;
     struct ask ask;
+    enum exits checked = check_limit(settings->api, setting->key, value);
+    if (checked != EXIT_DONE) return checked == EXIT_REFUSED ? EXIT_DONE : checked;
     if (begin(settings, setting, sum, &intent, condition) != 0) {
         say("out of memory");
         return EXIT_REFUSED;

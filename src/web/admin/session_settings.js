@@ -72,6 +72,10 @@ export async function confirmLifetimes(herald, changes) {
   const present = await loadSessionSettings(herald);
   return (
     !fields.some((field) => ageOf(changes[field] || DEFAULTS[field]) < ageOf(present[field] || DEFAULTS[field])) ||
-    confirmAction("Shorten existing sessions?", ["Sessions beyond the new limit end now. This can include yours."], "Save and shorten")
+    confirmAction(
+      "Shorten existing sessions?",
+      ["Sessions beyond the new limit end now. This can include yours."],
+      "Save and shorten",
+    )
   );
 }

@@ -6,6 +6,9 @@ import json
 import pytest
 from herald_harness import Http, eventually
 from herald_harness.backlog import charge, count_rows
+from herald_harness.browser import Driver
+from herald_harness.chat_page import Chat, Team
+from herald_harness.client_libraries import Setup
 from herald_harness.command import herald_run, url
 from herald_harness.files import Files
 from herald_harness.room_requests import path_of, publish, request, texts
@@ -87,6 +90,33 @@ def test_the_webhook_of_a_bot_at_its_quota_is_refused_until_a_purge(start):
     assert refusal.status == 507 and REMEDY in refusal.json["detail"]
     school.ask("DELETE", "/v1/messages?by=bot")
     assert deliver().status == 200
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("websocket", [False, True], ids=["sse", "websocket"])
+def test_the_javascript_client_reports_the_quota_instead_of_retrying(start, websocket):
+    setup = Setup(start)
+    publish(setup.server, setup["ann"], "first", "to=7b")
+    setup.server.stop()
+    charge(setup.server, setup["ann"].uuid, GIB)
+    setup.server = start.restart(setup.server, **setup.options)
+    setup.node("""
+        const ann = await signedIn("ann", {}, direct);
+        await ann.subscribe({ websocket, room() {} }).ready;
+        await assert.rejects(ann.publish("more", "7b"), { name: "Refused", code: "storage_full" });""", websocket=websocket)
+
+
+@pytest.mark.long
+def test_the_chat_tells_a_member_about_the_quota(start):
+    team = Team.restartable(start)
+    team.post("ann", "7b", "first")
+    team.server.stop()
+    charge(team.server, team["ann"].uuid, GIB)
+    team.restart()
+    with Driver() as driver:
+        chat = Chat(driver.open(team.address), team).visit("ann", "7b")
+        chat.send("more")
+        chat.reads(REMEDY)
 
 
 @pytest.mark.long

@@ -5,6 +5,7 @@ import json
 import pytest
 from herald_harness import eventually
 from herald_harness.backlog import add_backlog, count_rows
+from herald_harness.command import Command, url
 from herald_harness.files import Files
 from herald_harness.room_requests import path_of, publish, request, texts
 from herald_harness.rooms import School
@@ -80,15 +81,31 @@ def test_no_command_or_file_deletes_messages_without_a_terminal_or_yes(school, t
         assert done.returncode == 1 and words in done.stderr and "nothing was changed; add --yes" in done.stderr, done
     assert "deletes 4 messages and 1 file; if you mean it" in site.attempt({"settings": {AGE: "30d"}}, "--dry-run").stderr
     assert "deletes 3 messages and 1 file; if you mean it" in site.refusal({"groups": {"team": {"max-age": "30d"}}})
-    (tmp_path / "groups.jsonl").write_text(json.dumps({"group_settings": "team", "max_age": "30d"}) + "\n")
-    done = site.run("import", tmp_path / "groups.jsonl")
-    assert done.returncode == 1 and "max_age would delete 3 messages and 1 file" in done.stdout + done.stderr, done
+    lines = [{"setting": AGE, "value": "30 days"}, {"group_settings": "team", "max_age": "30d"}, {"setting": SIZE, "value": "1GiB"}]
+    (tmp_path / "limits.jsonl").write_text("".join(json.dumps(line) + "\n" for line in lines))
+    for options in ["--dry-run"], []:
+        done = site.run("import", tmp_path / "limits.jsonl", *options)
+        assert done.returncode == 1 and "line 1: this limit would delete 4 messages and 1 file" in done.stderr, done
+        assert "line 2: this limit would delete 3 messages and 1 file" in done.stderr and "line 3" not in done.stderr
+    assert site.by_hand("settings", "get", SIZE) == "1GiB"
     assert len(texts(server, ann)) == 4 and len(Files(server, ann).ids()) == 1
 
     site.by_hand("group", "delete", "empty")
     site.by_hand("settings", "set", AGE, "50d")
     assert "deletes 3 messages and 1 file" in site.run("group", "options", "team", "--max-age", "30d", "--yes").stderr
     assert texts(server, ann) == ["new in team"]
+
+
+@pytest.mark.long
+def test_the_mirror_uploads_only_a_limit_that_deletes_nothing(school, start, tmp_path):
+    school.set(AGE, "90d")
+    mirror = start.keep(Command(tmp_path, "mirror", tmp_path / "mirror", "--both-ways", "--server", url(school.server), HERALD_TOKEN=school.token))
+    mirror.wait_err("1 settings")
+    (tmp_path / "mirror/settings" / AGE).write_text("30d\n")
+    mirror.wait_err("was not uploaded: this limit would delete 4 messages and 1 file")
+    (tmp_path / "mirror/settings" / AGE).write_text("50d\n")
+    mirror.wait_err(f"{AGE}: uploaded")
+    assert len(texts(school.server, school["ann"])) == 4
 
 
 def test_a_site_file_sets_only_a_size_limit_that_deletes_nothing(start, tmp_path):

@@ -124,7 +124,8 @@ def test_a_save_compares_with_the_present_limits_and_reports_what_it_stored(star
     post(server, "ida", uuid)
     server.stop()
     add_backlog(server, 2, days=10)
-    server = with_admin(start.restart(server))
+    server, token = start.restart(server), server.token
+    server.token = token
 
     def set_age(value):
         with Http(server) as http:
@@ -207,6 +208,8 @@ def test_files_are_configured_and_a_lower_age_limit_asks_first(window, server):
     window.press("Save and delete")
     eventually(lambda: settings() == ["0", "5GiB", "25MiB", "30d", "8MiB"], "the settings are saved")
     show(window, "texts?open=herald.files.age")
+    window.wait("(document.querySelector('aside textarea') ?? {}).value === '30d'")
+    window.run("document.querySelector('aside textarea').value = ''")
     window.type("aside textarea", "1d")
     window.press("Save")
     window.reads("Delete old files?")
