@@ -13,6 +13,7 @@ import pytest
 from herald_harness import Http, binary, eventually, needs, new_name, new_secret, reserve_port, run
 from herald_harness.command import herald_run
 from herald_harness.crowd import Bystander, Crowd
+from herald_harness.lifetimes import full_disk
 from herald_harness.places import Tmpfs, Volume, WallClock
 
 pytestmark = pytest.mark.open
@@ -79,6 +80,15 @@ def says_that_the_disk_is_full(server, http, home):
         assert answer.json["detail"].startswith("the disk is full: "), answer
     done = herald_run(home, "register", new_name(), "-s", "secret", "--server", f"127.0.0.1:{server.port}")
     assert "the disk is full; try again later" in done.stderr and "another name" not in done.stderr, done.stderr
+
+
+def test_a_refused_write_names_the_disk_although_it_reports_free_space(start, home):
+    server = start(http="127.0.0.1:0")
+    name, _ = server.register()
+    with full_disk(server):
+        done = herald_run(home, "user", "disable", name, "--data", server.directory)
+    assert done.returncode == 1 and "the disk is full: nothing was changed" in done.stderr, done
+    assert "state.db" not in done.stderr
 
 
 def test_a_full_disk_by_a_limit(start):
