@@ -115,8 +115,13 @@ class SlowDisk:
 
     def program(self, program, more=""):
         """A path that runs it on this disk, with an option more."""
-        script = self.folder / "program"
-        command = shlex.join([*self.under, shutil.which(program) or program])
-        script.write_text(f'#!/bin/sh\nexec {command} "$@" {more}\n')
-        os.chmod(script, 0o755)
-        return str(script)
+        return with_option(self.folder, program, more, self.under)
+
+
+def with_option(folder, program, more, under=()):
+    """Returns the path of a script that runs the program with a further option."""
+    script = Path(folder) / "program"
+    command = shlex.join([*under, shutil.which(program) or program])
+    script.write_text(f'#!/bin/sh\nexec {command} "$@" {more}\n')
+    os.chmod(script, 0o755)
+    return str(script)

@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from herald_harness import admin, eventually
 from herald_harness.cluster import Cluster, Writer, ask, await_health, needs_etcd
-from herald_harness.disk import SlowDisk
+from herald_harness.disk import SlowDisk, with_option
 
 pytestmark = [needs_etcd, pytest.mark.long]
 
@@ -13,7 +13,9 @@ SLOW = "the disk of this node needs more than 200 ms for each sync, so writes ar
 
 
 class OnWholeDisks(Cluster):
-    """Each node has a disk that can slow down both heraldd and its etcd."""
+    """Each node has a disk that can slow down both heraldd and its etcd.
+
+    An etcd leader sends no heartbeats during a sync. Its election timeout is therefore three slow syncs here."""
 
     def __init__(self, start, tmp_path):
         super().__init__(start, tmp_path)
@@ -21,7 +23,9 @@ class OnWholeDisks(Cluster):
 
     def _options(self):
         self.disks.append(SlowDisk(self.folder / f"disk{len(self.disks)}"))
-        return super()._options() | {"under": self.disks[-1].under}
+        options = super()._options()
+        etcd = with_option(self.disks[-1].folder, options["etcd"], "--election-timeout=1200")
+        return options | {"under": self.disks[-1].under, "etcd": etcd}
 
     def slow_down(self, numbers, seconds):
         for number, disk in enumerate(self.disks):
