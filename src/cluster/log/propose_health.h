@@ -1,4 +1,4 @@
-// Tells whether the storage thread (propose.h) can write. Any thread may call these functions.
+// Tells whether the storage thread (propose.h) can write, and drains it. Any thread may call these functions.
 #pragma once
 
 #include <stdbool.h>
@@ -14,3 +14,6 @@ void proposer_trouble(struct proposer *proposer, char *text, size_t capacity);
 bool proposer_is_failing(struct proposer *proposer);
 // Returns how long the storage thread has spent on its current work, or 0 if it is idle.
 uint64_t proposer_busy_ms(struct proposer *proposer);
+// Fails every new proposal at once with ERR_BUSY and the sentence `why`, which must be static. NULL accepts proposals
+// again. Returns true if all proposals have been answered.
+bool proposer_drain(struct proposer *proposer, const char *why);

@@ -47,6 +47,7 @@ struct proposer {
     atomic_bool lifts_rates;    // see proposer_lift_rates
     _Atomic uint8_t level;      // see proposer_agree; written under the mutex
     _Atomic uint64_t outcomes[OUTCOME_UNKNOWN + 1];
+    _Atomic uint64_t unanswered;      // proposals that were passed to `propose`
     _Atomic uint64_t log_bytes;       // see proposer_note_log_size
     _Atomic uint64_t log_measured_at; // `replica.bytes` at the time of that measurement
     _Atomic uint64_t busy_since_ms;   // monotonic time at which the current turn began, or 0 between turns

@@ -85,6 +85,7 @@ void queue_add(struct propose_queue *queue, struct proposal *proposal) {
 
 const char *queue_refusal(const struct propose_queue *queue, const struct proposal *proposal) {
     const struct proposal *last;
+    if (queue->refusal != NULL) return queue->refusal;
     if (change_is_of_messages(proposal->change.kind) && message_memory(queue) >= QUEUE_MEMORY_MAX)
         return "64 MiB of room messages are waiting to be stored; try again later";
     if (!proposal_is_upload(proposal)) return NULL;

@@ -66,6 +66,7 @@ struct propose_queue { // zero-initialised
     uint64_t ready_us;        // when a batch could last be taken; the caller sets it
     uint64_t clock;           // the current database revision; the caller sets it
     uint64_t batch_clock;     // `clock` when the previous batch was taken
+    const char *refusal;      // why no proposal may be added, or NULL; the caller sets it
 };
 
 static inline bool proposal_is_upload(const struct proposal *proposal) {
@@ -74,7 +75,7 @@ static inline bool proposal_is_upload(const struct proposal *proposal) {
 
 void queue_add(struct propose_queue *queue, struct proposal *proposal);
 uint64_t queue_length(const struct propose_queue *queue);
-// Returns NULL if the proposal may be added, and otherwise a sentence that names the limit which its queue has reached.
+// Returns NULL if the proposal may be added, and otherwise a sentence with the reason, such as a limit of its queue.
 const char *queue_refusal(const struct propose_queue *queue, const struct proposal *proposal);
 
 // Sets the rate limits, in bytes per second. A new rate forgives the waiting time that the previous rate has imposed.

@@ -28,8 +28,9 @@ bool member_say_trouble(struct member *member, char text[ROSTER_TROUBLE]) {
     pthread_mutex_lock(&member->mutex);
     const struct member_view *view = &member->view;
     const struct roster_member *own = roster_find(&view->roster, view->self);
-    bool stops = view->trouble[0] || is_blocked(member);
-    (void)str_copy(str_of(view->trouble[0] ? view->trouble : own ? own->trouble : ""), text, ROSTER_TROUBLE);
+    const char *first = view->trouble[0] ? view->trouble : member->is_leaving ? MEMBER_LEAVING : NULL;
+    bool stops = first != NULL || is_blocked(member);
+    (void)str_copy(str_of(first != NULL ? first : own ? own->trouble : ""), text, ROSTER_TROUBLE);
     pthread_mutex_unlock(&member->mutex);
     return stops;
 }

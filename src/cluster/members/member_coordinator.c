@@ -81,6 +81,10 @@ static bool can_take_vote(const struct roster_member *member, bool online) {
     return online && member->ready && !member->unfit;
 }
 
+bool node_catches_up(const struct roster_member *member, bool online) {
+    return online && !member->ready && !member->unfit && member->fitness <= FITNESS_CATCHING_UP;
+}
+
 size_t policy_voters(const struct policy *policy, const struct roster *roster,
                      const struct roster_member *leaver) {
     size_t nodes = 0;
@@ -137,7 +141,7 @@ int check_removal(const struct policy *policy, const struct roster *roster, cons
         return (wanted < possible ? wanted : possible) == 2;
     faulty = &roster->members[rest.hindered];
     const char *why = faulty->unfit ? "cannot vote, because its etcd is missing or fails" : "is not ready";
-    bool catches_up = online[rest.hindered] && !faulty->unfit && faulty->fitness <= FITNESS_CATCHING_UP;
+    bool catches_up = node_catches_up(faulty, online[rest.hindered]);
     return err_set(err, catches_up ? ERR_BUSY : ERR_INVALID, "%s %s, so only one voter would remain: " REMEDY,
                    faulty->name, online[rest.hindered] ? why : "is offline", faulty->name);
 }

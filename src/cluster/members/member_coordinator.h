@@ -11,7 +11,8 @@
 //     two nodes believe that they are the coordinator, only one succeeds.
 //  3. A machine that asks to join becomes a standby (a node without its own etcd) with the lowest free rank
 //     (node number). A node that rejoins after a recovery gets its name and rank back.
-//  4. A node that is marked as leaving is removed. One of the last two voters first waits for a standby's promotion, if
+//  4. A node that is marked as leaving is removed, after it has answered its writes (member_thread.c).
+//     One of the last two voters first waits for a standby's promotion, if
 //     rule 5 needs its vote. If no node can be promoted, its removal is cancelled.
 //  5. The cluster has as many voters as the policy asks for, if it has enough nodes. Otherwise it has three. Two
 //     nodes have one voter, because either failure would stop two. They have two for the sake of a second copy if they
@@ -71,6 +72,8 @@ size_t policy_voters(const struct policy *policy, const struct roster *roster,
 
 // Returns true if the node has a vote and can cast it.
 bool voter_works(const struct roster_member *member, bool online);
+// Returns true if only its readiness keeps the node from taking a vote.
+bool node_catches_up(const struct roster_member *member, bool online);
 // Rule 9. Returns true if the working voters are a majority without that node. `online` is indexed like roster->members.
 bool keeps_majority(const struct roster *roster, const bool *online, const struct roster_member *without);
 // Checks whether `leaver` may be marked as leaving. Most voters that stay must work, and rule 4 must not cancel the removal.

@@ -115,6 +115,38 @@ void member_lead_along(struct member *member, uint64_t now_ms) {
         (void)etcd_lead(member->etcd, leader->etcd, &err); // retried later if it fails
 }
 
+bool leader_changes_note(struct leader_changes *changes, const struct roster *roster, uint64_t now_ms) {
+    uint64_t voters = 0, *until_ms = changes->counts_until_ms;
+    bool is_slow = false;
+    for (size_t i = 0; i < roster->count; i++) {
+        if (!roster_votes(&roster->members[i])) continue;
+        voters += roster->members[i].number;
+        is_slow |= roster_is_slowed(roster, &roster->members[i]);
+    }
+    if (voters != changes->voters || is_slow) {
+        *changes = (struct leader_changes){.voters = voters};
+    } else if (roster->term != changes->term && now_ms >= changes->planned_until_ms) {
+        memmove(until_ms, until_ms + 1, (LEADER_CHANGES - 1) * sizeof *until_ms);
+        until_ms[LEADER_CHANGES - 1] = now_ms + LEADER_WINDOW_MS;
+    }
+    if (roster->coordinator_since != changes->coordinator_since)
+        changes->planned_until_ms = now_ms + LEADER_FOLLOWS_MS;
+    changes->coordinator_since = roster->coordinator_since;
+    changes->term = roster->term;
+    return now_ms < until_ms[0];
+}
+
+// Every node counts, because the elections can also move the coordinator's role.
+void member_check_leader_changes(struct member *member, uint64_t now_ms) {
+    bool is_frequent = leader_changes_note(&member->election.changes, &member->view.roster, now_ms);
+    (void)member_trouble(member, TROUBLE_LEADER,
+                         !is_frequent || !member->leads.now
+                             ? ""
+                             : "etcd's leader has changed five times within five minutes, and each election "
+                               "delays or fails writes: "
+                               "check the voters for disks that stall, overloaded CPUs and packet loss");
+}
+
 void member_miss_coordinator(struct member *member) {
     pthread_mutex_lock(&member->mutex);
     member->asked.misses = true;

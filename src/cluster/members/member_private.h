@@ -30,6 +30,7 @@
 #define MEMBER_RESTART_MS  10000u // A voter that has been silent for less time than this may be restarting.
 #define MEMBER_LEASE_S     2      // how long the keys of a dead node's leases stay in etcd
 #define MEMBER_SLOW_WRITES 3u     // number of slow writes in a row that mark the disk as slow
+#define MEMBER_LEAVING     "this node is leaving the cluster, so use another node"
 #define HEARD_MOST         512u
 #define MEMBER_PATH        4200 // the size of a path below `home`
 
@@ -60,6 +61,7 @@ struct member {
         term_ms; // member_coordinator_term and the end of its confirmation; read without the mutex
     _Atomic uint64_t behind_ms; // a copy of lag.own.behind_ms; it is read without the mutex
     bool stopping, left;        // left: this node makes no more changes to the cluster
+    bool is_leaving;            // This node is being removed, and refuses writes.
     struct proposer *proposer;  // NULL before member_serve and after member_leave_off
     struct member_served served;
     char url[ROSTER_URL];    // see member_note_url
@@ -100,6 +102,7 @@ struct member {
     char troubles[TROUBLE_COUNT][ROSTER_TROUBLE];
     unsigned faults;    // of this node's database, as in struct roster_member
     bool hurries, gone; // run the next iteration soon; the node is stopping
+    bool is_drained;    // This node is leaving, and has answered all its writes.
     bool moves;         // the database is not yet on the replicated log named in `state`
 
     // The etcd connection and the local etcd process.
@@ -137,6 +140,7 @@ struct member {
         uint64_t read[2];     // epoch and revision at the last read
         uint64_t refused;     // version of the setting that was rejected as invalid
         uint64_t led_ms;      // when etcd was last asked for its leader
+        struct leader_changes changes;
     } election;
     struct {      // used only while this node is the coordinator
         bool now; // this node was the coordinator when etcd was last read
@@ -144,7 +148,8 @@ struct member {
         struct trim trim;
         struct comparison comparison;
         uint64_t trimmed_ms, greeted_ms, polled_ms;
-        size_t greets; // which offline node to ask for its status next
+        uint64_t leaver, leaver_ms; // the record of the node whose writes it waits for, and since when
+        size_t greets;              // which offline node to ask for its status next
     } leads;
     struct comparer *comparer;    // recover_compare.c
     struct {                      // recover_merge.c

@@ -30,6 +30,7 @@ enum member_trouble {
     TROUBLE_TWIN,    // a copy of this node's data was started elsewhere
     TROUBLE_ANEW,    // a second cluster runs on this cluster's data; reported by the coordinator
     TROUBLE_DISK,    // this node's disk is slow
+    TROUBLE_LEADER,  // etcd's leader changes often; reported by the coordinator
     TROUBLE_LINKS,   // messages from some online nodes do not reach this node
     TROUBLE_CLOCK,   // this node's clock is wrong, or that of another node is ahead
     TROUBLE_OPEN,    // another node has a different `open`

@@ -97,7 +97,7 @@ void member_send_report(struct member *member, struct proposer *proposer, uint64
         now.synced = proposer_synced(proposer);
         now.clock = proposer_clock(proposer);
         now.epoch = proposer_epoch(proposer);
-        now.ready = proposer_is_current(proposer) && !proposer_needs_image(proposer);
+        now.ready = proposer_is_current(proposer) && !proposer_needs_image(proposer) && !member->is_drained;
         now.holds = member_holds(member, now_ms);
         member_measure_log(member, proposer);
     } else if (!member->start.done || member->moves) {

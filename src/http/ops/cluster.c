@@ -1,4 +1,5 @@
 // The routes that show the cluster status, create join tokens and remove nodes.
+#include "base/timing.h"
 #include "cluster/members/member.h"
 #include "cluster/members/member_redundancy.h"
 #include "http/api_section.h"
@@ -35,7 +36,7 @@ const char *member_state(const struct member_view *view, size_t i) {
     const struct roster_member *member = &view->roster.members[i];
     if (!view->there[i] && (view->reached || !view->answers[i])) return "away";
     if (view->reached && strcmp(view->roster.coordinator, member->id) == 0) return "coordinator";
-    return member->ready ? "follower" : "joining";
+    return member->ready || member->role == ROSTER_LEAVING ? "follower" : "joining";
 }
 
 static int put_text(struct buf *out, const char *name, const char *text) {
@@ -105,6 +106,9 @@ static void cluster_get(struct call *call) {
 
 // --- adding and removing nodes ----------------------------------------------------------------------------
 
+#define REPORT_WAIT_US 3000000u // A node reports once a second that it is ready.
+#define REPORT_POLL_MS 100u
+
 // A new node receives the signing keys, so a join token would let an admin token sign in as anybody.
 static bool permit_join(struct call *call) {
     if (call->asker != ASKER_ADMIN || call_is_local(call)) return true;
@@ -139,7 +143,12 @@ static void cluster_remove(struct call *call) {
     struct str name = call->conn->params[0];
     if (!is_member(call)) return;
     if (str_equal_text(name, "self")) name = (struct str){0};
-    int leaves_two = member_dismiss(call->worker->server->member, name, &err);
+    bool may_wait = !call->worker->draining && timing_now_us() - call->begun_us < REPORT_WAIT_US;
+    int leaves_two = member_dismiss(call->worker->server->member, name, may_wait, &err);
+    if (leaves_two == MEMBER_ASK_AGAIN) {
+        steps_park(call, UINT64_MAX, REPORT_POLL_MS);
+        return;
+    }
     if (leaves_two < 0) {
         refuse(call, &err);
         return;

@@ -7,7 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from herald_harness import eventually
-from herald_harness.cluster import needs_etcd
+from herald_harness.cluster import Writer, needs_etcd
+from herald_harness.cluster_admin import status_of
 from herald_harness.faults import OnDisks
 from herald_harness.freezer import send_signal
 from herald_harness.openid import Provider
@@ -129,3 +130,23 @@ def test_users_sign_in_to_applications_while_the_leadership_moves(cluster):
     if 0 < moves < 6 and any(server.count_log(SLOW) for server in cluster.members):
         pytest.skip("the machine is so busy that nodes declined the leadership")
     assert moves >= 6
+
+
+@pytest.mark.long
+def test_frequent_elections_are_a_problem_that_names_stalling_disks(cluster):
+    writer = Writer(cluster, "user")
+    writer.start()
+
+    def stall_the_leader():
+        number = eventually(lambda: (found := leader(cluster)) is not None and [found], "etcd has a leader")[0]
+        cluster.disks[number].delay(1.5, overlapping=True)
+        eventually(lambda: leader(cluster) != number, "the stall ends the leadership")
+        cluster.disks[number].delay(0)
+        made = len(writer.made)
+        eventually(lambda: len(writer.made) > made + 50, "writes continue")
+        return "etcd's leader has changed five times" in (status := status_of(cluster, 0)) and status
+    try:
+        assert "problems: none" in status_of(cluster, 0)
+        assert "check the voters for disks that stall" in eventually(stall_the_leader, lambda: status_of(cluster, 0), 120)
+    finally:
+        writer.stop()

@@ -130,6 +130,8 @@ def test_a_removal_is_cancelled_if_the_only_standby_fails_before_its_promotion(s
     await_cluster_status(cluster, 0, NO_MORE + f"s1 or {kept}\n")
     await_status(cluster, 0, f"the removal of {kept} was cancelled, because no other node can take its vote")
     await_cluster_status(cluster, 3 - gone, f"the removal of {kept} was cancelled")
+    cluster.await_ready()
+    assert ask(cluster.members[3 - gone], "POST", "/v1/identities", {"login": "ann"})[0] == 201
     for name in "s4", kept:
         remove(cluster, name)
     assert cluster.members[3 - gone].wait_exit() == 0

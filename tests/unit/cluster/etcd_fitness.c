@@ -79,8 +79,53 @@ static void the_time_to_catch_up_starts_again_after_a_loss_of_quorum(void **stat
     assert_int_equal(wait_for_running_etcd(1000), 60);
 }
 
+static struct roster voters(void) {
+    return (struct roster){.count = 3,
+                           .coordinator_since = 1,
+                           .members = {{.role = ROSTER_VOTER, .number = 1},
+                                       {.role = ROSTER_VOTER, .number = 2},
+                                       {.role = ROSTER_VOTER, .number = 3}}};
+}
+
+static bool pass(struct roster *roster, unsigned seconds) {
+    return leader_changes_note(&node.election.changes, roster, now_ms += seconds * UINT64_C(1000));
+}
+
+static bool elect(struct roster *roster, unsigned after_seconds) {
+    roster->term++;
+    return pass(roster, after_seconds);
+}
+
+static void five_elections_in_five_minutes_are_a_problem_until_they_are_older(void **state) {
+    struct roster roster = voters();
+    (void)state;
+    assert_false(pass(&roster, 0));
+    for (unsigned i = 0; i < 10; i++) assert_false(elect(&roster, 76));
+    assert_false(pass(&roster, 300));
+    for (unsigned i = 1; i <= 5; i++) assert_int_equal(elect(&roster, 10), i == 5);
+    assert_true(pass(&roster, 259));
+    assert_false(pass(&roster, 1));
+}
+
+static void restarts_transfers_and_a_known_slow_disk_explain_elections(void **state) {
+    struct roster roster = voters();
+    (void)state;
+    for (unsigned i = 0; i < 10; i++) {
+        assert_false(elect(&roster, 10) || elect(&roster, 10));
+        roster.members[i % 3].number += 7;
+    }
+    for (unsigned i = 0; i < 10; i++) {
+        roster.coordinator_since++;
+        assert_false(pass(&roster, 10) || elect(&roster, 1));
+    }
+    roster.members[0].problems[LISTED_SLOW_DISK] = 1;
+    for (unsigned i = 0; i < 10; i++) assert_false(elect(&roster, 10));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(five_elections_in_five_minutes_are_a_problem_until_they_are_older, reset_node),
+        cmocka_unit_test_setup(restarts_transfers_and_a_known_slow_disk_explain_elections, reset_node),
         cmocka_unit_test_setup(a_learner_gives_up_after_fifteen_seconds_of_failures, reset_node),
         cmocka_unit_test_setup(a_moment_as_a_standby_between_attempts_does_not_restart_the_count, reset_node),
         cmocka_unit_test_setup(failures_of_long_ago_do_not_count, reset_node),
