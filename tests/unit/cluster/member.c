@@ -166,10 +166,10 @@ static void an_accepted_removal_is_cancelled_if_a_voter_dies_before_it_is_writte
                  .there = {true, true, true}}};
     struct err err;
     (void)state;
-    assert_int_equal(member_dismiss(&member, STR("s3"), &err), -1); // Without quorum, presence is unknown.
+    assert_int_equal(member_dismiss(&member, STR("s3"), true, &err), -1); // Without quorum, presence is unknown.
     assert_int_equal(err.code, ERR_BUSY);
     member.view.reached = true;
-    assert_int_equal(member_dismiss(&member, STR("s3"), &err), 1); // Two voters remain.
+    assert_int_equal(member_dismiss(&member, STR("s3"), true, &err), 1); // Two voters remain.
     member.view.there[1] = false;
     member_write_noted(&member);
     assert_non_null(member.asked.writes);

@@ -263,10 +263,10 @@ static void a_reset_of_second_factors_ends_the_session_of_a_passkey(void **state
     begin_split();
     write_to(alone, reset);
     write_to(cluster, grant(DERIVED_OFFLINE, TABLET, SCOPE_OFFLINE));
-    (void)save_alone(false);
+    (void)save_alone();
     assert_int_equal(run_merge(false), 0);
     assert_left(LAPTOP, PHONE, GRANT, OFFLINE);
-    assert_string_equal(credentials_of(cluster, ANN), "P");
+    assert_string_equal(credentials_of(cluster, ANN), "");
 }
 
 static void an_expiry_or_an_eviction_ends_nothing_in_the_cluster(void **state) {
