@@ -28,6 +28,13 @@ bool member_uses_own_etcd(const struct member *member) {
     return local_etcd_is_used(&member->local, others_vote(member));
 }
 
+// Returns the address of a leaving voter whose etcd the standbys should avoid, or an empty text.
+static const char *address_to_avoid(const struct member *member) {
+    const struct roster_member *leaver = roster_leaving_voter(&member->view.roster);
+    bool has_choice = member->view.reached && roster_sole_voter(&member->view.roster) == NULL;
+    return leaver != NULL && has_choice ? leaver->address : "";
+}
+
 int member_place(struct member *member, struct err *err) {
     struct etcd_place *place = &member->place;
     char address[ROSTER_ADDRESS];
@@ -35,8 +42,10 @@ int member_place(struct member *member, struct err *err) {
     *place = (struct etcd_place){
         .authority = member->papers[0], .certificate = member->papers[1], .key = member->papers[2]};
     if (member_uses_own_etcd(member)) return child_socket(member->home, place->socket, err);
+    const char *avoided = address_to_avoid(member);
+    member->reach.avoids_leaver = avoided[0] != '\0';
     for (size_t i = 0; i < member->state.count && count < ETCD_URLS_MAX; i++) {
-        if (!member->state.others[i].votes) continue;
+        if (!member->state.others[i].votes || strcmp(member->state.others[i].address, avoided) == 0) continue;
         if (port_after(member->state.others[i].address, 2, address, err) != 0) return -1;
         (void)snprintf(place->urls[count++], sizeof place->urls[0], "https://%s", address);
     }
@@ -152,6 +161,7 @@ void member_play_role(struct member *member) {
     struct err err;
     if (!own) return;
     bool voted = local_etcd_votes(&member->local), has_news = member_keep_state(member);
+    has_news |= member->reach.avoids_leaver != (address_to_avoid(member)[0] != '\0');
     if (has_news && !member_uses_own_etcd(member) && !roster_votes(own)) member_connect(member);
     if (member->child && member->local.mode == LOCAL_VOTER && roster_votes(own)) return; // Nothing changes.
     enum local_event role = roster_votes(own)             ? LOCAL_IS_VOTER

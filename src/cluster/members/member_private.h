@@ -118,6 +118,7 @@ struct member {
         uint64_t last_ms, looked_ms;
         uint64_t outside_ms;        // since when other nodes have had quorum without this node, or 0
         bool lost;                  // the loss of quorum has been logged
+        bool avoids_leaver;         // `place` leaves out the etcd of a leaving voter
         size_t turn;                // which address of `state.lost` to ask for its status next
         size_t learned;             // entries at the end of state.others learned without quorum
         char found[ROSTER_ADDRESS]; // last learned node address, until etcd records it too

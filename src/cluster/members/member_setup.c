@@ -50,13 +50,6 @@ static const struct roster_member *find_missing_voter(const struct member *membe
     return voters < policy_voters(&member->settings.policy, &view->roster, NULL) ? missing : NULL;
 }
 
-static const struct roster_member *find_leaving_voter(const struct roster *roster) {
-    for (size_t i = 0; i < roster->count; i++)
-        if (roster->members[i].role == ROSTER_LEAVING && roster_votes(&roster->members[i]))
-            return &roster->members[i];
-    return NULL;
-}
-
 void member_cancel_removal(struct member *member, const struct roster_member *node, const char *why) {
     char text[ROSTER_TROUBLE];
     (void)snprintf(text, sizeof text, "the removal of %s was cancelled, because %.500s", node->name, why);
@@ -68,7 +61,8 @@ void member_cancel_removal(struct member *member, const struct roster_member *no
 
 static void check_voters(struct member *member, uint64_t now_ms) {
     const struct roster_member *missing = member->leads.now ? find_missing_voter(member) : NULL;
-    const struct roster_member *leaving = member->leads.now ? find_leaving_voter(&member->view.roster) : NULL;
+    const struct roster_member *leaving =
+        member->leads.now ? roster_leaving_voter(&member->view.roster) : NULL;
     char text[ROSTER_TROUBLE] = "";
     if (missing == NULL && leaving == NULL) member->setup.right_voters_ms = now_ms;
     bool lasts = now_ms - member->setup.right_voters_ms >= PROMOTION_MS;
