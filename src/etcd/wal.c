@@ -5,6 +5,9 @@
 // zeros. A record is a length and then {type, checksum, data}, padded to 8 bytes.
 //
 // An entry that repeats an earlier Raft index replaces the earlier entry and all entries after it.
+//
+// The files are read through a small window. A memory mapping would crash the server if a starting etcd truncated a
+// file, or if the disk failed.
 #include "etcd/wal.h"
 
 #include "etcd/proto.h"
@@ -15,41 +18,63 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 enum { RECORD_ENTRY = 2, RECORD_CHECKSUM = 4, RECORD_LAST = 5 };
-#define SECTOR        512
-#define RESIDENT_MOST (8u << 20) // bytes that are read before the mapped pages are released
-enum { ENTRY_PLAIN = 0 };        // the other entry types are membership changes
+#define SECTOR      512
+#define RECORD_MOST ((size_t)2 << 20) // etcd refuses a request above 1.5 MiB.
+#define WINDOW      (3 * RECORD_MOST)
+#define PATH_MOST   4400
+enum { ENTRY_PLAIN = 0 }; // the other entry types are membership changes
 enum { ASKED_TXN = 6, TXN_IF = 1, TXN_DO = 2, DO_PUT = 2 };
 
+struct file {
+    int fd;
+    size_t size;
+};
+
 struct entry {
-    uint64_t index;
-    struct str data;
+    uint64_t index, term;
+    struct file *file;
+    size_t at, len; // where the file has the entry's data
     bool damaged;
 };
 
 struct log {
-    struct str *files; // the memory-mapped log files
+    struct file *files;
     size_t file_count;
     struct entry *entries;
     size_t count, capacity;
     uint32_t checksum; // running checksum over all write-ahead log records so far
     uint32_t table[256];
-    size_t resident; // bytes read since the mapped pages were last released
+    struct {
+        const struct file *file;
+        size_t at, len;
+        char *bytes;
+    } window;
+    int errnum; // of a failed read
 };
 
-// The files can have hundreds of megabytes, and every page that was read would count as resident memory. The
-// mappings stay valid, because the kernel maps a released page again when it is needed.
-static void note_read(struct log *log, size_t bytes) {
-    log->resident += bytes;
-    if (log->resident < RESIDENT_MOST) return;
-    log->resident = 0;
-    for (size_t i = 0; i < log->file_count; i++)
-        if (log->files[i].ptr)
-            (void)madvise((void *)(uintptr_t)log->files[i].ptr, log->files[i].len, MADV_DONTNEED);
+// Returns up to RECORD_MOST bytes from offset `at`, which stay valid until the next call. A failed read ends the file.
+static struct str view(struct log *log, struct file *file, size_t at) {
+    size_t end = at + RECORD_MOST < file->size ? at + RECORD_MOST : file->size;
+    if (at >= end) return STR("");
+    if (log->window.file != file || at < log->window.at || end > log->window.at + log->window.len) {
+        log->window.file = file;
+        log->window.at = at;
+        for (log->window.len = 0; at + log->window.len < end;) {
+            size_t len = log->window.len;
+            ssize_t got = pread(file->fd, log->window.bytes + len, WINDOW - len, (off_t)(at + len));
+            if (got < 0 && errno == EINTR) continue;
+            if (got < 0) log->errnum = errno;
+            if (got <= 0)
+                end = file->size = at + len;
+            else
+                log->window.len += (size_t)got;
+        }
+    }
+    return (struct str){log->window.bytes + (at - log->window.at), end - at};
 }
 
 // --- checksums: CRC-32C, least significant bit first -------------------------------------------------------
@@ -82,18 +107,25 @@ static int keep_entry(struct log *log, const struct entry *entry, struct err *er
     return 0;
 }
 
-static int take_entry(struct log *log, struct str message, bool damaged, struct err *err) {
+// `message` is a part of the current view.
+static struct entry read_entry(const struct log *log, struct file *file, struct str message, bool damaged) {
     struct proto_field field;
-    struct entry entry = {.damaged = damaged};
+    struct entry entry = {.file = file, .damaged = damaged};
+    struct str data = {0};
     uint64_t type = 0;
     while (proto_next(&message, &field) > 0) {
         if (field.field == 1) type = field.number;
+        if (field.field == 2) entry.term = field.number;
         if (field.field == 3) entry.index = field.number;
-        if (field.field == 4) entry.data = field.bytes;
+        if (field.field == 4) data = field.bytes;
     }
-    if (type != ENTRY_PLAIN) entry.data = (struct str){0};
+    if (type == ENTRY_PLAIN && data.len > 0) {
+        entry.at = log->window.at + (size_t)(data.ptr - log->window.bytes);
+        entry.len = data.len;
+    }
     if (damaged) entry.index = log->count > 0 ? log->entries[log->count - 1].index + 1 : 0;
-    return keep_entry(log, &entry, err);
+    if (damaged) entry.term = 0;
+    return entry;
 }
 
 struct record {
@@ -103,12 +135,9 @@ struct record {
     size_t end; // size of the record in bytes; 0 if unknown
 };
 
-// Returns the data after a record. The next record starts at a multiple of 8 bytes, unless the file ends
-// first.
-static struct str behind(struct str rest, const struct record *record) {
-    size_t size = (record->end + 7) / 8 * 8;
-    if (size > rest.len) size = rest.len;
-    return (struct str){rest.ptr + size, rest.len - size};
+// The next record starts at a multiple of 8 bytes.
+static size_t padded_size(const struct record *record) {
+    return (record->end + 7) / 8 * 8;
 }
 
 static uint64_t natural_at(const char *at) {
@@ -154,61 +183,57 @@ static bool follows(const struct log *log, const struct record *record, uint32_t
     return sum_up(log, before, record->data) == record->checksum;
 }
 
-// Finds the next readable record after a damaged one, and sets log->checksum to the checksum that it
-// continues. Returns an empty string if there is none. A record is accepted if it continues the damaged
-// record's stored or computed checksum. Otherwise two consecutive consistent records are needed, and the
+// Finds the next readable record after the damaged one at `at`, and sets log->checksum to the checksum that it
+// continues. Returns its offset, or the size of the file if there is none. A record is accepted if it continues the
+// damaged record's stored or computed checksum. Otherwise two consecutive consistent records are needed, and the
 // first is discarded.
-static struct str find_next(struct log *log, struct str rest, const struct record *damaged) {
+static size_t find_next(struct log *log, struct file *file, size_t at, const struct record *damaged) {
     uint32_t has = sum_up(log, log->checksum, damaged->data);
     static const char zeros[SECTOR]; // etcd preallocates each file as 64 MB of zeros
     struct record next, after;
-    while (rest.len >= 16) {
-        size_t step = rest.len >= SECTOR && memcmp(rest.ptr, zeros, SECTOR) == 0 ? SECTOR - 8 : 8;
-        rest = (struct str){rest.ptr + step, rest.len - step};
-        note_read(log, step);
-        if (!read_record(rest, &next)) continue;
+    for (struct str rest; (rest = view(log, file, at)).len >= 16;) {
+        at += rest.len >= SECTOR && memcmp(rest.ptr, zeros, SECTOR) == 0 ? SECTOR - 8 : 8;
+        if (!read_record(view(log, file, at), &next)) continue;
         log->checksum = follows(log, &next, has) ? has : damaged->checksum;
-        if (follows(log, &next, log->checksum)) return rest;
+        if (follows(log, &next, log->checksum)) return at;
         log->checksum = next.checksum;
-        struct str then = behind(rest, &next);
-        if (read_record(then, &after) && follows(log, &after, log->checksum)) return then;
+        size_t then = at + padded_size(&next);
+        if (read_record(view(log, file, then), &after) && follows(log, &after, log->checksum)) return then;
     }
-    return (struct str){0};
+    return file->size;
 }
 
 // Detects a torn write. After a power failure, whole sectors of the last record are zero, or the file ends
-// early.
-static bool is_torn(struct str file, struct str rest, const struct record *record) {
-    size_t at = file.len - rest.len, end = at + record->end;
+// early. `rest` starts with the record, at `offset` in its file.
+static bool is_torn(struct str rest, size_t offset, const struct record *record) {
     bool torn = record->end == 0;
-    while (at < end && !torn) {
-        size_t next = (at / SECTOR + 1) * SECTOR;
-        if (next > end) next = end;
-        while (at < next && file.ptr[at] == 0) at++;
+    for (size_t at = 0; at < record->end && !torn;) {
+        size_t next = at + SECTOR - (offset + at) % SECTOR;
+        if (next > record->end) next = record->end;
+        while (at < next && rest.ptr[at] == 0) at++;
         torn = at == next;
         at = next;
     }
     return torn;
 }
 
-static int take_file(struct log *log, struct str file, struct err *err) {
-    for (struct str rest = file, next; rest.len >= 8; rest = next) {
+static int take_file(struct log *log, struct file *file, struct err *err) {
+    size_t at = 0;
+    for (struct str rest; (rest = view(log, file, at)).len >= 8;) {
         struct record record;
         // The first record of a file carries the final checksum of the previous file.
         bool whole = read_record(rest, &record) &&
                      (record.type == RECORD_CHECKSUM || follows(log, &record, log->checksum));
+        struct entry entry = read_entry(log, file, record.data, !whole);
         if (whole) {
             log->checksum = record.checksum;
-            next = behind(rest, &record);
+            at += padded_size(&record);
         } else {
-            next = find_next(log, rest, &record);
-            // A last record that was only partly written (a torn write) is a normal end of the write-ahead
-            // log.
-            if (next.len == 0 && is_torn(file, rest, &record)) return 0;
+            bool torn = is_torn(rest, at, &record);
+            at = find_next(log, file, at, &record);
+            if (at >= file->size && torn) return 0; // A torn last record is a normal end of the log.
         }
-        note_read(log, record.end);
-        if ((record.type == RECORD_ENTRY || !whole) && take_entry(log, record.data, !whole, err) != 0)
-            return -1;
+        if ((record.type == RECORD_ENTRY || !whole) && keep_entry(log, &entry, err) != 0) return -1;
     }
     return 0;
 }
@@ -220,10 +245,14 @@ static int is_log(const struct dirent *entry) {
     return len > 4 && strcmp(entry->d_name + len - 4, ".wal") == 0;
 }
 
-bool wal_exists(const char *directory) {
-    char path[4400];
+static DIR *open_folder(const char *directory) {
+    char path[PATH_MOST];
     (void)snprintf(path, sizeof path, "%s/member/wal", directory);
-    DIR *folder = opendir(path);
+    return opendir(path);
+}
+
+bool wal_exists(const char *directory) {
+    DIR *folder = open_folder(directory);
     if (folder == NULL) return errno != ENOENT;
     const struct dirent *entry;
     errno = 0;
@@ -233,33 +262,44 @@ bool wal_exists(const char *directory) {
     return exists;
 }
 
-static int map_file(const char *directory, const char *name, struct str *file, struct err *err) {
-    char path[4400];
+uint64_t wal_stamp(const char *directory) {
+    uint64_t stamp = 0;
     struct stat stat;
-    (void)snprintf(path, sizeof path, "%s/member/wal/%s", directory, name);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    bool there = fd >= 0 && fstat(fd, &stat) == 0;
-    void *bytes =
-        there && stat.st_size > 0 ? mmap(NULL, (size_t)stat.st_size, PROT_READ, MAP_PRIVATE, fd, 0) : NULL;
-    int rc = there && bytes != MAP_FAILED ? 0 : err_system(err, errno, "cannot read %s", path);
-    if (fd >= 0) close(fd);
-    if (rc == 0 && bytes) *file = (struct str){bytes, (size_t)stat.st_size};
-    return rc;
+    DIR *folder = open_folder(directory);
+    if (folder == NULL) return 0;
+    int fd = dirfd(folder);
+    // NOLINTNEXTLINE(concurrency-mt-unsafe)
+    for (const struct dirent *entry; fd >= 0 && (entry = readdir(folder)) != NULL;)
+        if (is_log(entry) && fstatat(fd, entry->d_name, &stat, 0) == 0)
+            stamp += (uint64_t)stat.st_mtim.tv_sec * 1000000000 + (uint64_t)stat.st_mtim.tv_nsec;
+    closedir(folder);
+    return stamp;
 }
 
-static int map_all(struct log *log, const char *directory, struct err *err) {
+static int open_file(const char *directory, const char *name, struct file *file, struct err *err) {
+    char path[PATH_MOST];
+    struct stat stat;
+    (void)snprintf(path, sizeof path, "%s/member/wal/%s", directory, name);
+    file->fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (file->fd < 0 || fstat(file->fd, &stat) != 0) return err_system(err, errno, "cannot read %s", path);
+    file->size = (size_t)stat.st_size;
+    return 0;
+}
+
+static int open_all(struct log *log, const char *directory, struct err *err) {
     struct dirent **names = NULL;
-    char path[4400];
+    char path[PATH_MOST];
     (void)snprintf(path, sizeof path, "%s/member/wal", directory);
     int found = scandir(path, &names, is_log, alphasort), rc = 0;
     size_t count = found > 0 ? (size_t)found : 0;
-    if (count > 0) log->files = calloc(count, sizeof *log->files);
+    if (count > 0) log->window.bytes = malloc(WINDOW);
+    if (log->window.bytes) log->files = calloc(count, sizeof *log->files);
     if (!log->files)
         rc = count > 0 ? err_set(err, ERR_MEMORY, "out of memory")
                        : err_set(err, ERR_ABSENT, "no etcd write-ahead log found in %s", path);
     for (size_t i = 0; i < count; i++) {
         if (log->files && rc == 0)
-            rc = map_file(directory, names[i]->d_name, &log->files[log->file_count++], err);
+            rc = open_file(directory, names[i]->d_name, &log->files[log->file_count++], err);
         free(names[i]);
     }
     free((void *)names);
@@ -314,11 +354,13 @@ static void read_deed(struct str message, struct str *key, struct str *value) {
 // Decodes a batch of database changes from an entry of etcd's write-ahead log, or returns false if the entry
 // holds something else. In a damaged entry, only the transaction's condition, which comes first, may be
 // readable.
-static bool read_batch(const struct entry *entry, struct wal_batch *batch) {
+static bool read_batch(struct log *log, const struct entry *entry, struct wal_batch *batch) {
     struct proto_field field, part;
-    struct str request = entry->data, expected = {0}, key = {0};
     uint64_t version = 0;
-    *batch = (struct wal_batch){0};
+    if (entry->len == 0) return false;
+    struct str request = view(log, entry->file, entry->at), expected = {0}, key = {0};
+    if (request.len > entry->len) request.len = entry->len;
+    *batch = (struct wal_batch){.term = entry->term};
     while (proto_next(&request, &field) > 0) {
         if (field.field != ASKED_TXN) continue;
         while (proto_next(&field.bytes, &part) > 0) {
@@ -338,14 +380,15 @@ int wal_read(const char *directory,
     struct log log = {0};
     struct wal_batch batch;
     make_table(log.table);
-    int rc = map_all(&log, directory, err);
-    for (size_t i = 0; rc == 0 && i < log.file_count; i++) rc = take_file(&log, log.files[i], err);
-    for (size_t i = 0; rc == 0 && i < log.count; i++) {
-        if (read_batch(&log.entries[i], &batch)) rc = each(context, &batch, err);
-        note_read(&log, log.entries[i].data.len);
-    }
+    int rc = open_all(&log, directory, err);
+    for (size_t i = 0; rc == 0 && i < log.file_count; i++) rc = take_file(&log, &log.files[i], err);
+    for (size_t i = 0; rc == 0 && i < log.count; i++)
+        if (read_batch(&log, &log.entries[i], &batch)) rc = each(context, &batch, err);
+    if (rc == 0 && log.errnum != 0)
+        rc = err_system(err, log.errnum, "cannot read etcd's log in %s", directory);
     for (size_t i = 0; i < log.file_count; i++)
-        if (log.files[i].ptr) (void)munmap((void *)(uintptr_t)log.files[i].ptr, log.files[i].len);
+        if (log.files[i].fd >= 0) close(log.files[i].fd);
+    free(log.window.bytes);
     free(log.files);
     free(log.entries);
     return rc;

@@ -60,6 +60,14 @@ def root() -> None:
         _skip("root privileges")
 
 
+def loop_devices() -> None:
+    """Needs root, and a kernel that lets this process set up a loop device in a mount namespace."""
+    root()
+    namespaces("mount")
+    if not os.access("/dev/loop-control", os.W_OK):
+        _skip("loop devices")
+
+
 def other_user(path: Path) -> None:
     """Needs root, and a program that the user nobody can run. Its libraries may be in a private home directory."""
     root()

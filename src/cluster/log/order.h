@@ -71,22 +71,30 @@ int order_begin(struct store *store, const char *identity, bool anew, struct err
 int order_leave_journal(struct store *store, struct err *err);
 
 // Opens a read-only source of the batches that the database in `data` lacks, from the write-ahead log of a
-// stopped etcd in `directory`. Returns NULL and sets `err` on failure. Unreadable batches are logged. But if
-// `elsewhere` is not empty, the node at that address may have them: then nothing is delivered, and `resume`
-// fails with advice to recover on that node.
-struct order *order_remains_open(const char *directory, const char *data, const char *elsewhere,
-                                 struct err *err);
+// stopped etcd in `directory`. Returns NULL and sets `err` on failure. Unreadable batches are logged.
+struct order *order_remains_open(const char *directory, const char *data, struct err *err);
 // Like order_remains_open, for any log. `read` iterates over it as wal_read does (etcd/wal.h).
 struct wal_batch;
 typedef int remains_reader(void *log,
                            int (*each)(void *context, const struct wal_batch *batch, struct err *err),
                            void *context, struct err *err);
-struct order *order_remains_of(remains_reader *read, void *log, const char *elsewhere, struct err *err);
-remains_reader order_read_wal; // Its log is the path of a stopped etcd's directory, which may be absent.
+struct order *order_remains_of(remains_reader *read, void *log, struct err *err);
+remains_reader order_read_wal; // Its log is the path of etcd's directory, which may be absent.
 // Returns true if neither the log nor the database has a write after the position that `slots` give. Batches that only
 // advance time or a sender's progress are no writes. Returns false if a later batch is missing or unreadable.
 bool order_remains_end_at(remains_reader *read, void *log, struct store *store,
                           const struct store_slot *slots, size_t count);
+
+// How much of one replicated log a node has on its disk. It counts batches, because etcd's files have no revisions.
+struct log_end {
+    uint64_t applied; // the batches that the database has, all of which were committed
+    uint64_t batches; // those, and the ones that follow them in etcd's log before any gap
+    uint64_t term;    // the latest Raft term among them, as far as etcd's log tells; otherwise 0
+};
+// Finds what the database would have after order_remains_of, and changes nothing. The counts are 0 unless it follows
+// the replicated log `identity`. After a failure, *end has what could be read.
+int order_remains_measure(remains_reader *read, void *log, struct store *store, const char *identity,
+                          struct log_end *end, struct err *err);
 
 struct journal;
 // Opens the implementation that orders batches through the cluster's replicated log `journal`, appending as

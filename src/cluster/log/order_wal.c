@@ -1,12 +1,10 @@
 // Implements order.h, read-only, over the write-ahead log of the stopped local etcd. It delivers the batches
 // that the account database lacks. Afterwards the database has every change that this machine ever received.
-#include "base/address.h"
 #include "base/log.h"
 #include "base/secret.h"
 #include "cluster/log/order.h"
 #include "etcd/wal.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
@@ -22,7 +20,6 @@ struct remains {
     struct remain *left, *given; // oldest first
     struct remain *last;         // last entry of `left`
     uint64_t revision;           // stays unchanged, because a new log will follow this one
-    char elsewhere[ADDRESS_HOST_MAX + sizeof ":65535"];
 };
 
 // --- reading ----------------------------------------------------------------------------------------------
@@ -96,6 +93,17 @@ static struct store_slot *find(struct remains_seen *seen, const struct store_slo
     return seen->failed ? NULL : &seen->slots[seen->count - 1];
 }
 
+static struct store_slot *find_slot_of(struct remains_seen *seen, const struct wal_batch *batch) {
+    struct store_slot key = {.slot = batch->slot};
+    (void)str_copy(str_of(batch->member), key.member, sizeof key.member);
+    return find(seen, &key);
+}
+
+// etcd also logs a write that it refused, because its sender was still in an earlier generation.
+static bool is_foreign(const struct wal_batch *batch, const char *identity) {
+    return batch->identity.len > 0 && identity[0] && !str_equal_text(batch->identity, identity);
+}
+
 // Filters the batches from etcd's write-ahead log. Keeps those that continue the database without a gap in
 // the versions of their etcd key, and drops repeated writes. A gap means that a batch which other nodes had
 // is missing, so everything after it is dropped instead of being reordered. Adds the number of batches from
@@ -121,17 +129,6 @@ static int sift(struct remains *remains, struct remains_seen *seen, uint64_t *lo
     return 0;
 }
 
-static int tell_lost(const struct remains *remains, uint64_t lost, struct err *err) {
-    if (remains->elsewhere[0])
-        return err_set(err, ERR_INVALID,
-                       "%" PRIu64 " batches of changes are unreadable in this node's etcd log: "
-                       "recover the cluster at %s, or stop that server",
-                       lost, remains->elsewhere);
-    log_error(L_MSG("some batches of changes are unreadable in this node's etcd log"),
-              L_UINT("batches", lost));
-    return 0;
-}
-
 static int resume(struct order *order, struct store *store, struct err *err) {
     struct remains *remains = (struct remains *)order;
     struct store_journal journal;
@@ -144,7 +141,9 @@ static int resume(struct order *order, struct store *store, struct err *err) {
     }
     int rc = store_journal(store, &journal, err) != 0 || store_slots(store, see, &seen, err) != 0 ? -1 : 0;
     if (rc == 0) rc = sift(remains, &seen, &lost, err);
-    if (rc == 0 && lost > 0) rc = tell_lost(remains, lost, err);
+    if (rc == 0 && lost > 0)
+        log_error(L_MSG("some batches of changes are unreadable in this node's etcd log"),
+                  L_UINT("batches", lost));
     remains->revision = journal.revision;
     free(seen.slots);
     return rc;
@@ -182,7 +181,7 @@ static void close_order(struct order *order) {
     free(remains);
 }
 
-struct order *order_remains_of(remains_reader *read, void *log, const char *elsewhere, struct err *err) {
+struct order *order_remains_of(remains_reader *read, void *log, struct err *err) {
     static const struct order_ops ops = {.ready = ready,
                                          .append = append,
                                          .next = next,
@@ -197,7 +196,6 @@ struct order *order_remains_of(remains_reader *read, void *log, const char *else
         return NULL;
     }
     remains->order = (struct order){.ops = &ops, .encodes = true};
-    (void)str_copy(str_of(elsewhere), remains->elsewhere, sizeof remains->elsewhere);
     if (read(log, keep, remains, err) == 0) return &remains->order;
     close_order(&remains->order);
     return NULL;
@@ -219,9 +217,7 @@ static bool may_write(struct str batch) {
 
 // Advances the position over a batch without writes. Any other new batch stops the reading.
 static int pass_idle(void *position, const struct wal_batch *batch, struct err *err) {
-    struct store_slot key = {.slot = batch->slot};
-    (void)str_copy(str_of(batch->member), key.member, sizeof key.member);
-    struct store_slot *slot = find(position, &key);
+    struct store_slot *slot = find_slot_of(position, batch);
     if (slot && batch->version <= slot->version) return 0;
     if (!slot || batch->version != slot->version + 1 || may_write(batch->bytes))
         return err_set(err, ERR_EXISTS, "the log may have a later write");
@@ -246,6 +242,49 @@ bool order_remains_end_at(remains_reader *read, void *log, struct store *store,
     return ends;
 }
 
+// --- the end of the log ------------------------------------------------------------------------------------
+
+struct measurement {
+    struct remains_seen position;
+    const char *identity;
+    struct log_end *end;
+    bool has_gap;
+};
+
+// Counts the batches that `sift` would keep.
+static int count_batch(void *context, const struct wal_batch *batch, struct err *err) {
+    struct measurement *measurement = context;
+    struct log_end *end = measurement->end;
+    if (measurement->has_gap || is_foreign(batch, measurement->identity)) return 0;
+    struct store_slot *slot = find_slot_of(&measurement->position, batch);
+    if (!slot) return err_set(err, ERR_MEMORY, "out of memory");
+    if (batch->version > slot->version) {
+        measurement->has_gap = batch->version != slot->version + 1 || batch->bytes.len == 0;
+        if (measurement->has_gap) return 0;
+        slot->version++;
+        end->batches++;
+    }
+    if (batch->term > end->term) end->term = batch->term;
+    return 0;
+}
+
+int order_remains_measure(remains_reader *read, void *log, struct store *store, const char *identity,
+                          struct log_end *end, struct err *err) {
+    struct measurement measurement = {.identity = identity, .end = end};
+    struct remains_seen *position = &measurement.position;
+    struct store_journal journal;
+    *end = (struct log_end){0};
+    if (store_journal(store, &journal, err) != 0) return -1;
+    if (strcmp(journal.identity, identity) != 0) return 0;
+    int rc = store_slots(store, see, position, err);
+    if (position->failed) rc = err_set(err, ERR_MEMORY, "out of memory");
+    for (size_t i = 0; i < position->count; i++) end->applied += position->slots[i].version - 1;
+    end->batches = end->applied;
+    if (rc == 0) rc = read(log, count_batch, &measurement, err);
+    free(position->slots);
+    return rc;
+}
+
 // --- etcd's files -------------------------------------------------------------------------------------------
 
 int order_read_wal(void *log, int (*each)(void *context, const struct wal_batch *batch, struct err *err),
@@ -264,10 +303,7 @@ struct etcd_log {
 // The database usually has nearly all of the log, so this keeps hundreds of megabytes out of memory.
 static int skip_applied(void *context, const struct wal_batch *batch, struct err *err) {
     const struct etcd_log *log = context;
-    // etcd also logs a write that it refused, because its sender was still in an earlier generation.
-    if (batch->identity.len > 0 && log->journal.identity[0] &&
-        !str_equal_text(batch->identity, log->journal.identity))
-        return 0;
+    if (is_foreign(batch, log->journal.identity)) return 0;
     for (size_t i = 0; i < log->applied.count; i++) {
         const struct store_slot *slot = &log->applied.slots[i];
         if (slot->slot == batch->slot && strcmp(slot->member, batch->member) == 0 &&
@@ -286,15 +322,14 @@ static int read_directory(void *opaque,
     return wal_read(log->directory, skip_applied, log, err);
 }
 
-struct order *order_remains_open(const char *directory, const char *data, const char *elsewhere,
-                                 struct err *err) {
+struct order *order_remains_open(const char *directory, const char *data, struct err *err) {
     struct etcd_log log = {.directory = directory};
     // After a failure here, `resume` still compares every batch with the database.
     struct store *reader = store_open_reader(data, NULL);
     if (reader) (void)store_slots(reader, see, &log.applied, NULL);
     if (reader) (void)store_journal(reader, &log.journal, NULL);
     store_close(reader);
-    struct order *order = order_remains_of(read_directory, &log, elsewhere, err);
+    struct order *order = order_remains_of(read_directory, &log, err);
     free(log.applied.slots);
     return order;
 }

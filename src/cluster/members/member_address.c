@@ -40,8 +40,8 @@ static bool read_standing(struct member *member, const char *address, struct str
                                   .member = str_equal_text(value_member_text(object, "member"), "1")};
     bool read = object &&
                 str_copy(value_member_text(object, "journal"), standing->journal, sizeof standing->journal) &&
-                text_parse_u64(value_member_text(object, "generation"), &standing->generation) &&
-                text_parse_u64(value_member_text(object, "clock"), &standing->clock);
+                text_parse_u64(value_member_text(object, "generation"), &standing->generation);
+    holdings_read(value_member(object, "holdings"), &standing->holdings);
     (void)text_parse_u64(value_member_text(object, "root"), &standing->root);
     standing->survives = str_equal_text(value_member_text(object, "survives"), "1");
     standing->there = str_equal_text(value_member_text(object, "there"), "1");
@@ -140,6 +140,8 @@ int member_host_standing(struct member *member, const char *who, uint64_t run, s
     uint64_t clock = member->proposer ? proposer_clock(member->proposer) : 0;
     const struct member_view *view = &member->view;
     uint64_t revision = member->proposer && !view->moves ? proposer_revision(member->proposer, NULL) : 0;
+    // Nodes of release 0.7.0 compare only this number, and must not recover without the rest of this node's log.
+    if (!view->reached && holdings_may_exceed_database(&member->holdings)) revision = INT64_MAX;
     if (is_twin(member, who, run)) {
         const char *end = at.len > 0 ? memchr(at.ptr, ',', at.len) : NULL;
         if (end) at.len = (size_t)(end - at.ptr);
@@ -154,6 +156,7 @@ int member_host_standing(struct member *member, const char *who, uint64_t run, s
                         view->journal, view->generation, view->root, clock, revision, view->reached,
                         member->settings.survive_ms > 0) |
              write_known(member, who, run, out) | write_health(view, out) |
+             holdings_write(&member->holdings, out) |
              buf_printf(out, ",\"time\":%" PRId64 "}", clock_system_ms());
     pthread_mutex_unlock(&member->mutex);
     return rc;

@@ -16,6 +16,7 @@
 #include "cluster/members/member_space.h"
 #include "cluster/members/member_start.h"
 #include "cluster/members/recover.h"
+#include "cluster/members/recover_decide.h"
 #include "etcd/child.h"
 #include "etcd/journal.h"
 #include "etcd/member_client.h"
@@ -85,6 +86,8 @@ struct member {
         uint64_t clock, asked_ms, made_ms; // its minimum revision; last request; creation
         struct err err;
     } image;
+    struct holdings holdings; // see member_read_holdings
+    struct err refusal;       // why this node must not recover the cluster; valid if view.looked
 
     // Fields of the cluster thread: the identity of this node, and what it knows about the others.
     struct state state;
@@ -121,6 +124,7 @@ struct member {
         bool avoids_leaver;         // `place` leaves out the etcd of a leaving voter
         size_t turn;                // which address of `state.lost` to ask for its status next
         size_t learned;             // entries at the end of state.others learned without quorum
+        uint64_t stamp;             // the state of the disk that `holdings` describes
         char found[ROSTER_ADDRESS]; // last learned node address, until etcd records it too
     } reach;
     struct {              // the last measurement of the replicated log's size
@@ -180,7 +184,6 @@ int member_note(struct member *member, struct member_write *made, struct err *er
 void member_stay_online(struct member *member, struct proposer *proposer, uint64_t now_ms);
 
 // member_address.c
-struct standing;
 int member_settle(struct member *member, struct err *err); // sets the address; returns 1 if it changed
 // Exchanges status (recover_decide.h) with the node at `address`. Returns false if it does not respond.
 bool member_ask_standing(struct member *member, const char *address, struct standing *standing);

@@ -209,7 +209,7 @@ static const char *remedy_outside(const struct member_view *view, uint64_t outsi
            "machines, stop this node, run herald cluster reset, join it again, and remove its old name";
 }
 
-void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms) {
+void member_tell_lost(struct member *member, bool is_outside, const char *place, uint64_t now_ms) {
     struct member_view *view = &member->view;
     uint64_t *outside_ms = &member->reach.outside_ms;
     if (!is_outside || *outside_ms == 0) *outside_ms = is_outside ? now_ms : 0;
@@ -231,10 +231,11 @@ void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms) {
         (void)snprintf(view->trouble, sizeof view->trouble,
                        "the cluster has no quorum at the moment, so writes are refused; if this persists, "
                        "start any stopped voter and check the logs of the nodes, and only if most voters "
-                       "have lost their etcd data or are lost, run herald cluster recover");
+                       "have lost their etcd data or are lost, run herald cluster recover on %s",
+                       place);
     else
         (void)snprintf(view->trouble, sizeof view->trouble,
                        "%u of %u voters are unreachable%s, so writes are refused: start %s, or, after a "
-                       "permanent loss, run herald cluster recover on this machine",
-                       silent, voters, names, silent == 1 ? "it" : "one of them");
+                       "permanent loss, run herald cluster recover on %s",
+                       silent, voters, names, silent == 1 ? "it" : "one of them", place);
 }

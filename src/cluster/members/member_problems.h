@@ -63,8 +63,8 @@ void member_check_lag(struct member *member, struct proposer *proposer, uint64_t
 // Returns the problem of this node that would explain why it has no quorum, or an empty text.
 struct str member_lost_cause(const struct member *member);
 // Fills view.trouble with a description of the lost quorum, based on view.answers. `is_outside` means that other nodes
-// of this generation have quorum. The caller holds the mutex.
-void member_tell_lost(struct member *member, bool is_outside, uint64_t now_ms);
+// of this generation have quorum. `place` says where to recover. The caller holds the mutex.
+void member_tell_lost(struct member *member, bool is_outside, const char *place, uint64_t now_ms);
 
 // --- member_setup.c ----------------------------------------------------------------------------------------
 struct setup_check {              // It starts zeroed.

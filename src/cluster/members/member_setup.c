@@ -90,8 +90,7 @@ static void check_etcd(struct member *member, uint64_t now_ms) {
     bool is_stopped = is_ousted || (member->local.mode == LOCAL_VOTER && member->child == NULL);
     if (is_stopped && !member->state.founding && !member_has_etcd_log(member)) {
         const char *text =
-            is_ousted ? "this node's etcd has no log, and resyncs once the other voters have quorum; "
-                        "if they cannot, run herald cluster recover"
+            is_ousted ? "this node's etcd has no log, and resyncs once the other voters have quorum"
                       : "this node was the only voter, and its etcd data is gone: run herald cluster recover";
         if (member_trouble(member, TROUBLE_ETCD, text) && !is_ousted) log_error(L_MSG(text));
         return;

@@ -7,9 +7,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct buf;
+struct holdings;
 struct member;
+struct outlook;
 struct proposer;
+struct standing;
 struct token;
+struct value;
 
 // --- continuing without the other nodes (recover.c) --------------------------------------------------------
 // Call this in each iteration of the cluster thread without quorum. It continues recovering the cluster, or
@@ -21,6 +26,17 @@ bool member_end(struct member *member, struct proposer *proposer);
 // After an automatic recovery (--survive), looks for another running part of the cluster that takes
 // precedence (recover_decide.h), and tries to join it. Returns true if it found one.
 bool member_give_way(struct member *member, struct proposer *proposer, uint64_t now_ms);
+
+// --- where to recover (recover_advice.c) -------------------------------------------------------------------
+// Updates member->holdings, which the other nodes request. It reads etcd's log only if that or the database has changed.
+void member_read_holdings(struct member *member, struct proposer *proposer);
+// These convert the field "holdings" of a status response, and any thread may call them. `object` may be NULL.
+int holdings_write(const struct holdings *holdings, struct buf *out);
+void holdings_read(const struct value *object, struct holdings *holdings);
+bool holdings_may_exceed_database(const struct holdings *holdings);
+// Publishes the responses of the other nodes and their verdict: as the remedy in the status, and as member->refusal.
+void member_advise(struct member *member, const struct standing *others, size_t count,
+                   const struct outlook *outlook, uint64_t now_ms);
 
 // --- merging changes that only this node accepted (recover_merge.c) ----------------------------------------
 void member_merge(struct member *member, struct proposer *proposer); // does one step per iteration

@@ -7,11 +7,13 @@
 //  2. If another node has quorum in another generation with the same or a later root, this node joins it
 //     after STANDING_PATIENCE_MS without quorum. Until then, the nodes of its own generation may still
 //     return.
-//  3. Otherwise the node stays. An operator may bootstrap the next generation on it, unless another node has
-//     quorum or has more changes of this generation. Nodes are compared by log revision, because room
-//     messages do not advance the database revision.
+//  3. Otherwise the node stays. An operator may bootstrap the next generation on it, unless a responding node has
+//     quorum, has data of a later generation, or has more of this generation's log. Nodes are compared by the ends
+//     of their logs, because a database lags after a power failure and catches up only with quorum. As in Raft, the
+//     unapplied end of a log does not count if another log has a later term: that log has all of it that was
+//     committed. While the end of a responding node's log is unknown, no recovery is allowed.
 //  4. With --survive, the node bootstraps the next generation automatically after that long without quorum,
-//     if rule 3 would allow it. Among nodes at the same revision, the one with the lowest address does so.
+//     if rule 3 would allow it. Among nodes with equal ends, the one with the lowest address does so.
 // With quorum, in a generation that was bootstrapped by rule 4:
 //  5. The node yields to a generation that has quorum and takes precedence. Precedence goes to the later
 //     root, then the earlier generation, then the lower log ID. So an automatic generation never displaces
@@ -26,6 +28,7 @@
 // rule 4.
 #pragma once
 
+#include "cluster/log/order.h"
 #include "cluster/members/member_roster.h"
 
 #include <stdbool.h>
@@ -34,10 +37,24 @@
 
 #define STANDING_PATIENCE_MS 10000u
 
+// What a node without quorum has on its disk.
+struct holdings {
+    enum holdings_state {
+        HOLDINGS_UNREAD, // The node has quorum, or has only just lost it.
+        HOLDINGS_READ,
+        HOLDINGS_UNREPORTED, // The node runs a release that does not report them.
+    } state;
+    struct log_end end;
+    bool has_log;           // Its etcd has a log that it can use.
+    bool votes;             // It was a voter when it last had quorum.
+    char name[ROSTER_NAME]; // It can be empty.
+};
+
 struct standing {
     const char *address;
-    uint64_t generation, root, clock;
-    uint64_t revision; // applied log revision; 0 if unknown
+    uint64_t generation, root;
+    struct holdings holdings;
+    uint64_t revision; // applied log revision; valid only with HOLDINGS_UNREPORTED
     uint64_t synced;   // log revision that the requester had synced, as far as the responder knows
     uint64_t wall_ms;  // the responder's system time
     bool reached;      // the responder has quorum
@@ -56,8 +73,9 @@ struct standing {
 enum move { MOVE_STAY, MOVE_GO, MOVE_JOIN, MOVE_FOUND, MOVE_RESUME };
 struct outlook {
     enum move move;
-    const struct standing *other;  // the node to join
-    const struct standing *better; // with MOVE_STAY: a node with quorum or more changes, or NULL
+    const struct standing *other;   // the node to join
+    const struct standing *better;  // with MOVE_STAY: a node with quorum or more changes, or NULL
+    const struct standing *unknown; // with MOVE_STAY: a node that cannot be compared, or NULL
 };
 // Decides whether a node without quorum stops, joins other nodes, waits or recovers (rules 1 to 4).
 // `alone_ms` is the time without quorum. `survive_ms` is the delay of an automatic recovery, or 0 if only an

@@ -85,7 +85,7 @@ static void gather_remains(struct world *world, struct machine *machine) {
     struct err err = {0};
     uint64_t before = machine->replica.clock;
     if (!votes(machine->generation, machine->index)) return; // it has no etcd
-    struct order *order = order_remains_of(read_log, machine, "", &err);
+    struct order *order = order_remains_of(read_log, machine, &err);
     if (!order) wrong(world, "machine %u cannot read its log: %s", machine->index, err.text);
     change_order(world, machine, order, NULL, NULL);
     tell(world, "machine %u had %" PRIu64 " more changes in its log", machine->index,
@@ -233,10 +233,11 @@ static void move(struct world *world, struct machine *machine) {
 // --- without a majority ---------------------------------------------------------------------------------------
 
 static struct standing stand(const struct machine *machine, const struct machine *asks) {
+    uint64_t clock = machine->moves ? 0 : machine->replica.clock;
     struct standing standing = {.address = machine->id,
                                 .generation = machine->generation->number,
                                 .root = machine->generation->root,
-                                .clock = machine->replica.clock,
+                                .holdings = {HOLDINGS_READ, {clock, clock, 0}},
                                 .reached = machine->reached,
                                 .member = machine->generation == asks->generation,
                                 .survives = SURVIVES};

@@ -211,7 +211,7 @@ static bool stops_at(struct str bytes) {
     uint64_t again_ms;
     assert_int_equal(scratch_make_with_database(&scratch), 0);
     struct store *store = store_open_writer(scratch.directory, &err);
-    struct order *order = order_remains_of(give, &bytes, "", &err);
+    struct order *order = order_remains_of(give, &bytes, &err);
     assert_true(store && order && replica_init(&replica, store, order, 0, &err) == 0);
     assert_null(replica_step(&replica, 0, &again_ms));
     bool stopped = replica.stopped, told = replica_trouble(&replica)[0] != '\0';

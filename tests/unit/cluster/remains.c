@@ -26,13 +26,13 @@ static int read_log(void *log, int (*each)(void *context, const struct wal_batch
 }
 
 // How many of them follow what the roll has, which is nothing; -1: `err`.
-static int take(uint64_t damaged, const char *elsewhere, struct err *err) {
+static int take(uint64_t damaged, struct err *err) {
     struct scratch scratch;
     struct ordered ordered;
     int count = 0;
     assert_int_equal(scratch_make(&scratch), 0);
     struct store *store = store_open_writer(scratch.root, err);
-    struct order *order = order_remains_of(read_log, &damaged, elsewhere, err);
+    struct order *order = order_remains_of(read_log, &damaged, err);
     assert_true(store && order);
     int rc = order->ops->resume(order, store, err);
     while (rc == 0 && order->ops->next(order, &ordered) == ORDER_BATCH) count++;
@@ -42,17 +42,15 @@ static int take(uint64_t damaged, const char *elsewhere, struct err *err) {
     return rc == 0 ? count : -1;
 }
 
-static void what_is_damaged_is_taken_elsewhere_or_told(void **state) {
+static void batches_after_a_damaged_one_are_not_applied(void **state) {
     (void)state;
     struct err err = {0};
-    assert_int_equal(take(0, "10.0.0.2:3782", &err), 4); // nothing is
-    assert_int_equal(take(3, "", &err), 1);              // what came after it is not put into another order
-    assert_int_equal(take(3, "10.0.0.2:3782", &err), -1);
-    assert_string_equal(err.text, "3 batches of changes are unreadable in this node's etcd log: recover the "
-                                  "cluster at 10.0.0.2:3782, or stop that server");
+    assert_int_equal(take(0, &err), 4);
+    assert_int_equal(take(3, &err), 1);
 }
 
-// Each letter is one version of a slot, from 2 on: a tick, a write, a damaged batch or a gap.
+// Each letter is one version of a slot, from 2 on: a tick, a write, a damaged batch, a gap or a write for another log.
+// The term of a batch is its version.
 static int read_letters(void *log, int (*each)(void *context, const struct wal_batch *batch, struct err *err),
                         void *context, struct err *err) {
     const char *letters = *(const char **)log;
@@ -63,6 +61,8 @@ static int read_letters(void *log, int (*each)(void *context, const struct wal_b
         if (letters[i] != 'd')
             assert_int_equal(batch_encode(&batch, &(struct batch_header){.level = BATCH_LEVEL}), 0);
         struct wal_batch entry = {.member = MEMBER, .version = i + 2, .bytes = buf_str(&batch.bytes)};
+        entry.term = entry.version;
+        if (letters[i] == 'o') entry.identity = STR("another log");
         if (letters[i] != 'g') rc = each(context, &entry, err);
         buf_free(&batch.bytes);
     }
@@ -95,9 +95,40 @@ static void only_writes_and_unknown_batches_continue_a_log_after_a_position(void
     scratch_remove(&scratch);
 }
 
+static void the_end_of_a_log_is_the_last_batch_that_continues_the_database(void **state) {
+    (void)state;
+    static const struct {
+        const char *log;
+        uint64_t batches, term;
+    } cases[] = {{"", 2, 0},      {"w", 2, 2},     {"wwwt", 4, 5},  {"gdww", 4, 5},
+                 {"wwwdw", 3, 4}, {"wwwgw", 3, 4}, {"ggggw", 2, 0}, {"wwo", 2, 3}};
+    struct scratch scratch;
+    struct log_end end;
+    assert_int_equal(scratch_make(&scratch), 0);
+    struct store *store = store_open_writer(scratch.root, NULL);
+    assert_int_equal(order_begin(store, MEMBER MEMBER, false, NULL), 0);
+    assert_int_equal(store_begin(store, NULL), 0);
+    assert_int_equal(store_journal_on(store, &(struct store_slot){MEMBER, 0, 3}, 1, NULL), 0);
+    const char *log;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        log = cases[i].log;
+        assert_int_equal(order_remains_measure(read_letters, (void *)&log, store, MEMBER MEMBER, &end, NULL),
+                         0);
+        assert_int_equal(end.applied, 2);
+        assert_int_equal(end.batches, cases[i].batches);
+        assert_int_equal(end.term, cases[i].term);
+    }
+    assert_int_equal(order_remains_measure(read_letters, (void *)&log, store, "a later log", &end, NULL), 0);
+    assert_int_equal(end.batches, 0);
+    store_rollback(store);
+    store_close(store);
+    scratch_remove(&scratch);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_damaged_is_taken_elsewhere_or_told),
+        cmocka_unit_test(batches_after_a_damaged_one_are_not_applied),
+        cmocka_unit_test(the_end_of_a_log_is_the_last_batch_that_continues_the_database),
         cmocka_unit_test(only_writes_and_unknown_batches_continue_a_log_after_a_position)};
     return cmocka_run_group_tests_name("remains", tests, NULL, NULL);
 }

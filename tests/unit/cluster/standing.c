@@ -7,11 +7,11 @@
 
 #include <cmocka.h>
 
-#define OLD "old"
-#define NEW "new"
+#define OLD        "old"
+#define NEW        "new"
+#define HAS(count) .holdings = {HOLDINGS_READ, {count, count, 0}}
 
-static const struct standing own = {
-    .address = "b:1", .journal = OLD, .generation = 1, .root = 1, .clock = 100};
+static const struct standing own = {.address = "b:1", .journal = OLD, .generation = 1, .root = 1, HAS(100)};
 
 static struct outlook judge(const struct standing *others, size_t count, uint64_t alone_ms) {
     return standing_judge(&own, others, count, alone_ms, 0);
@@ -42,47 +42,71 @@ static void rule_2_a_later_generation_is_joined_when_the_own_one_does_not_come(v
 }
 
 static void rule_3_the_next_generation_begins_where_most_is(void **state) {
-    const struct standing behind = {.journal = OLD, .generation = 1, .root = 1, .clock = 99, .member = true};
-    const struct standing equal = {.journal = OLD, .generation = 1, .root = 1, .clock = 100, .member = true};
+    const struct standing behind = {.journal = OLD, .generation = 1, .root = 1, HAS(99), .member = true};
+    const struct standing equal = {.journal = OLD, .generation = 1, .root = 1, HAS(100), .member = true};
     const struct standing others[] = {
-        {.journal = OLD, .generation = 1, .root = 1, .clock = 101, .member = true},
-        {.journal = OLD, .generation = 1, .root = 1, .clock = 103, .member = true},
-        {.journal = OLD, .generation = 1, .root = 1, .clock = 102, .member = true},
-        {.journal = OLD, .generation = 1, .root = 1, .clock = 5, .reached = true, .member = true},
-        {.journal = OLD, .generation = 1, .root = 1, .clock = 999, .member = true}};
+        {.journal = OLD, .generation = 1, .root = 1, HAS(101), .member = true},
+        {.journal = OLD, .generation = 1, .root = 1, HAS(103), .member = true},
+        {.journal = OLD, .generation = 1, .root = 1, HAS(102), .member = true},
+        {.journal = OLD, .generation = 1, .root = 1, HAS(5), .reached = true, .member = true},
+        {.journal = OLD, .generation = 1, .root = 1, HAS(999), .member = true}};
     (void)state;
     assert_null(judge(NULL, 0, 0).better);
     assert_null(judge(&behind, 1, 0).better);
     assert_null(judge(&equal, 1, 0).better);
     assert_ptr_equal(judge(others, 3, 0).better, &others[1]);
     assert_ptr_equal(judge(others, 5, 0).better, &others[3]);
-    // Clocks of another history tell nothing.
-    const struct standing other_history = {.journal = NEW, .generation = 2, .root = 2, .clock = 1000};
-    assert_null(judge(&other_history, 1, 0).better);
 }
 
-static void rule_3_nodes_are_compared_by_log_revision(void **state) {
-    struct standing self = own;
-    struct standing other = {
-        .address = "c:1", .journal = OLD, .clock = 100, .revision = 501, .member = true, .survives = true};
+static void rule_3_a_later_generation_has_more_unless_its_node_lacks_the_database(void **state) {
+    struct standing other = {.journal = NEW, .generation = 2, .root = 2, HAS(1)};
     (void)state;
-    self.revision = 500;
-    assert_ptr_equal(standing_judge(&self, &other, 1, 5000, 5000).better, &other);
-    assert_int_equal(standing_judge(&self, &other, 1, 5000, 5000).move, MOVE_STAY);
+    assert_ptr_equal(judge(&other, 1, 0).better, &other);
+    other.holdings.end = (struct log_end){0};
+    assert_null(judge(&other, 1, 0).better);
+    other = (struct standing){.journal = NEW, .generation = 1, .root = 1, HAS(1000)}; // a parallel log
+    assert_null(judge(&other, 1, 0).better);
+}
+
+static void rule_3_nodes_are_compared_by_the_ends_of_their_logs(void **state) {
+    static const struct {
+        struct log_end longer, shorter;
+    } rows[] = {
+        {{3, 20, 2}, {3, 3, 0}},   // The other node has lost its log.
+        {{3, 20, 2}, {15, 15, 0}}, // Its database is newer than that of the better node.
+        {{21, 21, 0}, {3, 20, 2}}, // A standby has applied more than a voter has received.
+        {{3, 5, 3}, {3, 7, 2}},    // A former leader has entries that were never committed.
+        {{9, 9, 2}, {3, 5, 3}},    // The term does not outweigh applied batches.
+    };
+    struct standing one = own, other = own;
+    (void)state;
+    one.survives = other.survives = true;
     other.address = "a:1"; // A lower address does not outweigh missing messages.
-    other.revision = 499;
-    assert_int_equal(standing_judge(&self, &other, 1, 5000, 5000).move, MOVE_FOUND);
-    other.revision = 0; // The log revision is unknown.
-    other.clock = 101;
-    assert_ptr_equal(standing_judge(&self, &other, 1, 5000, 5000).better, &other);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        one.holdings.end = rows[i].longer;
+        other.holdings.end = rows[i].shorter;
+        assert_int_equal(standing_judge(&one, &other, 1, 5000, 5000).move, MOVE_FOUND);
+        assert_int_equal(standing_judge(&other, &one, 1, 5000, 5000).move, MOVE_STAY);
+        assert_ptr_equal(standing_judge(&other, &one, 1, 5000, 5000).better, &one);
+    }
+}
+
+static void rule_3_a_node_with_an_unknown_end_prevents_a_recovery(void **state) {
+    struct standing other = {.address = "c:1", .journal = OLD, .generation = 1, .root = 1};
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        other.holdings.state = i == 0 ? HOLDINGS_UNREAD : HOLDINGS_UNREPORTED;
+        struct outlook outlook = standing_judge(&own, &other, 1, 5000, 5000);
+        assert_int_equal(outlook.move, MOVE_STAY);
+        assert_ptr_equal(outlook.unknown, &other);
+    }
 }
 
 static void rule_4_who_shall_survive_founds_when_a_person_might(void **state) {
     const struct standing behind = {
-        .address = "a:1", .journal = OLD, .clock = 99, .member = true, .survives = true};
-    struct standing equal = {
-        .address = "c:1", .journal = OLD, .clock = 100, .member = true, .survives = true};
-    const struct standing ahead = {.address = "c:1", .journal = OLD, .clock = 101, .member = true},
+        .address = "a:1", .journal = OLD, HAS(99), .member = true, .survives = true};
+    struct standing equal = {.address = "c:1", .journal = OLD, HAS(100), .member = true, .survives = true};
+    const struct standing ahead = {.address = "c:1", .journal = OLD, HAS(101), .member = true},
                           there = {.address = "c:1", .journal = OLD, .reached = true, .member = true};
     (void)state;
     assert_int_equal(standing_judge(&own, NULL, 0, 5000, 0).move, MOVE_STAY);
@@ -145,7 +169,9 @@ int main(void) {
         cmocka_unit_test(rule_1_who_was_taken_out_goes),
         cmocka_unit_test(rule_2_a_later_generation_is_joined_when_the_own_one_does_not_come),
         cmocka_unit_test(rule_3_the_next_generation_begins_where_most_is),
-        cmocka_unit_test(rule_3_nodes_are_compared_by_log_revision),
+        cmocka_unit_test(rule_3_a_later_generation_has_more_unless_its_node_lacks_the_database),
+        cmocka_unit_test(rule_3_nodes_are_compared_by_the_ends_of_their_logs),
+        cmocka_unit_test(rule_3_a_node_with_an_unknown_end_prevents_a_recovery),
         cmocka_unit_test(rule_4_who_shall_survive_founds_when_a_person_might),
         cmocka_unit_test(rule_5_what_went_on_by_itself_gives_way),
         cmocka_unit_test(rule_6_a_node_that_abstains_joins_at_once_unless_its_own_generation_prevails),
