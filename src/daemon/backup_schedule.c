@@ -116,7 +116,7 @@ static const char *remedy_for(enum err_code code) {
                "disk" RETRY_ADVICE;
     if (code == ERR_INVALID)
         return "check the disks of the data directory and of backup_dir" RETRY_ADVICE "; if the database is "
-               "damaged, stop heraldd and restore the newest backup";
+               "damaged, herald status gives the remedy";
     return "check the disks and the permissions of backup_dir and the data directory" RETRY_ADVICE;
 }
 

@@ -54,6 +54,18 @@ bool store_is_damaged(const struct store *store) {
     return damaged;
 }
 
+int store_check_essentials(struct store *writer, struct err *err) {
+    struct store_meta meta;
+    int64_t faults;
+    if (store_prepare_all(writer, err) != 0 || store_meta(writer, &meta, err) != 0 ||
+        store_ask(writer,
+                  "SELECT count(*) FROM sqlite_schema s, pragma_quick_check(s.name) "
+                  "WHERE s.name IN ('meta', 'journal', 'slots') AND quick_check <> 'ok'",
+                  &faults, err) != 0)
+        return -1;
+    return faults == 0 ? 0 : store_refused(writer, SQLITE_CORRUPT, err);
+}
+
 void store_record_damage(const struct store *store) {
     char path[FILE_PATH_SIZE];
     (void)snprintf(path, sizeof path, RECORD, store->directory);

@@ -6,12 +6,21 @@
 
 #include <stdbool.h>
 
+struct err;
 struct store;
 
 #define STORE_DAMAGED "the database is damaged" // Every report of corruption starts with these words.
+// A restore would take the whole cluster back, so a node advises it only if it knows that no other node has a copy.
+#define STORE_DAMAGED_ON_NODE                                                                                \
+    STORE_DAMAGED ": check the disk; a running node fetches an intact copy if another node has one"
+
+bool store_reports_damage(const struct err *err);
 
 // Returns true if the database of this connection is marked as damaged. Any thread may call it.
 bool store_is_damaged(const struct store *store);
+
+// Checks the small tables without which a server cannot start. It takes no longer in a large database.
+int store_check_essentials(struct store *writer, struct err *err);
 
 // These two keep the mark of a single server across a restart. The first creates DATA/damaged if the database is marked.
 // If that file exists, the second checks the whole database, and either marks the open writer or removes the file.

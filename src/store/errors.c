@@ -1,7 +1,10 @@
 // SQLite's result codes, told to a person: cause and cure.
 #include "store/internal.h"
 
+#include "store/backup/reset.h"
+
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 static const struct {
@@ -27,6 +30,18 @@ static const struct {
     {SQLITE_IOERR, ERR_STORAGE, "the disk reported an I/O error"},
 };
 
+// `directory` can also be a snapshot or a saved database in DATA/cluster.
+static bool belongs_to_node(const char *directory) {
+    char parent[FILE_PATH_SIZE];
+    const char *slash = strrchr(directory, '/');
+    (void)snprintf(parent, sizeof parent, "%.*s.", slash ? (int)(slash + 1 - directory) : 0, directory);
+    return data_has(directory, "cluster/member.json") || data_has(parent, "member.json");
+}
+
+bool store_reports_damage(const struct err *err) {
+    return strncmp(err->text, STORE_DAMAGED, strlen(STORE_DAMAGED)) == 0;
+}
+
 int store_refused(const struct store *store, int rc, struct err *err) {
     int primary = rc & 0xff;
     int errnum = store->db ? sqlite3_system_errno(store->db) : 0;
@@ -34,7 +49,11 @@ int store_refused(const struct store *store, int rc, struct err *err) {
     // SQLite says "full" for one of the ways in which a disk has no room.
     if (primary == SQLITE_IOERR && (errnum == ENOSPC || errnum == EDQUOT || errnum == EFBIG))
         primary = SQLITE_FULL;
-    if (primary == SQLITE_CORRUPT || primary == SQLITE_NOTADB) damage_mark(store->directory, true);
+    if (primary == SQLITE_CORRUPT || primary == SQLITE_NOTADB) {
+        damage_mark(store->directory, true);
+        if (belongs_to_node(store->directory))
+            return err_set(err, ERR_STORAGE, STORE_DAMAGED_ON_NODE " (%s/%s)", store->directory, STORE_FILE);
+    }
     for (size_t i = 0; i < sizeof causes / sizeof *causes; i++) {
         if (causes[i].primary != primary) continue;
         if (primary == SQLITE_IOERR && errnum != 0)

@@ -1,5 +1,5 @@
 // Downloads a database snapshot ("image") from another node in pieces. This happens at startup if there is no
-// database, and later if this node has fallen so far behind that the log entries it needs have been
+// usable database, and later if this node has fallen so far behind that the log entries it needs have been
 // compacted. The files that the snapshot names are fetched before it is installed.
 #include "cluster/members/member_private.h"
 
@@ -12,6 +12,7 @@
 #include "etcd/member_client.h"
 #include "net/thread.h"
 #include "store/backup/image.h"
+#include "store/damage.h"
 #include "store/files/file_unlink.h"
 
 #include <errno.h>
@@ -26,6 +27,7 @@
 #define MAKING_MS   600000u       // time allowed for the other node to create the snapshot
 #define PROGRESS_MS 5000u         // interval between log lines during a download
 #define SILENCE_MS  10000u        // time allowed for another node to respond to a request for a file
+#define RETRY_MS    500u          // pause between two attempts to replace a damaged database at startup
 #define TAKEN       "image.taken" // the downloaded snapshot
 #define INSTALLING  "checking and installing a database snapshot"
 
@@ -295,21 +297,48 @@ void member_tell_conflicts(struct member *member) {
     }
 }
 
+static int put_image(void *context, struct store *store, struct err *err) {
+    return store_image_take(store, member_path(context, TAKEN).text, err);
+}
+
+// The database is moved only once its replacement is here, because it may be the last copy. A crash after the move
+// leaves a node without a database, which downloads one.
+static int replace_unusable(struct member *member, struct err *err) {
+    struct fetch fetch = {0};
+    struct err why;
+    uint64_t end_ms = clock_monotonic_ms() + STANDING_PATIENCE_MS; // The other nodes may be starting too.
+    if (member->state.count == 0) return -1;
+    log_error(L_MSG("this node cannot start with its database"), L_STR("why", err->text));
+    while (fetch_while_online(member, NULL, &fetch, &why) != 0) {
+        if (clock_monotonic_ms() >= end_ms || is_stopping(member)) {
+            log_warn(L_MSG("cannot get a database snapshot from another node"), L_STR("why", why.text));
+            return -1;
+        }
+        member_pause(RETRY_MS);
+        fetch = (struct fetch){0};
+    }
+    int rc = conflicts_keep_damaged(member->home, member->data, member->state.generation,
+                                    member->state.journal, err);
+    struct store *store = rc == 0 ? store_open_writer(member->data, err) : NULL;
+    rc = store ? put_image(member, store, err) : -1;
+    store_close(store);
+    end_replacement(&fetch.replacement, rc == 0);
+    if (rc == 0) log_info(L_MSG("installed a database snapshot from another node"));
+    return rc;
+}
+
 int member_first_image(struct member *member, struct err *err) {
     struct store_journal journal;
     struct store *store = store_open_writer(member->data, err);
-    if (!store) return -1;
-    int rc = store_journal(store, &journal, err);
+    int rc = store && store_check_essentials(store, err) == 0 ? store_journal(store, &journal, err) : -1;
+    bool is_damaged = rc != 0 && store_reports_damage(err);
     bool another = rc == 0 && strcmp(journal.identity, member->state.journal) != 0;
     member->reach.last_ms = clock_monotonic_ms();
     if (another) rc = fetch_while_online(member, NULL, &(struct fetch){.writer = store}, err);
     store_close(store);
-    if (rc == 0 && another) member_tell_conflicts(member);
+    if (is_damaged) rc = replace_unusable(member, err);
+    if (rc == 0 && (another || is_damaged)) member_tell_conflicts(member);
     return rc;
-}
-
-static int put_image(void *context, struct store *store, struct err *err) {
-    return store_image_take(store, member_path(context, TAKEN).text, err);
 }
 
 int member_take_over(struct member *member, struct proposer *proposer, struct err *err) {

@@ -15,6 +15,7 @@
 #include "net/tls_authority.h"
 #include "net/tls_certificate.h"
 #include "store/backup/reset.h"
+#include "store/damage.h"
 #include "store/journal.h"
 
 #include <errno.h>
@@ -280,7 +281,9 @@ bool member_is_there(const char *data) {
 static int enter(struct member *member, bool joins, struct err *err) {
     static const char *const files[] = {TLS_AUTHORITY_FILE, TLS_NODE_FILE, TLS_NODE_KEY_FILE};
     struct store *store = joins ? NULL : store_open_writer(member->settings.data, err);
-    if (joins ? atomic_file_directory(member->settings.data, err) != 0 : !store) return -1;
+    // member_first_image replaces a node's damaged database.
+    bool is_damaged = !joins && !store && member_is_there(member->settings.data) && store_reports_damage(err);
+    if (joins ? atomic_file_directory(member->settings.data, err) != 0 : !store && !is_damaged) return -1;
     store_close(store);
     char *whole = realpath(member->settings.data, NULL);
     bool fits = whole && str_copy(str_of(whole), member->data, sizeof member->data);
@@ -305,6 +308,22 @@ static void choose_address(struct member *member) {
         (void)address_join(host, MEMBER_PORT, member->address, sizeof member->address);
 }
 
+// Gives the remedy for a damaged database that no other node has replaced. Its files are still in place.
+static int refuse_damaged(const struct member *member, struct err *err) {
+    const struct state *state = &member->state;
+    if (state->count == 0 && state->lost_count == 0 && !state->founding)
+        return err_set(err, ERR_STORAGE,
+                       STORE_DAMAGED
+                       ", and the cluster has no other node: check the disk, run herald cluster "
+                       "reset, and restore a backup");
+    return err_set(
+        err, ERR_STORAGE,
+        STORE_DAMAGED
+        ", and no other node has sent a copy: start the other nodes and then this one; if "
+        "they already run, use herald cluster reset and join again; only if every node is damaged, "
+        "restore the cluster from a backup");
+}
+
 int member_start(struct member *member, struct err *err) {
     const struct member_settings *settings = &member->settings;
     bool is_new = !member_is_there(settings->data), has_token = settings->token && settings->token[0];
@@ -315,6 +334,7 @@ int member_start(struct member *member, struct err *err) {
     if (enter(member, is_new && has_token, err) != 0 ||
         state_read(member->home, member->parser, &member->state, err) != 0)
         return -1;
-    if (member->state.id[0]) return come_back(member, err);
-    return has_token ? member_join(member, err) : found(member, err);
+    if (!member->state.id[0]) return has_token ? member_join(member, err) : found(member, err);
+    if (come_back(member, err) == 0) return 0;
+    return store_reports_damage(err) ? refuse_damaged(member, err) : -1;
 }

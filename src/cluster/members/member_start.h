@@ -67,7 +67,9 @@ extern const struct member_shown {
 // --- downloading a database snapshot (member_image.c) ------------------------------------------------------
 struct proposer;
 void member_fetch_image(struct member *member, struct proposer *proposer);
-int member_first_image(struct member *member, struct err *err); // at startup, if a snapshot is needed
+// At startup, replaces a database that is missing, follows another log, or is too damaged to start with. Without a
+// snapshot, a damaged database stays in place, and `err` reports the damage.
+int member_first_image(struct member *member, struct err *err);
 // Replaces the database with a snapshot from the cluster that this node rejoins after a recovery, and
 // switches the proposer (the database writer) to that cluster's replicated log.
 int member_take_over(struct member *member, struct proposer *proposer, struct err *err);

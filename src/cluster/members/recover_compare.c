@@ -208,7 +208,7 @@ static void tell_split(struct member *member, size_t own) {
     else
         (void)snprintf(text, sizeof text,
                        "this node's database is unreadable, and no majority agrees on a "
-                       "replacement: check the disk of this machine and restore a backup");
+                       "replacement: check the disk of this machine");
     if (report(member, TROUBLE_ROLL, text, other < roster->count)) log_error(L_MSG(text));
 }
 
@@ -238,7 +238,9 @@ static void judge(struct member *member, struct proposer *proposer, uint64_t now
 
 static const char damaged[] =
     STORE_DAMAGED " on this node, which replaces it as soon as another node has an intact "
-                  "copy: check the disk of this machine, and restore a backup if no node has one";
+                  "copy: check the disk of this machine, and start any stopped node";
+static const char damaged_everywhere[] =
+    STORE_DAMAGED " on every node: check the disks, and restore the cluster from a backup";
 static const char repaired[] =
     "this node's database was damaged and has been replaced with another node's copy: "
     "check the disk of this machine";
@@ -280,6 +282,15 @@ static void replace_damaged(struct member *member, struct proposer *proposer) {
     comparer->repair_ms = now_ms + REPAIRS_APART_MS;
 }
 
+static bool are_all_others_damaged(const struct member *member) {
+    const struct roster *roster = &member->view.roster;
+    bool all = member->state.lost_count == 0;
+    for (size_t i = 0; i < roster->count; i++)
+        all &= strcmp(roster->members[i].id, member->state.id) == 0 ||
+               (member->view.there[i] && (roster->members[i].faults & ROSTER_DAMAGED) != 0);
+    return all;
+}
+
 static void handle_damage(struct member *member, struct proposer *proposer, uint64_t now_ms) {
     struct comparer *comparer = member->comparer;
     if (!proposer_is_damaged(proposer)) {
@@ -287,7 +298,8 @@ static void handle_damage(struct member *member, struct proposer *proposer, uint
         (void)report(member, TROUBLE_DAMAGE, lately ? repaired : "", false);
         return;
     }
-    if (report(member, TROUBLE_DAMAGE, damaged, true)) log_error(L_MSG(damaged));
+    const char *text = are_all_others_damaged(member) ? damaged_everywhere : damaged;
+    if (report(member, TROUBLE_DAMAGE, text, true)) log_error(L_MSG(text));
     if (comparer->runs || now_ms < comparer->repair_ms || proposer_needs_image(proposer)) return;
     size_t own = find_own(member);
     if (own < member->view.roster.count && has_healthy_peer(member, own)) replace_damaged(member, proposer);

@@ -20,6 +20,7 @@
 #include "base/startup_step.h"
 #include "cluster/members/member_token.h"
 #include "cluster/members/recover_decide.h"
+#include "store/damage.h"
 #include "store/journal.h"
 
 #include <signal.h>
@@ -95,6 +96,7 @@ static int compare(struct member *member, const struct standing *place, struct e
     struct store *store = store_open_writer(member->data, err);
     int rc = store ? store_journal(store, &journal, err) : -1;
     store_close(store);
+    if (rc != 0 && store_reports_damage(err)) return 0; // member_first_image replaces the database.
     if (rc != 0 || strcmp(journal.identity, member->state.journal) != 0 || journal.revision >= place->synced)
         return rc;
     log_warn(L_MSG("this node's data is older than it last reported (a copy, or a disk "

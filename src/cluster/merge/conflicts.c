@@ -249,20 +249,47 @@ static bool find_wrong(const char *path, void *context) {
     return true;
 }
 
-int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t since,
-                   enum saved_reason reason, struct err *err) {
-    char directory[CONFLICTS_PATH], path[PATH_MOST], identity[STORE_JOURNAL_ID_SIZE];
-    if (read_journal(data, identity, err) != 0) return -1;
+static int make_directory(const char *home, uint64_t number, const char *identity, enum saved_reason reason,
+                          char directory[CONFLICTS_PATH], struct err *err) {
+    char path[PATH_MOST];
     struct wrong wrong = {.identity = identity};
     saved_for_each(home, find_wrong, &wrong);
     if (wrong.count >= CONFLICTS_WRONG && saved_remove(wrong.oldest, err) != 0) return -1;
     if (wrong.last >= number) number = wrong.last + 1; // directory numbers must increase with time
     do                                                 // reuses the directory of an interrupted save
-        (void)snprintf(directory, sizeof directory, "%s/abandoned-%" PRIu64, home, number++);
+        (void)snprintf(directory, CONFLICTS_PATH, "%s/abandoned-%" PRIu64, home, number++);
     while (is_taken(directory, identity));
     (void)snprintf(path, sizeof path, "%s/journal", directory);
-    if (atomic_file_directory(directory, err) != 0 || saved_write_reason(directory, reason, err) != 0 ||
-        atomic_file_write(path, 0600, str_of(identity), err) != 0 ||
+    if (atomic_file_directory(directory, err) != 0 || saved_write_reason(directory, reason, err) != 0)
+        return -1;
+    return atomic_file_write(path, 0600, str_of(identity), err);
+}
+
+int conflicts_keep_damaged(const char *home, const char *data, uint64_t number, const char *identity,
+                           struct err *err) {
+    static const char *const files[] = {STORE_FILE, STORE_FILE "-wal", STORE_FILE "-shm"};
+    char directory[CONFLICTS_PATH], from[PATH_MOST], to[PATH_MOST];
+    // An interrupted save may hold changes that still await their merge, so its directory is not reused.
+    for (;; number++) {
+        (void)snprintf(directory, sizeof directory, "%s/abandoned-%" PRIu64, home, number);
+        if (access(directory, F_OK) != 0) break;
+    }
+    if (make_directory(home, number, identity, SAVED_DAMAGE, directory, err) != 0 ||
+        write_clock(directory, "shared", 0, err) != 0)
+        return -1;
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        (void)snprintf(to, sizeof to, "%s/%s", directory, files[i]);
+        if (is_file(data, files[i], from) && (rename(from, to) != 0 || atomic_file_sync_name(to) != 0))
+            return err_system(err, errno, "cannot move %s to %s", from, directory);
+    }
+    return 0;
+}
+
+int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t since,
+                   enum saved_reason reason, struct err *err) {
+    char directory[CONFLICTS_PATH], path[PATH_MOST], identity[STORE_JOURNAL_ID_SIZE];
+    if (read_journal(data, identity, err) != 0 ||
+        make_directory(home, number, identity, reason, directory, err) != 0 ||
         write_clock(directory, "since", since, err) != 0 ||
         (reason == SAVED_REJOIN && write_clock(directory, "merging", 0, err) != 0))
         return -1;
@@ -474,6 +501,7 @@ static bool list(const char *path, void *context) {
     struct store_meta meta;
     uint64_t shared;
     if (!read_clock(path, "shared", &shared)) return true;
+    if (saved_reason(path) == SAVED_DAMAGE && !has_file(path, "since")) return true; // It cannot be opened.
     listing->had = store_open_writer(path, listing->err);
     if (!listing->had || store_meta(listing->had, &meta, listing->err) != 0) listing->rc = -1;
     if (listing->rc == 0) {

@@ -5,7 +5,8 @@
 //   DATA/cluster/abandoned-NUMBER/state.db     the whole abandoned database
 //                                /journal      ID of the replicated log that the database followed
 //                                /reason       why it was saved (saved.h); earlier releases wrote no reason
-//                                /since        last revision up to which both sides may have the same changes
+//                                /since        last revision up to which both sides may have the same changes; absent
+//                                              if the database was too damaged to open
 //                                /shared       revision up to which they do; found once the cluster's database is here
 //                                /merging      progress of the merge into the cluster's database (merge.h)
 //                                /left         revisions of unmerged changes; if absent, all after `shared`
@@ -24,6 +25,9 @@
 // Saves the database in `data` before it is replaced. With SAVED_REJOIN, its changes will be merged into the replacement.
 int conflicts_keep(const char *home, const char *data, uint64_t number, uint64_t since,
                    enum saved_reason reason, struct err *err);
+// Moves the files of a closed database that cannot be read. `identity` is the ID of the node's replicated log.
+int conflicts_keep_damaged(const char *home, const char *data, uint64_t number, const char *identity,
+                           struct err *err);
 // Finds and records the last revision that the cluster's database shares with this node's saved old database.
 // Call it after the cluster's database has been installed. `since` is the upper bound to assume if the saved
 // database has no `since` file. Sets `path` to the saved database (empty if there is none) and *count to the

@@ -13,7 +13,7 @@ enum saved_reason {
     SAVED_UNKNOWN,    // An earlier release saved it, perhaps because of divergence.
     SAVED_REJOIN,     // The node joined another generation of the cluster.
     SAVED_DIVERGENCE, // The database differed from that of the majority.
-    SAVED_DAMAGE,     // The database was unreadable when the nodes compared theirs.
+    SAVED_DAMAGE,     // The database was unreadable at startup, or when the nodes compared theirs.
 };
 const char *saved_reason_name(enum saved_reason reason);
 enum saved_reason saved_reason(const char *path);

@@ -113,7 +113,8 @@ static enum problem find_obstacle(struct http_worker *worker, char detail[DETAIL
     if (store_meta(store, &meta, err) != 0) {
         if (!store_is_damaged(store)) return PROBLEM_STORAGE;
         *err = (struct err){0};
-        return tell(detail, PROBLEM_STORAGE, DAMAGE_SENTENCE, "");
+        return tell(detail, PROBLEM_STORAGE,
+                    worker->server->member != NULL ? STORE_DAMAGED_ON_NODE : DAMAGE_SENTENCE, "");
     }
     if (trouble != NULL)
         return tell(detail, PROBLEM_STORAGE, trouble, ": reads work, but writes are rejected");

@@ -343,7 +343,10 @@ static void report_loss(const struct problem_checks *checks, const struct store_
     // A confined server hides its descriptors from its own user, and a container has no root who could read them.
     (void)prctl(PR_SET_DUMPABLE, 1UL, 0UL, 0UL, 0UL);
     if (loss->database < 0 || loss->log < 0)
-        (void)snprintf(remedy, sizeof remedy, "stop the server and restore a backup");
+        (void)snprintf(remedy, sizeof remedy, "stop the server and %s",
+                       checks->view != NULL
+                           ? "replace this node; if no other node has the data, restore a backup"
+                           : "restore a backup");
     else
         (void)snprintf(
             remedy, sizeof remedy,

@@ -126,7 +126,7 @@ static int check_integrity(const char *path, const atomic_bool *stop, struct err
     int rc = sqlite3_open_v2(path, &image.db,
                              SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, NULL);
     rc = rc == SQLITE_OK ? store_check_integrity(&image, stop, err) : store_refused(&image, rc, err);
-    if (rc != 0 && strncmp(err->text, STORE_DAMAGED, strlen(STORE_DAMAGED)) == 0)
+    if (rc != 0 && store_reports_damage(err))
         (void)err_set(err, ERR_INVALID,
                       "the new backup fails SQLite's integrity check, so the database is probably damaged");
     (void)sqlite3_close(image.db);

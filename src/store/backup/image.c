@@ -277,7 +277,10 @@ static int copy_pages(struct store *store, sqlite3 *image, struct err *err) {
     if (!backup) return store_refused(store, sqlite3_errcode(store->db), err);
     store->scrub.wanted = true;
     store->unlinking.is_current = false;
+    // With this flag, SQLite does not read the old header, which may be damaged too.
+    (void)sqlite3_db_config(store->db, SQLITE_DBCONFIG_RESET_DATABASE, (int)store_is_damaged(store), NULL);
     int rc = sqlite3_backup_step(backup, -1); // copies all pages in one transaction
+    (void)sqlite3_db_config(store->db, SQLITE_DBCONFIG_RESET_DATABASE, 0, NULL);
     int end = sqlite3_backup_finish(backup);
     if (rc == SQLITE_DONE) rc = end;
     return rc == SQLITE_OK ? 0 : store_refused(store, rc, err);
