@@ -9377,7 +9377,7 @@ components:
             quota:
               type: integer
               format: int64
-              description: The limit for each account. Present only while `limit` is not set, and is 2^63-1.
+              description: The limit for each account. Present only if there is no size limit.
             expired:
               type: integer
               format: int64
@@ -9959,8 +9959,8 @@ components:
       required: [lowers, present, proposed, messages, files]
       properties:
         lowers: {type: boolean}
-        present: {type: [integer, 'null'], description: "Bytes or milliseconds. null means no limit."}
-        proposed: {type: [integer, 'null']}
+        present: {type: [integer, 'null'], description: "Bytes or milliseconds, or null."}
+        proposed: {type: [integer, 'null'], description: "The same. null means no limit."}
         messages: {type: integer, format: int64}
         files: {type: integer, format: int64}
     Problem:

@@ -47,3 +47,5 @@ void ticks_fill_header(struct replica *replica, bool is_empty, uint64_t now_ms, 
 // Applies what a batch's level and the flag `removes` demand, before its changes. Returns 0 or -1.
 int ticks_apply_removal(struct replica *replica, const struct batch_header *header, uint64_t revision,
                         uint64_t now_ms, struct err *err);
+// Lets a single server adopt BATCH_KEEPS_HISTORY at its start. If this fails, its first batch does the same.
+void ticks_lift_default_size(struct store *store);

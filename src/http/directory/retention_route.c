@@ -108,9 +108,8 @@ static const char *const schemas[] = {
     "      required: [lowers, present, proposed, messages, files]",
     "      properties:",
     "        lowers: {type: boolean}",
-    "        present: {type: [integer, 'null'], description: \"Bytes or milliseconds. null means no "
-    "limit.\"}",
-    "        proposed: {type: [integer, 'null']}",
+    "        present: {type: [integer, 'null'], description: \"Bytes or milliseconds, or null.\"}",
+    "        proposed: {type: [integer, 'null'], description: \"The same. null means no limit.\"}",
     "        messages: {type: integer, format: int64}",
     "        files: {type: integer, format: int64}",
     NULL,

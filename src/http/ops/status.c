@@ -209,8 +209,7 @@ static const char *const schemas[] = {
     "            quota:",
     "              type: integer",
     "              format: int64",
-    "              description: The limit for each account. Present only while `limit` is not set, and is "
-    "2^63-1.",
+    "              description: The limit for each account. Present only if there is no size limit.",
     "            expired:",
     "              type: integer",
     "              format: int64",

@@ -260,7 +260,8 @@ def test_an_admin_sees_the_usage_and_deletes_the_files_of_a_user(site):
     assert usage.stdout.startswith(f"{site['ann'].uuid}    391 KiB       1 file   ann\n")
     assert usage.stderr == "herald: 391 KiB of 10 GiB used\n"
     assert "give the UUID" in site.run(None, "file", "purge", "bob", HERALD_TOKEN=site.token, status=REFUSED).stderr
-    assert site.run(None, "file", "purge", "ann", "--yes", HERALD_TOKEN=site.token).stderr == "herald: deleted 1 file (391 KiB) of ann\n"
+    purged = site.run(None, "file", "purge", "ann", "--yes", HERALD_TOKEN=site.token)
+    assert purged.stderr == "herald: deleted 1 file (391 KiB) of ann\n"
     site.run(None, "file", "purge", site["bob"].uuid, "--yes", HERALD_TOKEN=site.token)
     assert site.run(None, "file", "usage", "--json", HERALD_TOKEN=site.token).stdout == ""
 

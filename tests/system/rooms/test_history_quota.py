@@ -1,6 +1,5 @@
 """Without limits, no message is deleted, and a quota for each account protects the disk."""
 
-import base64
 import json
 
 import pytest
@@ -11,6 +10,7 @@ from herald_harness.chat_page import Chat, Team
 from herald_harness.client_libraries import Setup
 from herald_harness.command import herald_run, url
 from herald_harness.files import Files
+from herald_harness.http import basic
 from herald_harness.room_requests import path_of, publish, request, texts
 from herald_harness.rooms import Person, Pupil, School
 from herald_harness.websocket import TEXT, WebSocket
@@ -48,7 +48,7 @@ def test_an_account_at_its_quota_is_refused_in_every_way_while_others_post(start
     client = start.keep(Pupil(server, bob))
     client.says(1, "team")
     client.is_refused("storage_full", 1)
-    socket = start.keep(WebSocket(server, "?rooms=true", Authorization="Basic " + base64.b64encode(":".join(bob.user).encode()).decode()))
+    socket = start.keep(WebSocket(server, "?rooms=true", Authorization=basic(bob.user)))
     socket.begun().send(TEXT, json.dumps({"command": "ROOM_MESSAGE", "to": "team", "activity": {"n": 2}}).encode())
     assert socket.line()["code"] == "storage_full"
     (tmp_path / "password").write_text(bob.secret)

@@ -72,7 +72,8 @@ def test_the_count_for_a_size_limit_equals_the_eviction(start):
 
 def test_no_command_or_file_deletes_messages_without_a_terminal_or_yes(school, tmp_path):
     site, server, ann = Site(school.server, tmp_path), school.server, school["ann"]
-    for line, words in [(f"settings set {AGE} 30d", f"lowers {AGE} from unlimited to 30 days, which permanently deletes 4 messages and 1 file"),
+    for line, words in [(f"settings set {AGE} 30d",
+                         f"lowers {AGE} from unlimited to 30 days, which permanently deletes 4 messages and 1 file"),
                         (f"settings set {FILE_AGE} 1s", "deletes 0 messages and 1 file"),
                         ("group options board --max-age 30d", "deletes 1 message and 0 files"),
                         ("group delete team", "deletes 4 messages and 1 file"),
@@ -81,7 +82,8 @@ def test_no_command_or_file_deletes_messages_without_a_terminal_or_yes(school, t
         assert done.returncode == 1 and words in done.stderr and "nothing was changed; add --yes" in done.stderr, done
     assert "deletes 4 messages and 1 file; if you mean it" in site.attempt({"settings": {AGE: "30d"}}, "--dry-run").stderr
     assert "deletes 3 messages and 1 file; if you mean it" in site.refusal({"groups": {"team": {"max-age": "30d"}}})
-    lines = [{"setting": AGE, "value": "30 days"}, {"group_settings": "team", "max_age": "30d"}, {"setting": SIZE, "value": "1GiB"}]
+    lines = [{"setting": AGE, "value": "30 days"}, {"group_settings": "team", "max_age": "30d"},
+             {"setting": SIZE, "value": "1GiB"}]
     (tmp_path / "limits.jsonl").write_text("".join(json.dumps(line) + "\n" for line in lines))
     for options in ["--dry-run"], []:
         done = site.run("import", tmp_path / "limits.jsonl", *options)
@@ -99,7 +101,8 @@ def test_no_command_or_file_deletes_messages_without_a_terminal_or_yes(school, t
 @pytest.mark.long
 def test_the_mirror_uploads_only_a_limit_that_deletes_nothing(school, start, tmp_path):
     school.set(AGE, "90d")
-    mirror = start.keep(Command(tmp_path, "mirror", tmp_path / "mirror", "--both-ways", "--server", url(school.server), HERALD_TOKEN=school.token))
+    mirror = start.keep(Command(tmp_path, "mirror", tmp_path / "mirror", "--both-ways", "--server", url(school.server),
+                                HERALD_TOKEN=school.token))
     mirror.wait_err("1 settings")
     (tmp_path / "mirror/settings" / AGE).write_text("30d\n")
     mirror.wait_err("was not uploaded: this limit would delete 4 messages and 1 file")

@@ -462,7 +462,8 @@ def test_the_command_shows_as_much_as_its_credentials_allow(site, home):
     full = herald_run(home, *remote, "--json", HERALD_TOKEN=token)
     status = json.loads(full.stdout)
     assert full.returncode == 1 and status["problems"][0] == problems(server)["settings"]
-    assert status["history"] == {"bytes": 0, "limit": 2 ** 63 - 1, "quota": 1 << 30} and 0 < status["disk"]["free"] <= status["disk"]["total"]
+    assert status["history"] == {"bytes": 0, "limit": 2 ** 63 - 1, "quota": 1 << 30}
+    assert 0 < status["disk"]["free"] <= status["disk"]["total"]
     control(server, command="admin_add", login="ann")
     assert "remedy: set it to on" in herald_run(home, *remote, "-u", "ann", "--password", site.school["ann"].secret).stdout
     assert herald_run(home, *remote, "--data", server.directory).returncode == 2
