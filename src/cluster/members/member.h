@@ -175,7 +175,7 @@ int member_make_token(struct member *member, struct buf *text, struct err *err);
 // Removes the node `name`, or this node if `name` is empty. The cluster ends when the last node removes
 // itself. Fails with ERR_ABSENT if there is no such node, with ERR_INVALID if `name` names the last node,
 // and with ERR_BUSY without quorum. Otherwise it returns the result of check_removal. If `may_wait` is set and
-// the next report of a new node may improve that result, it changes nothing and returns MEMBER_ASK_AGAIN.
+// the next report or promotion of a new node may improve that result, it changes nothing and returns MEMBER_ASK_AGAIN.
 #define MEMBER_ASK_AGAIN 2
 int member_dismiss(struct member *member, struct str name, bool may_wait, struct err *err);
 // Recovers from a permanent loss of quorum by bootstrapping the cluster again from this node's data. Fails

@@ -166,9 +166,14 @@ static void an_accepted_removal_is_cancelled_if_a_voter_dies_before_it_is_writte
                  .there = {true, true, true}}};
     struct err err;
     (void)state;
-    assert_int_equal(member_dismiss(&member, STR("s3"), true, &err), -1); // Without quorum, presence is unknown.
+    assert_int_equal(member_dismiss(&member, STR("s3"), true, &err),
+                     -1); // Without quorum, presence is unknown.
     assert_int_equal(err.code, ERR_BUSY);
     member.view.reached = true;
+    member.view.roster.members[2].role = ROSTER_LEARNER; // This node may not have seen the promotion yet.
+    assert_int_equal(member_dismiss(&member, STR("s3"), true, &err), MEMBER_ASK_AGAIN);
+    assert_int_equal(member_dismiss(&member, STR("s3"), false, &err), -1);
+    member.view.roster.members[2].role = ROSTER_VOTER;
     assert_int_equal(member_dismiss(&member, STR("s3"), true, &err), 1); // Two voters remain.
     member.view.there[1] = false;
     member_write_noted(&member);
