@@ -66,9 +66,11 @@ struct round {
     struct config_backup options;
     char name[sizeof((struct config *)NULL)->name];
     struct backup_series series;
-    bool anchored;   // `last_ms` and `made_ms` are valid for this series
-    int64_t last_ms; // wall clock time of the last backup, or 0 if there is none
-    int64_t made_ms; // elapsed time of the last backup
+    bool has_surplus; // Some backups on the data disk can give way.
+    bool anchored;    // `last_ms` and `made_ms` are valid for this series
+    int64_t last_ms;  // wall clock time of the last backup, or 0 if there is none
+    int64_t made_ms;  // elapsed time of the last backup
+    int64_t swept_ms; // wall clock time of the last search for old copies, or 0 if another is due
     int64_t retry_ms;
     unsigned backoff_ms;
     bool failed;        // An attempt has failed in this round.
@@ -76,8 +78,6 @@ struct round {
     bool lacked_space;  // This process took the last backup, and had no space for some files.
     bool inspected;     // `health` is current.
     bool may_add_extra; // No backup was written since the start or the last reload.
-    int64_t swept_ms;   // wall clock time of the last search for old copies, or 0 if another is due
-    bool has_surplus;   // Some backups on the data disk can give way.
     struct backup_health health;
     struct err rotation_error; // of the last backup
     const char *remedy;        // NULL while all is well

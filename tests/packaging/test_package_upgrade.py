@@ -157,9 +157,9 @@ def test_the_documented_rollback_keeps_the_file_and_restores_the_accounts(machin
     machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonderland")
     install(machine, "current")
     machine.path(CONF).write_text(text := f"{machine.path(CONF).read_text()}name = edited\n")
-    machine.run("cp", "/srv/previous.deb", "/root/herald_0.7.0-1_any.deb")
+    machine.run("cp", "/srv/previous.deb", "/srv/herald_0.7.0-1_any.deb")
     recipe = (ROOT / "docs/admin/upgrading.md").read_text().split("## Roll back")[1].split("```sh")[1].split("```")[0]
-    machine.run("sh", "-ec", "cd /root" + recipe.replace("apt install", "apt -y --no-install-recommends install"),
+    machine.run("sh", "-ec", "cd /srv" + recipe.replace("apt install", "apt -y --no-install-recommends install"),
                 DEBIAN_FRONTEND="noninteractive")
     assert machine.path(CONF).read_text() == text + "private = yes\n"
     check_running(machine, edited=True)

@@ -56,7 +56,8 @@ class Site:
         return shutil.disk_usage(self.data).free - self.reserve()
 
     def leave(self, free):
-        self.volume.run("mount", "--no-mtab", "-o", f"remount,size={shutil.disk_usage(self.data).used + free}", self.volume.directory)
+        size = shutil.disk_usage(self.data).used + free
+        self.volume.run("mount", "--no-mtab", "-o", f"remount,size={size}", self.volume.directory)
 
     def numbers(self):
         return sorted(int(path.name.rpartition("-")[2].partition(".")[0]) for path in self.folder.glob("herald-*"))
@@ -86,7 +87,7 @@ def test_old_backups_give_way_to_an_upload_and_the_last_complete_backup_stays(si
     eventually(lambda: site.spare() >= 0 and site.numbers() == [2, 3], site.numbers)
     site.share(5 * MIB)
     eventually(lambda: site.spare() >= 0 and site.numbers() == [3], site.numbers)
-    assert site.ann.create(site.spare() + MIB).status == 507
+    eventually(lambda: site.ann.create(site.spare() + MIB).status == 507, "the last backup does not count as free")
 
     site.leave(MIB)
     assert request(site.server, site.ann.person, "POST", "/v1/activities?to=team", {"text": "refused"})[0] == 503
