@@ -106,6 +106,17 @@ static void *open_descriptor(void *opaque, const void *path, int mode) {
     return file;
 }
 
+// minizip accepts other data before an archive. An archive that is cut off behind an entry such as a .docx file would
+// then pass for that entry.
+static bool starts_the_file(const struct zip *zip) {
+    char signature[4];
+    unz_global_info64 whole;
+    if (unzGetGlobalInfo64(zip->file, &whole) == UNZ_OK && whole.number_entry == 0) return true;
+    return pread(zip->fd, signature, sizeof signature, (off_t)unzGetOffset64(zip->file)) ==
+               sizeof signature &&
+           memcmp(signature, "PK\1\2", sizeof signature) == 0;
+}
+
 struct zip *zip_open(int fd, zip_callback *each, void *context, struct err *err) {
     zlib_filefunc64_def files;
     struct zip *zip = calloc(1, sizeof *zip);
@@ -117,7 +128,7 @@ struct zip *zip_open(int fd, zip_callback *each, void *context, struct err *err)
     files.zopen64_file = open_descriptor;
     zip->fd = fd;
     zip->file = unzOpen2_64(&zip->fd, &files);
-    if (zip->file == NULL)
+    if (zip->file == NULL || !starts_the_file(zip))
         (void)err_set(err, ERR_INVALID, "the file is not a ZIP archive, or it is incomplete" COPY_AGAIN);
     else if (read_directory(zip, each, context, err) == 0)
         return zip;

@@ -299,6 +299,16 @@ static int add_channel(struct catalog *catalog, uint64_t line, const struct valu
     return 0;
 }
 
+// Raises *highest to the member's msg_count, and *sum with it.
+static void count_messages(const struct value *member, uint64_t *highest, uint64_t *sum) {
+    uint64_t count;
+    if (!text_parse_u64(value_text(value_member(member, "msg_count")), &count) || count <= *highest ||
+        count > UINT32_MAX)
+        return;
+    *sum += count - *highest;
+    *highest = count;
+}
+
 static int add_memberships(struct catalog *catalog, struct author *author, const struct value *of_team,
                            struct err *err) {
     struct value_walk channels = value_walk(value_member(of_team, "channels"));
@@ -314,6 +324,9 @@ static int add_memberships(struct catalog *catalog, struct author *author, const
         const struct place_member member = {author, text_has(roles, STR("channel_admin"))};
         int found = find_channel(catalog, team, value_member_text(channel, "name"), &place, err);
         if (require(found, "channels", err) != 0 || add_member(catalog, place, member, err) != 0) return -1;
+        // The export has no messages of the channels that it does not list. Mattermost lists the others first.
+        if (place->kind == PLACE_CHANNEL)
+            count_messages(channel, &place->counted, &catalog->tally.channels.counted);
     }
     return 0;
 }
@@ -351,17 +364,33 @@ static int add_bot(struct catalog *catalog, uint64_t line, const struct value *b
     return 0;
 }
 
+// Each of its messages names the members of a conversation, so its own line is only counted.
+static void count_conversation(struct catalog *catalog, const struct value *conversation) {
+    struct value_walk members = value_walk(value_member(conversation, "participants"));
+    uint64_t highest = 0;
+    for (const struct value *member; (member = value_next(&members)) != NULL;)
+        count_messages(member, &highest, &catalog->tally.conversations.counted);
+    catalog->omitted[OMITTED_HEADER] += value_member_text(conversation, "header").len > 0;
+}
+
 int catalog_add_line(struct catalog *catalog, uint64_t line, struct str type, const struct value *content,
                      struct err *err) {
     struct team *team = NULL;
-    if (str_equal_text(type, "post") || str_equal_text(type, "direct_post")) return 0;
+    struct tally *tally = &catalog->tally;
+    bool is_direct = str_starts_with(type, "direct_");
+    tally->has_conversations |= is_direct;
+    if (str_equal_text(type, "post") || str_equal_text(type, "direct_post")) {
+        (is_direct ? &tally->conversations : &tally->channels)->found +=
+            1 + value_count(value_member(content, "replies"));
+        return 0;
+    }
     if (str_equal_text(type, "user")) return add_user(catalog, line, content, err);
     if (str_equal_text(type, "bot")) return add_bot(catalog, line, content, err);
     if (str_equal_text(type, "channel")) return add_channel(catalog, line, content, err);
     if (str_equal_text(type, "team"))
         return require(find_team(catalog, value_member_text(content, "name"), &team, err), "name", err);
-    if (str_equal_text(type, "direct_channel")) // Each of its messages names its members.
-        catalog->omitted[OMITTED_HEADER] += value_member_text(content, "header").len > 0;
+    if (str_equal_text(type, "direct_channel"))
+        count_conversation(catalog, content);
     else
         catalog->omitted[str_equal_text(type, "emoji") ? OMITTED_CUSTOM_EMOJI : OMITTED_LINE]++;
     return 0;

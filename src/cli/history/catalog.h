@@ -52,15 +52,27 @@ struct chat_place {
     struct str name;
     struct buf title, topic;
     bool is_public, is_archived;
+    uint64_t counted; // the highest msg_count of its members
     struct uuid room; // The remaining fields describe the result. `room` is nil until it is created.
     struct buf room_name;
     struct buf pins; // the IDs of the messages to pin, in ascending order
     uint64_t accounts, messages, newest_id;
 };
 
+// The signs of an export whose job has failed. Mattermost then still closes the archive properly. It writes the channels,
+// users, posts, conversations, direct posts and attachments in this order, and a member's msg_count says how many messages
+// the channel or conversation had at the last visit.
+struct tally {
+    struct {
+        uint64_t counted, found; // messages
+    } channels, conversations;
+    bool has_conversations, lacks_last_file;
+};
+
 struct catalog {
     struct buf authors, teams, places; // arrays of pointers, which stay valid until catalog_fini
     uint64_t omitted[OMISSION_COUNT];
+    struct tally tally;
     struct catalog_entry *index;
     struct buf key;
     uint64_t entries;
@@ -75,7 +87,7 @@ const struct author *place_peer_of(const struct chat_place *place, const struct 
 bool place_is_open(const struct chat_place *place); // It is a public channel of an open team.
 void catalog_fini(struct catalog *catalog);         // A zeroed catalog is empty.
 
-// Adds a line of the export, and ignores the lines of messages. It refuses a line that leaves doubt about access, such
+// Adds a line of the export, and only counts the lines of messages. It refuses a line that leaves doubt about access, such
 // as a second user with the same name. Returns 0 or -1.
 int catalog_add_line(struct catalog *catalog, uint64_t line, struct str type, const struct value *content,
                      struct err *err);

@@ -135,6 +135,11 @@ int export_next(struct export_file *export, struct str *type, const struct value
     while ((more = read_line(export, &line, err)) == 1) {
         if (is_blank(line)) continue;
         const struct value *object = value_read(export->parser, line, err);
+        if (object == NULL && export->has_ended &&
+            line.ptr + line.len == export->text.data + export->text.len)
+            return err_set(err, ERR_INVALID,
+                           "the " SUFFIX
+                           " file ends within this line, so the export is cut short: create it again");
         if (object == NULL && !text_is_utf8(line))
             return err_set(err, ERR_INVALID,
                            "the line is not UTF-8: use the original export, or save the file as UTF-8");
@@ -146,6 +151,8 @@ int export_next(struct export_file *export, struct str *type, const struct value
             return err_set(err, ERR_VERSION,
                            "the export's version is not 1, which is the only one that this Herald can read");
         export->has_version = true;
+        export->is_from_server =
+            str_equal_text(value_member_text(value_member(object, "info"), "generator"), "mattermost-server");
     }
     if (more == 0) export->line = 0;
     return more == 0 && !export->has_version ? refuse_format(err) : more;

@@ -10,6 +10,7 @@
 struct export_file {
     uint64_t line;       // the number of the line that was read last, or 0
     uint64_t done, size; // the bytes of the lines: those that this pass has read, and all
+    bool is_from_server; // The version line names Mattermost's server as its generator, and not a converter.
     // The remaining fields are private.
     struct zip *zip;
     struct zip_entry lines;

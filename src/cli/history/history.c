@@ -82,14 +82,14 @@ static bool open_teams(const struct catalog *catalog, const struct args *args) {
 // The database would accept too many messages and then evict others, so the import checks before it writes.
 
 struct budget {
-    const char *setting; // It is NULL for the free space of the disk.
+    const char *setting;
     uint64_t limit, needed;
     uint64_t line; // the first line that exceeds the limit, or 0
 };
 
 struct collection {
     struct history_job *job;
-    struct budget history, files, disk;
+    struct budget history, files;
     struct buf file_ids;
 };
 
@@ -103,11 +103,11 @@ static int collect(void *context, const struct post *post, struct err *err) {
     struct collection *collection = context;
     const struct post_file *files = post_files(post);
     charge(&collection->history, MESSAGE_OVERHEAD + post->body_len, post->line);
-    for (size_t i = 0; i < post->file_count; i++) {
-        charge(&collection->files, files[i].entry.size, post->line);
-        charge(&collection->disk, files[i].entry.size, post->line);
-    }
-    if (collection->history.line != 0 || collection->files.line != 0 || collection->disk.line != 0) return 0;
+    for (size_t i = 0; i < post->file_count; i++) charge(&collection->files, files[i].entry.size, post->line);
+    disk_need_add(&collection->job->disk, post);
+    if (collection->history.line != 0 || collection->files.line != 0 ||
+        disk_need_check(&collection->job->disk, NULL) != 0)
+        return 0;
     for (size_t i = 0; i < post->file_count; i++)
         if (buf_append(&collection->file_ids, &files[i].id, sizeof files[i].id) != 0)
             return err_set(err, ERR_MEMORY, "out of memory");
@@ -118,11 +118,8 @@ static int check_budget(struct history_job *job, const struct budget *budget) {
     char limit[SIZE_TEXT_SIZE], needed[SIZE_TEXT_SIZE];
     if (budget->line == 0) return 0;
     job->line = budget->line;
-    (void)(budget->setting != NULL ? size_text_exact : size_text)(budget->limit, limit);
+    (void)size_text_exact(budget->limit, limit);
     (void)size_text(budget->needed, needed);
-    if (budget->setting == NULL)
-        return err_set(&job->err, ERR_LIMIT,
-                       "the files need %s, but their disk has only %s free: free some space", needed, limit);
     return err_set(
         &job->err, ERR_LIMIT,
         "the import exceeds %s, which is %s, and needs %s: start the server, and run herald settings set "
@@ -133,7 +130,7 @@ static int check_budget(struct history_job *job, const struct budget *budget) {
 static int check_limits(struct collection *collection, const struct file_volume *volume) {
     struct history_job *job = collection->job;
     if (check_budget(job, &collection->history) != 0 || check_budget(job, &collection->files) != 0) return -1;
-    if (collection->disk.needed == 0 || !volume->space.is_down) return check_budget(job, &collection->disk);
+    if (job->disk.files == 0 || !volume->space.is_down) return disk_need_check(&job->disk, &job->err);
     file_volume_describe(volume, "the folder files in the data directory", &job->err);
     return -1;
 }
@@ -150,8 +147,8 @@ static int write_history(struct history_job *job, const char *directory) {
     const struct file_volume volume = file_volume_check(directory);
     struct collection collection = {job,
                                     {"herald.history.size", job->settings.size, before.bytes},
-                                    {"herald.files.size", job->settings.files.size, before.file_bytes},
-                                    {NULL, volume.disk.all > 0 ? volume.disk.free : UINT64_MAX}};
+                                    {"herald.files.size", job->settings.files.size, before.file_bytes}};
+    job->disk = disk_need_begin(store, directory, before.bytes);
     int64_t now_ms = job->database.now_us / 1000;
     struct post_converter converter = {
         .catalog = &job->catalog,
@@ -162,17 +159,24 @@ static int write_history(struct history_job *job, const char *directory) {
         .emit = collect,
         .context = &collection};
     int rc = read_lines(job, &converter);
+    disk_need_add_places(&job->disk, &job->catalog);
     if (rc == 0) rc = check_limits(&collection, &volume);
     if (rc == 0) rc = spool_sort(&job->spool, &job->err);
     if (rc == 0 && !job->is_preview && collection.file_ids.len > 0)
         rc = imported_files_record(store, buf_str(&collection.file_ids), &job->err);
     buf_free(&collection.file_ids);
     posts_fini(&converter);
-    begin_step(job, "messages", job->spool.size + (job->is_preview ? 0 : collection.disk.needed));
+    begin_step(job, "messages",
+               job->spool.size + (job->is_preview ? 0 : collection.files.needed - before.file_bytes));
     if (rc == 0) rc = rooms_create_channels(job);
     if (rc == 0) rc = messages_write(job, converter.threads);
     spool_close(&job->spool); // The commit needs its disk space.
     if (rc == 0) rc = rooms_finish(job);
+    if (rc == 0) { // An unusual history can outgrow the estimate.
+        job->line = 0;
+        disk_need_correct(&job->disk, store);
+        rc = disk_need_check(&job->disk, &job->err);
+    }
     return rc == 0 && !job->is_preview ? history_import_commit(&job->database, &job->err) : rc;
 }
 

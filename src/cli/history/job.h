@@ -7,6 +7,7 @@
 #pragma once
 
 #include "cli/args.h"
+#include "cli/history/disk_need.h"
 #include "cli/history/spool.h"
 #include "cli/manage/progress.h"
 #include "cli/say.h"
@@ -22,6 +23,7 @@ struct history_job {
     struct spool spool;
     struct history_import database;
     struct room_settings settings;
+    struct disk_need disk;
     struct progress progress;
     uint64_t messages, reactions, pins, files, file_bytes; // what the database has received
     uint64_t next_room_number;                             // for rooms.c

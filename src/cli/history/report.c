@@ -7,7 +7,7 @@
 #include "lists/seen.h"
 #include "render/plain.h"
 #include "store/files/files.h"
-#include "store/messages/messages.h"
+#include "store/messages/retention.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -162,9 +162,65 @@ static void print_quotas(struct report *report) {
                   "Users who cannot upload until they delete files, or you raise herald.files.user:", "");
 }
 
+static bool add_full_account(const char *login, uint64_t bytes, void *context) {
+    char size[SIZE_TEXT_SIZE];
+    add_name(context, "  ", str_of(login));
+    add_name(context, "\t", str_of(size_text(bytes, size)));
+    add_text(context, "\n");
+    return true;
+}
+
+static void print_message_quotas(struct report *report) {
+    report->status |=
+        store_near_quota(report->job->database.store, HISTORY_QUOTA, add_full_account, report, NULL) < 0;
+    add_text(report, report->rows.len > 0 ? "\n" : "");
+    print_section(report,
+                  "Users above the quota of 1 GiB, who cannot post until you set herald.history.size:", "");
+}
+
 static void add_count(struct report *report, const char *before, uint64_t count, const char *noun) {
     add_number(report, before, count);
     report->status |= buf_printf(&report->rows, " %s%s", noun, count == 1 ? "" : "s");
+}
+
+// Deleted messages stay in Mattermost's counts, so only a large gap is a sign.
+static void add_gap(struct report *report, const char *places, uint64_t counted, uint64_t found) {
+    if (found * 2 >= counted) return;
+    add_count(report, "  Mattermost has counted ", counted, "message");
+    add_text(report, places);
+    add_number(report, ", but the export has ", found);
+    add_text(report, ".\n");
+}
+
+// Returns true if the export seems cut short.
+static bool print_signs_of_a_cut(struct report *report) {
+    const struct tally *tally = &report->job->catalog.tally;
+    add_gap(report, " in channels", tally->channels.counted, tally->channels.found);
+    add_gap(report, " in conversations", tally->conversations.counted, tally->conversations.found);
+    if (report->job->export.is_from_server && !tally->has_conversations)
+        add_text(
+            report,
+            "  It has no direct or group conversation, and Mattermost writes those after the channels.\n");
+    if (tally->lacks_last_file)
+        add_text(report, "  It lacks its last attachment, and Mattermost writes the files at the end.\n");
+    bool seems_cut = report->rows.len > 0;
+    add_text(report,
+             seems_cut ? "  Unless mmctl export job show ID says success, create the export again.\n\n" : "");
+    print_section(report, "Warning: the export seems cut short.", "");
+    return seems_cut;
+}
+
+static void print_disk_space(struct report *report) {
+    const struct history_job *job = report->job;
+    char needed[SIZE_TEXT_SIZE];
+    if (job->is_preview)
+        report->status |=
+            buf_printf(&report->rows, "The import needs %s free on the disk of the data directory.\n",
+                       size_text(disk_need_total(&job->disk), needed));
+    if (job->settings.files.size > 0 && !disk_need_allows_uploads(&job->disk))
+        add_text(
+            report,
+            "Warning: uploads need 1 GiB plus three times the database free, and the import leaves less.\n");
 }
 
 static void print_totals(struct report *report) {
@@ -201,6 +257,7 @@ static void print_totals(struct report *report) {
                   "public channel");
         add_text(report, ". --open TEAM lets every user join the public channels of a team.\n");
     }
+    print_disk_space(report);
     if (job->is_preview)
         add_text(report, "This was a preview, and nothing has changed. To import, add --yes.\n");
     print_section(report, NULL, "");
@@ -213,6 +270,8 @@ enum exits report_print(struct history_job *job, const struct args *args) {
     print_authors(&report);
     print_omissions(&report);
     print_quotas(&report);
+    print_message_quotas(&report);
+    bool seems_cut = print_signs_of_a_cut(&report);
     print_totals(&report);
     buf_free(&report.rows);
     if (!args->json) {
@@ -224,5 +283,6 @@ enum exits report_print(struct history_job *job, const struct args *args) {
     buf_free(&report.text);
     return output_facts(FACTS(FACT_BOOL("imported", !job->is_preview), FACT_NUMBER("messages", job->messages),
                               FACT_NUMBER("reactions", job->reactions), FACT_NUMBER("pins", job->pins),
-                              FACT_NUMBER("files", job->files), FACT_NUMBER("file_bytes", job->file_bytes)));
+                              FACT_NUMBER("files", job->files), FACT_NUMBER("file_bytes", job->file_bytes),
+                              FACT_BOOL("seems_cut_short", seems_cut)));
 }

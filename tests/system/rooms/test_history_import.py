@@ -171,7 +171,7 @@ def test_rooms_get_free_names_that_fit(start, tmp_path):
     assert [line.split("  ")[0] for line in re.findall(r"@(.*)", report)] == \
         ["Town 3", "town 2", "General 2", "Café ❤", "d", "Old", "é" * 63, "é" * 61 + " 2"]
     only(omissions(report), too_long=3)
-    assert "Warning" not in report and room_of(move.serve(), "ann", "@" + "é" * 63)["topic"] == "ö" * 127
+    assert "can never become open" not in report and room_of(move.serve(), "ann", "@" + "é" * 63)["topic"] == "ö" * 127
     assert room_of(move, "ann", "@Old")["archived"] and move.messages("ann")[0]["reactions"][0]["emoji"] == "👋"
 
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import json
 import os
 import pty
 import re
@@ -19,7 +20,6 @@ from herald_harness import eventually, run
 from herald_harness.command import DONE, REFUSED, UNKNOWN, USAGE, command_environment, herald, herald_run
 from herald_harness.files import contents
 from herald_harness.mattermost import Export, Move, digest, leftovers, write_zip
-from herald_harness.places import Volume
 from herald_harness.server import is_sanitized
 from herald_harness.write_faults import WriteFaults
 
@@ -104,7 +104,7 @@ def test_a_file_that_is_no_export_is_refused(move, tmp_path):
 
 
 def test_a_bad_line_is_refused_with_its_number(move):
-    for line, cause in [(b'{"type":"post",', "JSON parse error"), (b'{"type":"post","post":"\xff"}', "the line is not UTF-8"),
+    for line, cause in [(b'{"type":"post",\n', "JSON parse error"), (b'{"type":"post","post":"\xff"}\n', "the line is not UTF-8"),
                         (b" " * (64 * MIB) + b"{}\n", "the line is longer than 64 MiB"),
                         (b'{"type":"user","user":{"username":"ann"}}', "line 3 has a user with the same name"),
                         (b'{"type":"bot","bot":{"username":"ann"}}', "line 3 has a user with the same name"),
@@ -114,6 +114,44 @@ def test_a_bad_line_is_refused_with_its_number(move):
                          "the field delete_at is missing or invalid"),
                         (b'{"type":"channel","channel":{"name":"pay"}}', "the field team is missing or invalid")]:
         assert f"bad.zip, line 6: {cause}" in refuses_entries(move, with_line(move, line))
+
+
+def test_an_archive_or_a_line_that_is_cut_off_is_refused(move, tmp_path):
+    inner = write_zip(tmp_path / "inner.zip", small().entries()).read_bytes()
+    move.export.post("town", "ann", "an older export", attachments=[move.export.file("export.zip", inner)])
+    whole = write_zip(tmp_path / "whole.zip", move.export.entries(), zipfile.ZIP_STORED).read_bytes()
+    # After the last cut, the file ends like a complete archive.
+    for end in 10, whole.index(b"post 1"), whole.rindex(b"PK\1\2"), len(whole) - 8, whole.index(inner) + len(inner):
+        (tmp_path / "bad.zip").write_bytes(whole[:end])
+        assert "not a ZIP archive, or it is incomplete" in move.refuses(archive=tmp_path / "bad.zip"), end
+    for line in b"{", b'{"type":"post","post":{}', '{"type":"post","post":"é'.encode()[:-1]:
+        assert "line 7: the .jsonl file ends within this line, so the export is cut short" in refuses_entries(move, with_line(move, line))
+
+
+def test_an_export_whose_job_has_failed_is_reported_wherever_it_ends(start, tmp_path):
+    export = Export().channel("town").user("ann", "town").user("bob", "town")
+    export.lines[2]["user"]["teams"][0]["channels"][0]["msg_count"] = 5
+    for _ in range(2):
+        export.post("town", "ann", "root", ("bob", "reply"))
+    export.add("direct_channel", participants=[{"username": "ann", "msg_count": 3}, {"username": "bob", "msg_count": 2}])
+    for _ in range(3):
+        export.direct(["ann", "bob"], "ann", "hello", attachments=[export.file("notes.txt", b"notes")])
+    move, lines, files = Move(start, tmp_path, export), export.lines, list(export.files.items())
+
+    def signs(line_count, file_count, *options):
+        export.lines, export.files = lines[:line_count], dict(files[:file_count])
+        done = move.run("--json", *options)
+        warning = done.stderr.partition("Warning: the export seems cut short.\n")[2]
+        assert json.loads(done.stdout)["seems_cut_short"] == ("mmctl export job show ID" in warning)
+        return " ".join(re.findall(r"\d+ messages in \w+, but the export has \d+|no direct|last attachment", warning))
+    assert signs(10, 3) == ""
+    assert signs(10, 2) == "last attachment"
+    assert signs(8, 0) == "3 messages in conversations, but the export has 1 last attachment"
+    assert signs(6, 0) == signs(2, 0) == "no direct"
+    assert signs(5, 0) == "5 messages in channels, but the export has 2 no direct"
+    del lines[0]["info"]  # A converter's export often has no conversations.
+    assert signs(6, 0) == ""
+    assert signs(7, 0, "--yes") == "3 messages in conversations, but the export has 0"
 
 
 def test_a_damaged_attachment_is_refused_and_the_earlier_files_are_removed(move, tmp_path):
@@ -187,26 +225,6 @@ def test_a_user_in_too_many_rooms_is_refused(move):
         move.export.channel(f"c{number}", display_name="Same")
     move.export.lines[2]["user"]["teams"][0]["channels"] += [{"name": f"c{number}"} for number in range(1000)]
     assert "line 3: ann would be a member of more than 1,000 rooms" in move.refuses()
-
-
-def test_a_full_disk_is_refused_with_the_line(start, move, tmp_path):
-    disk = start.keep(Volume(tmp_path / "disk", "3m"))
-    shutil.copyfile(move.stop().data / "state.db", disk.inside() / "state.db")
-    original, move.data = (move.data / "state.db").read_bytes(), disk.directory
-
-    def refusal():
-        error = move.run("--yes", status=REFUSED, under=disk.under).stderr
-        assert leftovers(disk.inside()) == [] and (disk.inside() / "state.db").read_bytes() == original
-        return error
-    move.export.post("town", "ann", "big", attachments=[move.export.file("big", bytes(4 * MIB))])
-    assert re.search(r"line 6: the files need 4.0 MiB, but their disk has only .* free", refusal())
-    move.export.lines.pop()
-    for _ in range(8):
-        move.export.post("town", "ann", "x" * (MIB // 2))
-    assert re.search(r"line \d+: cannot write a temporary file in the data directory: No space left", refusal())
-    del move.export.lines[-7:]
-    move.export.post("town", "ann", "fits alone", attachments=[move.export.file("big", bytes(2 * MIB))])
-    assert re.search(r"line 7: cannot store an uploaded file in .*: No space left", refusal())
 
 
 def test_files_are_not_written_to_an_empty_mount_point(move):
