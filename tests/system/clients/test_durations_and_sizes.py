@@ -51,8 +51,8 @@ def test_heraldd_takes_the_units_of_the_settings(tmp_path):
     (tmp_path / "herald.conf").write_text("backup_every = 1 week\nheartbeat = 1.5min\nlogin_delay = 0\n")
     done = subprocess.run([binary(), "-c", "herald.conf", "--max-message", "20MB", "-a", "700", "--print-config"],
                           cwd=tmp_path, capture_output=True, text=True, check=False)
-    for line in "backup_every = 168h", "heartbeat = 90s", "login_delay = 0", "announce_interval = 700ms",\
-            "max_message = 20000000":
+    for line in "backup_every = 168h", "heartbeat = 90s", "login_delay = 0", "announce_interval = 700ms", \
+                "max_message = 20000000":
         assert line in done.stdout, done.stderr
 
 
@@ -73,6 +73,7 @@ def test_commands_files_and_the_api_refuse_months_and_bare_numbers(start, home, 
     admin = {"Authorization": f"Bearer {school.token}"}
     backend = herald_run(home, *"admin token add backend --act-for 7b --data".split(), school.server.directory).stdout.strip()
     carla = json.loads(run(school, "user", "show", "carla", "--json").stdout)["uuid"]
+    as_backend = {"Authorization": f"Bearer {backend}"}
     for typed, advice in MISSPELLED.items():
         for line in ("group options 7b --max-age", "group list --timeout", "signup add --expires", "user token carla --ttl",
                      "user modify otto --expires", "user list --inactive", "follow --since"):
@@ -86,7 +87,7 @@ def test_commands_files_and_the_api_refuse_months_and_bare_numbers(start, home, 
             assert applied.returncode != DONE and advice in applied.stderr, text
         for response in (http.request("POST", "/v1/groups", {"name": "9c", "max_age": typed}, **admin),
                          http.request("POST", "/v1/signups", {"expires": typed}, **admin),
-                         http.request("POST", f"/v1/identities/{carla}/tokens", {"ttl": typed}, Authorization=f"Bearer {backend}"),
+                         http.request("POST", f"/v1/identities/{carla}/tokens", {"ttl": typed}, **as_backend),
                          http.request("GET", f"/v1/identities?inactive={typed}", **admin),
                          http.request("GET", f"/v1/retention?to=7b&value={typed}", **admin),
                          http.request("GET", f"/v1/activities?since={typed}", **admin)):

@@ -125,7 +125,8 @@ def test_an_archive_or_a_line_that_is_cut_off_is_refused(move, tmp_path):
         (tmp_path / "bad.zip").write_bytes(whole[:end])
         assert "not a ZIP archive, or it is incomplete" in move.refuses(archive=tmp_path / "bad.zip"), end
     for line in b"{", b'{"type":"post","post":{}', '{"type":"post","post":"é'.encode()[:-1]:
-        assert "line 7: the .jsonl file ends within this line, so the export is cut short" in refuses_entries(move, with_line(move, line))
+        error = refuses_entries(move, with_line(move, line))
+        assert "line 7: the .jsonl file ends within this line, so the export is cut short" in error
 
 
 def test_an_export_whose_job_has_failed_is_reported_wherever_it_ends(start, tmp_path):

@@ -116,7 +116,8 @@ def test_the_space_that_the_refusal_asks_for_suffices_and_is_not_excessive(start
 
     server = move.server = start(data=move.data, under=disk.under)
     with Http(server) as http:
-        eventually(lambda: b"\nherald_history_indexing 0\n" in http.get("/metrics", token=move.token).body, "the search index is complete")
+        eventually(lambda: b"\nherald_history_indexing 0\n" in http.get("/metrics", token=move.token).body,
+                   "the search index is complete")
     move.publish("ann", to("@Town"), "hello")
     server.stop()
     # The server refuses messages unless a copy of the database and 16 MiB are free.
