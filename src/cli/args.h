@@ -47,7 +47,7 @@ struct args {
     // CLI_modify (subcommand_resolve).
     enum cli_command noun, command;
     const struct cli_row *subcommand; // NULL if the command has none
-    bool help, version, save, json, raw, forget, tls, with_key, without_files, yes, with_secrets,
+    bool help, version, save, json, raw, forget, tls, with_key, without_files, exact, yes, with_secrets,
         with_settings, once, both_ways, dry_run, update, disable_missing;
     bool replace_groups; // implies `update`
     bool allow_self_registered;

@@ -299,6 +299,7 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     case CLI_OPTION_save: args->save = true; return 0;
     case CLI_OPTION_with_key: args->with_key = true; return 0;
     case CLI_OPTION_without_files: args->without_files = true; return 0;
+    case CLI_OPTION_exact: args->exact = true; return 0;
     case CLI_OPTION_once: args->once = true; return 0;
     case CLI_OPTION_both_ways: args->both_ways = true; return 0;
     case CLI_OPTION_exec: args->exec = value; return 0;

@@ -1,6 +1,6 @@
-// The question that a command asks on a terminal before it erases a message history or files, and before `admin link`
-// creates or promotes a further admin. Other commands must not ask, because an admin may start an existing script
-// from a terminal.
+// The question that a command asks on a terminal before it erases a message history or files, before a restore replaces
+// a database, and before `admin link` creates or promotes a further admin. Other commands must not ask, because an admin
+// may start an existing script from a terminal.
 #pragma once
 
 #include "cli/args.h"

@@ -90,6 +90,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
                         "any file may have changed. A failure of the command is reported.",
     [CLI_OPTION_with_key] = "The server generates a key with `--tls auto`. Its certificate is included too.",
     [CLI_OPTION_without_files] = "Copy the folder `files` of the server's data directory afterwards.",
+    [CLI_OPTION_exact] = "Use it to undo a mistake, such as a mass disabling or an erasure.",
     [CLI_OPTION_forget] = "The progress of imports into these servers is forgotten too.",
     [CLI_OPTION_with_secrets] =
         "Users can then log in after the file is imported elsewhere. Users with a second factor are exported "

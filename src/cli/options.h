@@ -69,6 +69,7 @@
       "include the TLS key that the server generated")                                                       \
     X(without_files, "--without-files", NULL, NULL, NONE, CLI_IN(backup) | CLI_IN(restore),                  \
       "leave out the uploaded files")                                                                        \
+    X(exact, "--exact", NULL, NULL, NONE, CLI_IN(restore), "also give back the access that has ended since") \
     X(deadline, "--timeout", NULL, "TIME", ONE, CLI_IN(backup),                                              \
       "time limit, such as 1h; the default is no limit")                                                     \
     X(wait, "--timeout", NULL, "TIME", ONE, CLI_IN(apply),                                                   \

@@ -48,6 +48,7 @@ struct store {
     // The writer's state for damage.c.
     struct store *next_writer;
     bool damaged;
+    bool needs_no_admin;   // A restore may end the access of the last admin (backup/replay.h).
     bool ages_signups;     // See store_choose_signup_ageing.
     bool upgrades_logouts; // See store_choose_logout_rules.
     enum cleanup failed_cleanup;

@@ -359,7 +359,7 @@ def test_the_production_page_works_with_containers(podman, tmp_path):
             second = eventually(lambda: max(backups() - {first}, default=None), lambda: podman.logs(herald))
             podman("exec", herald, "herald", "app", "delete", "wiki")
             assert second in follow(list_backups)
-            follow(dataclasses.replace(restore, text=restore.text.replace("FILE", second)))
+            follow(dataclasses.replace(restore, text=restore.text.replace("FILE", f"{second} --exact --yes")))
             eventually(visitor.is_ready, lambda: podman.logs(herald))
             visitor.check_private()
             visitor.check_application(application)

@@ -180,7 +180,8 @@ def test_the_page_moves_a_team_without_notifying_anybody(site, tmp_path):
     # An admin who pastes the block again keeps the report, and can still undo the import.
     assert "already has an imported history" in follow(machine, history, succeeds=False)
     assert machine.path(f"{FOLDER}/report.txt").read_text() == report
-    follow(machine, code_block("admin/backup.md", "sh", "systemctl stop").replace("/var/backups/herald/FILE", "before.backup"))
+    restore = code_block("admin/backup.md", "sh", "systemctl stop")
+    follow(machine, restore.replace("/var/backups/herald/FILE", "before.backup --yes"))
     assert site.count_messages(ann) == 0
 
     # The restore has ended all sessions, and paused the webhooks.

@@ -134,7 +134,8 @@ def restore_in_place(host):
     """Takes a backup, adds a user, and returns the recipe that restores the backup."""
     configure(host, "backup_dir = /var/backups/herald")
     host.run("systemctl", "reload", "herald")
-    recipe = code_block("admin/backup.md", "sh", "systemctl stop").replace("FILE", await_backup(host, "/var/backups/herald"))
+    backup = await_backup(host, "/var/backups/herald")
+    recipe = code_block("admin/backup.md", "sh", "systemctl stop").replace("FILE", f"{backup} --yes")
     host.run("herald", "create", "later")
     return recipe
 

@@ -1,13 +1,15 @@
 // `herald restore` creates the database of a stopped server from a backup.
+#include "store/backup/restore.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/secret.h"
 #include "cli/args.h"
+#include "cli/confirm.h"
 #include "cli/local/place.h"
 #include "cli/manage/progress.h"
 #include "cli/output.h"
 #include "cli/signals.h"
-#include "store/backup/backup.h"
+#include "render/plain.h"
 #include "store/store.h"
 
 #include <errno.h>
@@ -20,8 +22,11 @@
 #include <unistd.h>
 
 struct restoring {
+    const struct args *args;
+    const char *directory;
     struct progress progress;
     int signals;
+    bool has_asked, is_declined;
 };
 
 static bool go_on(void *context, uint64_t copied, const char *doing) {
@@ -36,6 +41,62 @@ static bool go_on(void *context, uint64_t copied, const char *doing) {
     if (doing) progress->shown_ms = progress->shown_ms ? 1 : 0;
     progress_show(progress, clock_monotonic_ms());
     return signals_take(restoring->signals) == 0;
+}
+
+static void report_unreadable(const struct replay_report *replay) {
+    const struct buf *causes = &replay->unreadable;
+    for (size_t at = 0; at < causes->len; at += strlen(causes->data + at) + 1)
+        say("warning: cannot read all the access that has ended in %s", causes->data + at);
+}
+
+static bool ask(void *context, const struct store_restored *restored) {
+    struct restoring *restoring = context;
+    const struct replay_report *replay = &restored->replay;
+    char at[CLOCK_RFC3339_SIZE];
+    struct buf text = {0};
+    progress_hide(&restoring->progress);
+    report_unreadable(replay);
+    restoring->has_asked = true;
+    clock_rfc3339(restored->at_ms, at);
+    int failed =
+        output_time(&text, "this restores the backup of ", str_of(at)) ||
+        (restored->replaces &&
+         buf_printf(&text, ", and sets the database in %s aside with all later messages",
+                    restoring->directory)) ||
+        (replay->count > 0 &&
+         buf_printf(&text, "; %" PRIu64 " later restriction%s of access will %s", replay->count,
+                    output_plural(replay->count), restoring->args->exact ? "be undone" : "stay")) ||
+        (replay->unreadable.len > 0 && buf_append_text(&text, "; revoked credentials may work again"));
+    if (failed) (void)output_out_of_memory();
+    restoring->is_declined =
+        failed || !confirm(restoring->args, restoring->signals, "%.*s", (int)text.len, text.data);
+    buf_free(&text);
+    return !restoring->is_declined;
+}
+
+// The lines form a shell script, so that an admin can pick those to run.
+static enum exits list_ended(const struct args *args, const struct replay_report *replay) {
+    enum exits outcome = EXIT_DONE;
+    const char *what = replay->ended.data;
+    if (replay->count > 0)
+        say(args->exact
+                ? "because of --exact, these later restrictions of access are undone:"
+                : "these later restrictions of access stay; each command undoes one, and --exact all:");
+    for (uint64_t i = 0; i < replay->count && outcome == EXIT_DONE; i++) {
+        const char *command = what + strlen(what) + 1;
+        struct buf line = {0};
+        int failed = command[0] != '\0' &&
+                     (buf_append_text(&line, "herald") ||
+                      (args->data != NULL &&
+                       (buf_append_text(&line, " --data") || output_shell_word(&line, args->data))) ||
+                      plain_append_after(&line, " ", str_of(command)) || buf_append_text(&line, "  "));
+        failed = failed || plain_append_after(&line, "# ", str_of(what));
+        if (args->json && !failed) say("%.*s", (int)line.len, line.data);
+        if (!args->json || failed) outcome = output_line(&line, failed);
+        buf_free(&line);
+        what = command + strlen(command) + 1;
+    }
+    return outcome;
 }
 
 static void report_files(const char *directory, const struct store_restored *restored) {
@@ -69,15 +130,17 @@ static enum exits report_restored(const struct args *args, const char *directory
                   progress_number(&text, restored->accounts) ||
                   buf_printf(&text, " account%s", output_plural(restored->accounts)) ||
                   output_time(&text, " as of ", str_of(at));
-    enum exits outcome = failed
-                             ? output_out_of_memory()
-                             : output_change(args, PIPE_STDERR,
-                                             FACTS(FACT_TEXT("restored", directory), FACT_TEXT("as_of", at),
-                                                   FACT_NUMBER("accounts", restored->accounts),
-                                                   FACT_NUMBER("messages", restored->messages),
-                                                   FACT_NUMBER("files", restored->files),
-                                                   FACT_NUMBER("missing_files", restored->missing_files)),
-                                             "%s: restored %.*s", directory, (int)text.len, text.data);
+    enum exits outcome =
+        failed ? output_out_of_memory()
+               : output_change(args, PIPE_STDERR,
+                               FACTS(FACT_TEXT("restored", directory), FACT_TEXT("as_of", at),
+                                     FACT_NUMBER("accounts", restored->accounts),
+                                     FACT_NUMBER("messages", restored->messages),
+                                     FACT_NUMBER("files", restored->files),
+                                     FACT_NUMBER("missing_files", restored->missing_files),
+                                     FACT_NUMBER("restrictions", restored->replay.count),
+                                     FACT_TEXT("folder", restored->replaces ? restored->folder : NULL)),
+                               "%s: restored %.*s", directory, (int)text.len, text.data);
     buf_free(&text);
     return outcome;
 }
@@ -93,29 +156,35 @@ static void report_key(const char *directory, const struct store_restored *resto
             store_papers[0], store_papers[1]);
 }
 
-static void report_effects(const char *directory, const struct store_restored *restored) {
-    report_files(directory, restored);
-    say("later changes and messages are lost, and messages that were deleted later are back");
+static void report_unknown_changes(void) {
+    say("no database here shows all later changes, so revoked credentials work again, and users who were "
+        "disabled or "
+        "deleted later can sign in; end that access again");
     say("users who were erased later are back, and will be in this server's first backup too; search the old "
         "server's log for event=account_erased, and run herald user erase UUID for each, with "
         "--conversations if its line has conversations=yes");
-    say("users who were disabled or deleted later can sign in again; disable or delete them again");
+}
+
+static void report_effects(const char *directory, const struct store_restored *restored) {
+    report_files(directory, restored);
+    if (restored->replaces)
+        say("moved the former database to %s/%s, which the server deletes after 30 days; to undo the "
+            "restore, restore "
+            "the file state.db of that folder with --exact",
+            directory, restored->folder);
+    say("later changes and messages are lost, and messages that were deleted later are back");
+    if (!restored->replay.has_earlier || restored->replay.unreadable.len > 0) report_unknown_changes();
+    if (!restored->has_admin && restored->replay.count > 0)
+        say("no admin has a password now; once the server runs, create a link with herald admin link LOGIN");
     if (restored->unix_entries > 0)
         say("later Unix accounts are lost; find their IDs with ls -ln /home on a host, and run herald unix "
             "add LOGIN --id N");
-    say("all sessions have ended, so users must sign in again, with the passwords from the time of the "
-        "backup");
+    say("all sessions have ended, so users must sign in again");
     if (restored->schema < STORE_SCHEMA_VERSION)
         say("migrated the restored database from schema %" PRId64
             " to %d, so earlier releases cannot open it; "
             "to roll back, restore the backup with the herald of the earlier release",
             restored->schema, STORE_SCHEMA_VERSION);
-    if (restored->tokens > 0)
-        say("admin tokens that were revoked after the backup are valid again; check herald admin token list");
-    if (restored->apps > 0 || restored->credentials > 0)
-        say("applications, client secrets, SSH keys, second factors, recovery codes and app passwords that "
-            "were revoked or used after the backup work again; check herald app list and herald credential "
-            "list LOGIN");
     if (restored->apps > 0)
         say("the server will create new signing keys, and users must sign in to applications again; restart "
             "the applications that cache keys");
@@ -125,8 +194,6 @@ static void report_effects(const char *directory, const struct store_restored *r
         say("paused %" PRId64 " outgoing webhook%s, so that a trial restore sends nothing; resume each with "
             "herald webhook resume NAME",
             restored->paused_webhooks, restored->paused_webhooks == 1 ? "" : "s");
-    if (restored->incoming_webhooks > 0)
-        say("incoming webhooks that were deleted after the backup work again; check herald webhook list");
     report_key(directory, restored);
     if (restored->accounts == 0)
         say("warning: this backup has no accounts; if it was taken after a loss, restore an earlier backup "
@@ -145,13 +212,17 @@ static void report_effects(const char *directory, const struct store_restored *r
 
 static enum exits restore(const struct args *args, int from, const char *path, const char *directory) {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
-    struct restoring restoring = {.signals = signals_open(signals, sizeof signals / sizeof *signals)};
+    struct restoring restoring = {.args = args,
+                                  .directory = directory,
+                                  .signals = signals_open(signals, sizeof signals / sizeof *signals)};
     struct store_restore how = {.from = from,
                                 .path = path,
                                 .without_files = args->without_files,
                                 .directory = directory,
                                 .now_ms = clock_wall_ms(),
                                 .on = go_on,
+                                .is_exact = args->exact,
+                                .confirm = args->yes || confirm_asks(args) ? ask : NULL,
                                 .context = &restoring};
     struct store_restored restored;
     struct stat stat;
@@ -162,12 +233,12 @@ static enum exits restore(const struct args *args, int from, const char *path, c
     int rc = store_restore(&how, &restored, &err);
     progress_hide(&restoring.progress);
     if (restoring.signals >= 0) close(restoring.signals);
-    if (rc != 0) {
-        place_say_failure(directory, &err);
-        return EXIT_REFUSED;
-    }
-    enum exits outcome = report_restored(args, directory, &restored);
-    report_effects(directory, &restored);
+    if (!restoring.has_asked) report_unreadable(&restored.replay);
+    if (rc != 0 && !restoring.is_declined) place_say_failure(directory, &err);
+    enum exits outcome = rc == 0 ? report_restored(args, directory, &restored) : EXIT_REFUSED;
+    if (outcome == EXIT_DONE) outcome = list_ended(args, &restored.replay);
+    if (rc == 0) report_effects(directory, &restored);
+    replay_report_fini(&restored.replay);
     return outcome;
 }
 
@@ -200,12 +271,15 @@ const struct cli_row restore_command = {
     .words = "FILE | -",
     .least = 1,
     .most = 1,
-    .does = "create a data directory from a backup",
+    .does = "restore a backup into a stopped server's data directory",
     .section = CLI_ADMINISTRATION,
     .run = restore_run,
     .more =
-        "The command contacts no server and never overwrites an existing database. Changes and messages "
-        "after the backup are lost, and all sessions end. With tls = auto, the server gets a new key, "
+        "An existing database moves to DATA/earlier-TIME, which needs --yes without a terminal. Access that "
+        "has "
+        "ended there since the backup stays ended, and is listed with the commands that give it back.\n"
+        "Other changes and messages after the backup are lost, and all sessions end. With tls = auto, the "
+        "server gets a new key, "
         "unless the backup was made with --with-key or the directory has the old key.\n"
         "A backup that was taken with backup_files = shared needs its folder files-NODE-EPOCH beside FILE.",
     .manual = "An existing directory keeps its owner. It also keeps its uploaded files, which root gives to "

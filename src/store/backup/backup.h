@@ -1,13 +1,9 @@
-// Backup and restore. A backup is one file that holds a server's database and its uploaded files (backup_format.h).
+// A backup is one file that holds a server's database and its uploaded files (backup_format.h).
 // A shared backup only lists the files, whose copies are in a folder beside it (shared_copies.h).
 //
 //   store_backup_open     database ──store_image_make──► snapshot ──► stream, which adds the files and the checksum
-//   store_restore         FILE ──► DIRECTORY/restoring ──verify, new epoch──► DIRECTORY/files, DIRECTORY/state.db
 //
 // The table backup_made has the time of the backup, unless an earlier release created the file.
-//
-// A database without a trailer, such as a copy of state.db, can also be restored, but then only damage that SQLite
-// itself detects is noticed.
 #pragma once
 
 #include "base/err.h"
@@ -74,44 +70,3 @@ struct backup_stream *store_backup_open(const struct backup_request *request, st
 int store_backup_verified(const struct backup_request *request, struct store_backup *made, struct err *err);
 // Reads an older backup as a part of the request. Returns true if it was read to its end and has the right checksum.
 bool store_backup_is_intact(const struct backup_request *request, const char *path);
-
-// --- restoring --------------------------------------------------------------------------------------------
-struct store_restore {
-    int from; // descriptor from which the whole backup is read; may be a pipe
-    // The path of the backup file, or NULL if it has none. If the file is a copy of state.db and a
-    // write-ahead log lies next to it, that log is restored too. A shared backup needs its folder there.
-    const char *path;
-    bool without_files;    // Restore only the database.
-    const char *directory; // created if missing; its parent must exist
-    // Unix time, from which the restored database derives a history number (epoch) that no server has used.
-    int64_t now_ms;
-    // Called periodically to report progress. It returns false to cancel the restore.
-    bool (*on)(void *context, uint64_t copied, const char *doing);
-    void *context;
-};
-struct store_restored {
-    uint64_t epoch, clock, accounts, settings, tokens; // as in struct store_meta
-    int64_t at_ms;    // when the backup was made or, if the file does not say, its latest change or message
-    int64_t schema;   // the backup's schema before its migration
-    int64_t messages; // room messages and direct messages, without those that only await their removal
-    int64_t apps, credentials; // numbers of applications, and of second factors and app passwords
-    int64_t unix_entries;
-    int64_t incoming_webhooks, paused_webhooks; // The restore has paused this many outgoing webhooks.
-    uint64_t files, missing_files; // uploaded files that the data directory now has, and that it lacks
-    uint64_t lost_copies; // files that a shared backup needs, but that are missing or damaged in its folder
-    bool has_wrong_owner; // Some kept files could not be given to the owner of the data directory.
-    bool papers;          // the backup contained a TLS key and certificate
-    // The data directory already had a TLS key and certificate, which were kept.
-    bool stay;
-};
-// Restores a backup as the database of a standalone server. The restored database belongs to no cluster and
-// starts a new epoch, so that clients do not wait for revisions that were created after the backup. Files of the
-// data directory that the restored database does not name are kept for 30 days.
-//
-// Returns -1 on failure. The directory then still has no database, unless only the final sync failed.
-//   ERR_EXISTS   the directory already has a database
-//   ERR_BUSY     a server is using the directory or the source file, or `on` cancelled the restore
-//   ERR_INVALID  the file is damaged, truncated or not a backup
-//   ERR_ABSENT   the folder of a shared backup was not found, or has no intact file
-//   ERR_VERSION  a newer Herald created the backup
-int store_restore(const struct store_restore *how, struct store_restored *restored, struct err *err);

@@ -30,6 +30,13 @@ bool data_is_earlier_folder(const char *name);
 // what it creates to the directory's owner. Repeating the call completes a reset that failed or was killed.
 // Fails with ERR_BUSY if a server or its etcd is using the directory.
 int store_reset(const char *directory, int64_t now_ms, char folder[RESET_FOLDER_SIZE], struct err *err);
+// Like store_reset for a restore, which has locked the open directory `fd`. It moves only the database.
+int data_set_database_aside(int fd, const char *directory, int64_t now_ms, char folder[RESET_FOLDER_SIZE],
+                            struct err *err);
+// Returns true if the open directory `fd` has a database, or a write-ahead log that SQLite would apply to one.
+bool data_has_database(int fd);
+// Removes a working folder with its database, also one that a killed command has left. `path` is relative to `fd`.
+void data_remove_scratch(int fd, const char *path);
 
 // A starting server opens and closes its database several times, so DATA/lock does not show that it runs. A server
 // therefore holds a shared lock on the directory itself, and a command that needs a stopped server an exclusive lock.

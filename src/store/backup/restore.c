@@ -4,7 +4,7 @@
 
 #include "base/atomic_file.h"
 #include "store/backup/image.h"
-#include "store/backup/reset.h"
+#include "store/directory/directory.h"
 #include "store/internal.h"
 #include "store/journal.h"
 #include "store/messages/messages.h"
@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #define HOME      "restoring"
+#define SCRATCH   "earlier" // within HOME
 #define PATH_MOST 4200
 
 struct restoring {
@@ -38,48 +39,30 @@ struct restoring {
 
 // --- the data directory ------------------------------------------------------------------------------------
 
-static bool has_any(const struct restoring *restoring, const char *const *names, const char **found) {
-    struct stat stat;
-    for (; (*found = *names) != NULL; names++)
-        if (fstatat(restoring->directory, *names, &stat, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT)
-            return true;
-    return false;
-}
-
-// Fails if the directory has a membership or any database file. SQLite would apply a leftover write-ahead log to the
-// restored database. A folder `cluster` without a membership remains from a join that was interrupted.
-static int check_empty(const struct restoring *restoring, struct err *err) {
-    static const char *const membership[] = {"cluster/member.json", "cluster/left.json", NULL};
-    static const char *const database[] = {STORE_FILE, STORE_FILE "-wal", STORE_FILE "-shm", RESET_UNFINISHED,
-                                           NULL};
-    const char *directory = restoring->how->directory, *found;
-    if (has_any(restoring, membership, &found))
+// A folder `cluster` without a membership remains from a join that was interrupted.
+static int check_directory(const struct restoring *restoring, struct err *err) {
+    const char *directory = restoring->how->directory;
+    if (data_has(directory, "cluster/member.json") || data_has(directory, "cluster/left.json"))
         return err_set(err, ERR_EXISTS,
                        "%s belongs to a cluster node: to restore the cluster, first stop every node and run "
                        "herald cluster reset on each",
                        directory);
-    if (has_any(restoring, database, &found))
+    if (data_has(directory, RESET_UNFINISHED))
         return err_set(err, ERR_EXISTS,
-                       "%s already contains a database (%s): choose another directory, or move the database "
-                       "aside with herald cluster reset",
-                       directory, found);
-    return 0;
+                       "a command was interrupted while it set the database of %s aside: finish that with "
+                       "herald cluster reset, and repeat the restore",
+                       directory);
+    restoring->restored->replaces = data_has_database(restoring->directory);
+    if (!restoring->restored->replaces || restoring->how->confirm != NULL) return 0;
+    return err_set(err, ERR_EXISTS,
+                   "%s already contains a database: add --yes to set it aside, or choose another directory",
+                   directory);
 }
 
 // Removes the working subdirectory, including anything left by an earlier restore that was killed.
 static void clear(struct restoring *restoring) {
-    static const char *const files[] = {STORE_FILE, STORE_FILE "-wal", STORE_FILE "-shm",
-                                        STORE_FILE "-journal", "lock"};
-    char path[64];
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
-        (void)snprintf(path, sizeof path, HOME "/%s", files[i]);
-        (void)unlinkat(restoring->directory, path, 0);
-    }
-    for (size_t i = 0; i < STORE_PAPERS; i++) {
-        (void)snprintf(path, sizeof path, HOME "/%s", store_papers[i]);
-        (void)unlinkat(restoring->directory, path, 0);
-    }
-    (void)unlinkat(restoring->directory, HOME, AT_REMOVEDIR);
+    data_remove_scratch(restoring->directory, HOME "/" SCRATCH);
+    data_remove_scratch(restoring->directory, HOME);
     restore_files_clear(&restoring->files);
 }
 
@@ -92,7 +75,7 @@ static int enter(struct restoring *restoring, struct err *err) {
     if (atomic_file_directory(directory, err) != 0) return -1;
     restoring->directory = store_enter(directory, &restoring->lock, err);
     if (restoring->directory < 0 || data_lock_for_command(restoring->directory, directory, err) != 0 ||
-        check_empty(restoring, err) != 0)
+        check_directory(restoring, err) != 0)
         return -1;
     restoring->files = (struct restore_files){
         .how = restoring->how, .directory = restoring->directory, .folder = -1, .staged = -1};
@@ -326,11 +309,30 @@ static int tell(const struct restoring *restoring, struct store *store, struct e
                   "WHERE m.kind = 1 AND m.id > max(r.cleared, r.expired) AND NOT " MESSAGE_IS_PURGED,
                   &restored->messages, err) != 0)
         return -1;
-    if (store_ask(store, "SELECT count(bot) FROM webhooks", &restored->incoming_webhooks, err) != 0)
-        return -1;
     if (store_ask(store, "SELECT count(*) FROM apps", &restored->apps, err) != 0) return -1;
     if (store_ask(store, "SELECT count(*) FROM unix_entries", &restored->unix_entries, err) != 0) return -1;
-    return store_ask(store, "SELECT count(*) FROM credentials", &restored->credentials, err);
+    int has_admin = store_has_admin(store, err);
+    restored->has_admin = has_admin == 1;
+    return has_admin < 0 ? -1 : 0;
+}
+
+static int replay(const struct restoring *restoring, struct store *store, struct err *err) {
+    char scratch[PATH_MOST + 16];
+    (void)snprintf(scratch, sizeof scratch, "%s/" SCRATCH, restoring->home);
+    const struct replay_request request = {.directory = restoring->how->directory,
+                                           .scratch = scratch,
+                                           .backup_ms = restoring->restored->at_ms,
+                                           .only_lists = restoring->how->is_exact};
+    return replay_ended_access(store, &request, &restoring->restored->replay, err);
+}
+
+static int confirm(const struct restoring *restoring, struct err *err) {
+    const struct store_restore *how = restoring->how;
+    const struct store_restored *restored = restoring->restored;
+    if (!restored->replaces && (restored->replay.unreadable.len == 0 || how->is_exact)) return 0;
+    if (how->confirm == NULL)
+        return err_set(err, ERR_EXISTS, "nothing was changed: add --yes to restore the backup anyway");
+    return how->confirm(how->context, restored) ? 0 : err_set(err, ERR_BUSY, "the restore was cancelled");
 }
 
 static int make_roll(struct restoring *restoring, struct err *err) {
@@ -339,9 +341,11 @@ static int make_roll(struct restoring *restoring, struct err *err) {
     struct store *store = store_open_writer(restoring->home, err); // migrates an older schema
     if (!store) return -1;
     int rc = store_prepare_all(store, err) == 0 && take_papers(restoring, store, err) == 0 &&
-                     take_time(restoring, store, err) == 0 && begin_anew(restoring, store, err) == 0
+                     take_time(restoring, store, err) == 0 && replay(restoring, store, err) == 0 &&
+                     begin_anew(restoring, store, err) == 0
                  ? tell(restoring, store, err)
                  : -1;
+    if (rc == 0) rc = confirm(restoring, err);
     // The files come last, so that few failures can leave them behind.
     if (rc == 0) rc = restore_files_place(&restoring->files, store, restoring->restored, err);
     store_close(store);
@@ -384,6 +388,8 @@ static int settle(const struct restoring *restoring, struct err *err) {
         if (move(restoring, store_papers[i], err) != 0) return -1;
     restored->has_wrong_owner = !restore_owner_set(restoring->directory);
     if (give(restoring, "lock", err) != 0 ||
+        (restored->replaces && data_set_database_aside(restoring->directory, restoring->how->directory,
+                                                       restoring->how->now_ms, restored->folder, err) != 0) ||
         data_mark_restored(restoring->directory, restoring->how->directory, restored->epoch, err) != 0 ||
         move(restoring, STORE_FILE, err) != 0)
         return -1;
@@ -402,7 +408,7 @@ int store_restore(const struct store_restore *how, struct store_restored *restor
     if (rc == 0) rc = restore_report(how, 0, "checking the database's integrity", err);
     if (rc == 0) rc = check_image(&restoring, err);
     if (rc == 0) rc = take_shared_files(&restoring, err);
-    if (rc == 0) rc = restore_report(how, 0, "starting a new epoch", err);
+    if (rc == 0) rc = restore_report(how, 0, "looking for access that has ended since the backup", err);
     if (rc == 0) rc = make_roll(&restoring, err);
     if (rc == 0) rc = settle(&restoring, err);
     if (entered) clear(&restoring);

@@ -1,7 +1,7 @@
 // What the parts of a restore share: restore.c handles the database, and restore_files.c the uploaded files.
 #pragma once
 
-#include "store/backup/backup.h"
+#include "store/backup/restore.h"
 #include "store/store.h"
 
 #define RESTORE_PIECE (1u << 20)

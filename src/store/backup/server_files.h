@@ -15,7 +15,7 @@
     X("backup.[01]") X("backup.[01]-journal") X("backup.[01]-wal") X("backup.[01]-shm")                      \
     X("before-upgrade.db") X("old_copies")                                                                   \
     X("shrinking.db") X("shrinking.db-journal") X("restoring") X("restored") X("resetting") X("was_reset")   \
-    X("reset-[0-9]*T[0-9]*Z") X("rooms") X("rooms.import") X("rooms.rejected")
+    X("reset-[0-9]*T[0-9]*Z") X("earlier-[0-9]*T[0-9]*Z") X("rooms") X("rooms.import") X("rooms.rejected")
 // clang-format on
 
 // Returns -1 with ERR_INVALID if `path`, or a symbolic link on its way, leads to one of these names in the data

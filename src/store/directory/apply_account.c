@@ -146,7 +146,8 @@ static enum outcome permit(struct store *store, const struct change *change, con
                  change->extension.sets_expiry ||
                  (change->sets & CHANGE_SETS_EMAIL && change->verified && !proves_address));
     if (says && !admin_allows(change) && !(before->admin && own)) return OUTCOME_FORBIDDEN;
-    if (!counts_as_admin(before) || (after && counts_as_admin(after))) return OUTCOME_DONE;
+    if (store->needs_no_admin || !counts_as_admin(before) || (after && counts_as_admin(after)))
+        return OUTCOME_DONE;
     struct row row = ROW_BEGIN(store, STATEMENT_ADMIN_OTHER, AS_NATURAL(before->created));
     int found = row_next(&row, err);
     row_end(&row);

@@ -4,7 +4,7 @@ What an account keeps is the table in docs/reference/account-lifecycle.md. A new
 and a new item needs one in HOLDINGS. Each holding is probed for whoever has the login after the event. The probes use
 the credentials and read the messages, but they only look up the links and the address.
 
-What ends access is the table in SECURITY.md. A new row needs its cases in ENDS, and a new column a probe in ways_in.py."""
+What ends access is the table in SECURITY.md. A new row needs its cases in access_ends.py, and a new column a probe in ways_in.py."""
 
 import contextlib
 import re
@@ -13,6 +13,7 @@ from types import SimpleNamespace
 
 import pytest
 from herald_harness import directory, forward, new_name, new_secret
+from herald_harness.access_ends import ENDS, HARMLESS, read_access_table
 from herald_harness.avatars import avatar_path, png
 from herald_harness.expiry import await_disabled
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
@@ -372,116 +373,6 @@ def test_an_account_keeps_what_the_manual_says(site, held, event):
 
 
 # --- what ends access ---------------------------------------------------------------------------------------
-
-def read_access_table():
-    """Returns {event: {column: whether the way in still works, or the logout is sent}}."""
-    section = (ROOT / "SECURITY.md").read_text().partition("\n## What ends access\n")[2].partition("\n#")[0]
-    (_, *columns), *rows = (line.split(" | ") for line in re.findall(r"(?m)^\| (.+) \|$", section))
-    meaning = {"Works": True, "**Ends**": False, "Sent": True, "None": False}
-    return {event: {column: meaning[cell] for column, cell in zip(columns, cells, strict=True)} for event, *cells in rows}
-
-
-def sign_out_in_application(site, ways):
-    assert site.visit("/oauth/logout", ways.cookie, id_token_hint=ways.tokens["Tokens"]["id_token"]).status == 200
-
-
-def evict_session(site, ways):
-    for _ in range(20):
-        ways.sign_in()
-
-
-def revoke_grants(site, ways):
-    for grant in site.manage("GET", f"{ways.path}/grants")["grants"]:
-        site.manage("DELETE", f"{ways.path}/grants/{grant['id']}")
-
-
-def revoke_tokens(site, ways):
-    for column, app in ways.apps.items():
-        assert site.post("/oauth/revoke", app, token=ways.tokens[column]["refresh_token"]).status == 200
-
-
-def change_own_password(site, ways):
-    assert site.send(ways.sign_in(), "PATCH", ways.path, {"password": new_secret()}).status == 200
-
-
-def reset_factors(site, ways):
-    site.manage("DELETE", credentials_of(ways.user))
-
-
-def reset_unused_passkey(site, ways):
-    site.add_passkey(ways.user)
-    reset_factors(site, ways)
-
-
-def require_factor(site, ways):
-    for name in ways.web_names:
-        site.control("app_modify", name=name, body={"second_factor": True})
-
-
-def admit_another_group(site, ways):
-    groups = [site.add_group()["name"]]
-    for name in ways.app_names:
-        site.control("app_modify", name=name, body={"groups": groups})
-
-
-def delete_applications(site, ways):
-    for name in ways.app_names:
-        site.control("app_delete", name=name)
-
-
-def expire(site, ways):
-    site.change_user(ways.user, expires_at="2020-01-01")
-    await_disabled(site, ways.user)
-
-
-def case(act, **setup):
-    """`setup` has further arguments of WaysIn."""
-    return SimpleNamespace(act=act, setup=setup)
-
-
-ENDS = {
-    "Sign out, or revoke the session": {
-        "sign out": case(lambda site, ways: site.sign_out(ways.cookie)),
-        "sign out in an application": case(sign_out_in_application),
-        "another user signs in": case(lambda site, ways: site.sign_in(site.chief, ways.cookie)),
-        "revoke the session": case(lambda site, ways: site.manage("DELETE", f"{ways.path}/sessions/{ways.sid}")),
-    },
-    "Revoke all sessions": {"revoke all sessions": case(lambda site, ways: site.manage("DELETE", f"{ways.path}/sessions"))},
-    "Revoke the sign-in to the application or site": {"revoke the grants": case(revoke_grants)},
-    "New password or authenticator app": {
-        "the user changes the password": case(change_own_password),
-        "an admin sets the password": case(lambda site, ways: site.change_user(ways.user, password=new_secret()), factor="code"),
-        "new authenticator app": case(lambda site, ways: site.enrol(ways.user)),
-    },
-    "Reset second factors, after a sign-in with a passkey": {"reset after a passkey": case(reset_factors, factor="passkey")},
-    "Reset second factors, after another sign-in": {
-        "reset after a password": case(reset_unused_passkey),
-        "reset after a code": case(reset_factors, factor="code"),
-    },
-    "The application requires a second factor that the session lacks or loses": {
-        "require a factor after a password": case(require_factor),
-        "reset a required factor": case(reset_factors, factor="code", second_factor=True),
-    },
-    "The user is no longer in an admitted group": {
-        "leave the group": case(lambda site, ways: site.manage("DELETE", membership(ways, ways.user.uuid))),
-        "admit another group": case(admit_another_group),
-    },
-    "Disable, expire, delete or erase the account": {
-        "disable": case(lambda site, ways: site.change_user(ways.user, disabled=True)),
-        "expire": case(expire),
-        "delete": case(lambda site, ways: site.manage("DELETE", ways.path)),
-        "erase": case(lambda site, ways: site.manage("POST", f"{ways.path}/erasure")),
-    },
-    "Newer sessions evict the session": {"evict": case(evict_session)},
-    "The application revokes its token": {"revoke the tokens": case(revoke_tokens)},
-    "Delete the application": {"delete the applications": case(delete_applications)},
-}
-HARMLESS = {
-    "no event": case(lambda site, ways: None),
-    "sign out in another browser": case(lambda site, ways: site.sign_out(ways.sign_in())),
-    "require a factor after a passkey": case(require_factor, factor="passkey"),
-}
-
 
 def check_cells(moment, results, expected):
     wrong = [f"{name}: {column} ({way}) is {result}" for name, cells in results.items() for (column, way), result in cells.items()

@@ -463,7 +463,7 @@ def test_a_roll_that_is_there_is_never_touched(server, backup, home, tmp_path):
     server.stop()
     before = (server.directory / "state.db").read_bytes()
     done = herald_run(home, "restore", file, "--data", server.directory)
-    assert done.returncode == 1 and "already contains a database (state.db): choose another directory, or move" in done.stderr
+    assert done.returncode == 1 and "already contains a database: add --yes to set it aside" in done.stderr
     assert (server.directory / "state.db").read_bytes() == before
 
 

@@ -587,7 +587,7 @@ def test_a_restore_keeps_factors_and_warns_that_revoked_ones_work_again(site, ho
     assert run(site, home, "backup", home / "backup", HERALD_TOKEN=site.admin).returncode == 0
     site.manage("DELETE", credentials_of(user))
     warning = herald_run(home, "restore", home / "backup", "--data", home / "restored").stderr
-    assert "second factors, recovery codes and app passwords" in warning and "work again" in warning
+    assert "revoked credentials work again" in warning
     restored = Site(start(data=home / "restored", address=ADDRESS), ADDRESS)
     assert restored.basic(user, user.password).status == 401 and restored.basic(user, password).status == 200
     assert restored.basic(user, short).status == 200

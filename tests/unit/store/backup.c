@@ -153,7 +153,7 @@ static void each_restored_roll_has_an_epoch_of_its_own(void **state) {
 
 static void a_directory_with_a_roll_is_left_alone(void **state) {
     struct place *place = *state, other;
-    char path[128];
+    char path[128], cluster[160];
     fill(place->store, 10);
     back_up(place, false, path);
     place_open(&other);
@@ -166,10 +166,12 @@ static void a_directory_with_a_roll_is_left_alone(void **state) {
     assert_memory_equal(&before, &after, sizeof before);
     place_close(&other);
     // What stays behind when only the database is moved away would spoil the new one; a member's papers, too.
-    static const char *const others[] = {STORE_FILE "-wal", "cluster"};
+    static const char *const others[] = {STORE_FILE "-wal", "cluster/member.json"};
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(scratch_make(&other.scratch), 0);
         assert_int_equal(mkdir(other.scratch.directory, 0700), 0);
+        snprintf(cluster, sizeof cluster, "%s/cluster", other.scratch.directory);
+        assert_int_equal(mkdir(cluster, 0700), 0);
         write_file(other.scratch.directory, others[i], STR("x"));
         assert_int_equal(refused(path, other.scratch.directory), ERR_EXISTS);
         scratch_remove(&other.scratch);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/atomic_file.h"
-#include "store/backup/backup.h"
+#include "store/backup/restore.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,0 +1,305 @@
+"""A restore brings data back, but no access that has ended since the backup."""
+
+import contextlib
+import json
+import os
+import random
+
+import pytest
+from herald_harness import forward, new_name, new_secret
+from herald_harness.access_ends import ENDS, HARMLESS, read_access_table
+from herald_harness.directory import ldap_port
+from herald_harness.factors import credentials_of
+from herald_harness.receiver import Receiver
+from herald_harness.restoring import Restorable
+from herald_harness.ssh_keys import new_key
+from herald_harness.unix import add_unix
+from herald_harness.ways_in import WaysIn
+
+
+@pytest.fixture
+def site(home, tmp_path):
+    site = Restorable(home, tmp_path / "data")
+    yield site
+    site.server.finish()
+
+
+def post(site, author, room, text):
+    response = site.request("POST", f"/v1/activities?{room}", {"text": text}, user=author.basic)
+    assert response.status == 202, response
+    return response.json["id"]
+
+
+def texts(site, reader, room):
+    response = site.request("GET", f"/v1/messages?{room}", user=reader.basic)
+    return [message["activity"]["text"] for message in response.json["messages"][::-1]] if response.status == 200 else None
+
+
+def add_room(site, creator, *members, **fields):
+    room = site.request("POST", "/v1/rooms", {"name": new_name()} | fields, user=creator.basic).json
+    for member in members:
+        site.manage("PUT", f"/v1/rooms/{room['uuid']}/members/{member.uuid}", {})
+    return room
+
+
+def signs_in_again(site, ways):
+    """Returns which applications admit a new session that has only the password of the backup's time."""
+    session = site.session(ways.user)
+    cookie = session.header("set-cookie").split(";")[0] if session.status == 201 else None
+    started = ways.protected.navigate()
+    locations = {column: site.authorize(app, cookie).header("location") for column, app in ways.apps.items()}
+    locations["Protected site"] = ways.protected.authorize(started, cookie).header("location") if started.status < 400 else None
+    return {(column, "new sign-in"): "code=" in (location or "") for column, location in locations.items()}
+
+
+def test_no_way_in_that_the_manual_ends_works_after_a_restore(site):
+    assert read_access_table().keys() == ENDS.keys()
+    cases = {name: one for row in (*ENDS.values(), HARMLESS) for name, one in row.items()}
+    with Receiver() as receiver:
+        with contextlib.ExitStack() as cleanup:
+            users = {name: WaysIn(site, receiver, cleanup, **one.setup) for name, one in cases.items()}
+        backup = site.back_up()
+        before = {}
+        for name, ways in users.items():
+            cases[name].act(site, ways)
+            before[name] = ways.probe_requests() | signs_in_again(site, ways)
+        site.restore(backup)
+        after = {}
+        for name, ways in users.items():
+            ways.ldap_port = ldap_port(site.server)
+            after[name] = ways.probe_requests() | signs_in_again(site, ways)
+    assert [(name, way) for name in cases for way, works in after[name].items() if works and not before[name][way]] == []
+    lasting = {way for way in after["no event"] if way[0] in ("Password", "LDAP bind", "Linux host") or way[1] == "new sign-in"}
+    for name in "no event", "sign out", "revoke all sessions", "revoke the grants":
+        assert {way for way, works in after[name].items() if works} == lasting, name
+
+
+def test_revoked_credentials_stay_revoked_and_new_ones_are_not_copied(site):
+    owner, loser, guarded, mailer = (site.add_user(email=f"{new_name()}@example.org", email_verified=True) for _ in range(4))
+    authenticator = site.enrol(owner)
+    kept, revoked = (site.add(owner, authenticator.cookie, "app_password", label=label) for label in ("kept", "revoked"))
+    key = site.add(owner, authenticator.cookie, "ssh_key", key=new_key())
+    passkeys = [site.add_passkey(owner, authenticator.cookie) for _ in range(2)]
+    site.enrol(loser)
+    tv = forward.Site(site, app_passwords=True)
+    tv_password = site.add(owner, authenticator.cookie, "app_password", label="tv", app=tv.name)["password"]
+    token = site.control("token_add", label="leaked")
+    app = site.add_app(account=site.add_user().login)
+    hook = site.manage("POST", "/v1/webhooks", {"name": "ci", "to": "@general", "as": site.add_user(bot=True).login})
+    backup = site.back_up()
+
+    used_code = authenticator.recovery_codes.pop()
+    assert site.session(owner, code=used_code).status == 201
+    passkey_id = next(one["id"] for one in site.manage("GET", credentials_of(owner))["credentials"] if one["kind"] == "passkey")
+    for credential in revoked["id"], key["id"], passkey_id:
+        site.manage("DELETE", f"{credentials_of(owner)}/{credential}")
+    new_password = site.add(owner, authenticator.cookie, "app_password", label="intruder")["password"]
+    site.manage("DELETE", credentials_of(loser))
+    site.enrol(guarded)
+    site.change_user(mailer, email="intruder@example.org", email_verified=True, password=(replacement := new_secret()))
+    site.control("app_delete", name=tv.name)
+    site.herald("admin", "token", "revoke", token["id"])
+    new_token = site.control("token_add", label="intruder")["token"]
+    new_client_secret = site.control("app_secret", name=app.name)["client_secret"]
+    site.manage("DELETE", "/v1/webhooks/ci")
+    listing = site.restore(backup).stdout
+
+    assert site.session(owner, code=used_code).status == 401
+    assert site.session(owner, code=authenticator.recovery_codes.pop()).status == 201
+    assert [site.basic(owner, one).status for one in (kept["password"], revoked["password"], new_password)] == [200, 401, 401]
+    assert [site.use_passkey(passkey).status for passkey in passkeys] == [401, 201]
+    assert "ssh_key" not in site.kinds(owner) and site.kinds(loser) == site.kinds(guarded) == []
+    for user in loser, guarded, mailer:
+        assert site.session(user).status == 401 and f"user link {user.login} " in listing
+    assert site.basic(mailer, replacement).status == 401 and not site.manage("GET", f"/v1/identities/{mailer.uuid}").get("email")
+    assert [site.request("GET", "/v1/webhooks", token=one).status for one in (token["token"], new_token)] == [401, 401]
+    for secret in app.secret, new_client_secret:
+        assert site.request("POST", "/oauth/token", b"grant_type=client_credentials", user=(app.name, secret),
+                            headers={"Content-Type": "application/x-www-form-urlencoded"}).status == 401
+    assert site.request("POST", "/hooks/" + hook["url"].rpartition("/")[2], {"text": "hello"}).status == 404
+    site.undo(listing)
+    assert tv.check(headers=forward.basic(owner.login, tv_password)).status == 401
+    (secret_file := site.home / "secret").write_text(app.secret)
+    secret_file.chmod(0o600)
+    assert "was revoked" in site.run("app", "secret", app.name, "--client-secret-file", secret_file).stderr
+
+
+def test_deleted_rooms_and_messages_return_but_give_no_access_and_an_erased_user_stays_erased(site):
+    ann, leaver, erased = (site.add_user() for _ in range(3))
+    group, staff = site.add_group(ann, leaver, erased), site.add_group(ann)
+    room = add_room(site, ann, private=True)
+    app, wiki = site.add_app(groups=[group["name"]]), site.add_app(groups=[staff["name"]])
+    site.herald("app", "claim", "add", wiki.name, "role", '"admin"', "--group", group["name"])
+    site.herald("admin", "token", "add", "bridge", "--act-for", group["name"])
+    add_unix(site, group=group["uuid"])
+    for author in ann, leaver, erased:
+        post(site, author, f"to={group['name']}", f"by {author.login}")
+    post(site, ann, f"to={room['to']}", "in the room")
+    message = post(site, ann, f"to={staff['name']}", "deleted alone")
+    post(site, ann, f"with={erased.login}", "to the erased user")
+    backup = site.back_up()
+
+    site.manage("DELETE", f"/v1/activities/log.rooms/{message}")
+    site.manage("DELETE", f"/v1/identities/{leaver.uuid}")
+    site.herald("user", "erase", erased.login, "--conversations", "--yes")
+    site.manage("DELETE", f"/v1/groups/{group['uuid']}")
+    site.manage("DELETE", f"/v1/rooms/{room['uuid']}")
+    listing = site.restore(backup).stdout
+
+    assert texts(site, ann, f"to=restored-{group['name']}") == [f"by {ann.login}", f"by {leaver.login}"]
+    assert texts(site, ann, f"to={room['to']}") == ["in the room"] and texts(site, ann, f"to={staff['name']}") == ["deleted alone"]
+    assert not texts(site, ann, f"with={erased.uuid}")
+    assert site.manage("GET", f"/v1/identities/{leaver.uuid}")["disabled"]
+    assert site.request("GET", f"/v1/identities/{erased.uuid}", token=site.admin).status == 404
+    assert erased.uuid in listing and erased.login not in listing
+
+    def rights():
+        cookie = site.sign_in(ann)
+        claims = site.userinfo(site.tokens(wiki, cookie, scope="openid groups")).json
+        return ["code=" in site.authorize(app, cookie).header("location"), "role" in claims, group["name"] in claims["groups"],
+                "bridge" in site.herald("admin", "token", "list").stdout, bool(site.manage("GET", "/v1/unix")["entries"])]
+
+    assert rights() == [False] * 5
+    site.undo(listing)
+    assert rights() == [True] * 5
+
+
+def app_settings(site):
+    volatile = ("modified_at", "version", "secret_changed_at")
+    return [{key: value for key, value in app.items() if key not in volatile} for app in site.manage("GET", "/v1/apps")["apps"]]
+
+
+def test_each_restriction_stays_and_its_listed_command_undoes_it(site):
+    ann, bob, dash = site.add_user(email="ann@example.org", email_verified=True), site.add_admin(), site.add_user("-o'dash")
+    one, two = site.add_group(ann, bob, dash), site.add_group(ann)
+    room = add_room(site, bob, ann, dash)
+    site.herald("group", "promote", one["name"], ann.login, bob.login)
+    site.herald("group", "options", one["name"], "--past", "all")
+    for user in ann, bob:
+        add_unix(site, user=user.uuid)
+    site.herald("webhook", "add", "paused", "--to", one["name"], "--as", "robot")
+    site.herald("webhook", "add", "deleted", "--to", room["to"], "--as", "robot")
+    token = json.loads(site.herald("admin", "token", "add", "my backups", "--scope", "backup,metrics", "--json").stdout)
+    site.herald("settings", "set", "herald.session.length", "24h")
+    site.herald("app", "add", "wiki", "--redirect", "https://a.example/1", "--redirect", "https://a.example/2", "--everyone",
+                "--scope", "email", "--stream", "--all-rooms")
+    site.herald("app", "claim", "add", "wiki", "roles", '["admin"]', "--group", one["name"])
+    site.herald("app", "add", "site", "--forward", "https://old.example", "--allow-origin", "https://b.example", "--app-passwords",
+                "--group", one["name"], "--group", two["name"])
+    site.herald("app", "add", "phone", "--public", "--redirect", "https://c.example/", "--group", two["name"])
+    backup, in_backup, apps = site.back_up(), site.access(), app_settings(site)
+
+    site.change_user(ann, email_verified=False, expires_at="2097-07-31")
+    site.change_user(dash, disabled=True)
+    site.herald("admin", "remove", bob.login)
+    site.herald("group", "remove", one["name"], ann.login)
+    site.herald("group", "demote", one["name"], bob.login)
+    site.herald("group", "mute", one["name"], "--", dash.login)
+    site.herald("group", "mute", "@general", ann.login)
+    site.herald("group", "options", one["name"], "--past", "joined")
+    site.herald("group", "speakers", one["name"], two["name"])
+    site.manage("DELETE", f"/v1/rooms/{room['uuid']}/members/{dash.uuid}")
+    assert site.request("DELETE", f"/v1/rooms/{room['uuid']}/members/{ann.uuid}", user=ann.basic).status == 204
+    site.herald("unix", "delete", ann.login)
+    site.herald("unix", "modify", bob.login, "--shell", "/usr/sbin/nologin")
+    site.manage("PATCH", "/v1/webhooks/paused", {"paused": True})
+    site.herald("webhook", "delete", "deleted")
+    site.herald("admin", "token", "revoke", token["id"])
+    site.herald("app", "modify", "wiki", "--redirect", "https://a.example/2", "--redirect", "https://intruder.example/", "--unset",
+                "everyone", "--group", two["name"], "--second-factor", "--unset", "scope", "--room", one["name"])
+    site.herald("app", "claim", "remove", "wiki", "roles", "--group", one["name"])
+    site.herald("app", "modify", "site", "--forward", "https://new.example", "--group", two["name"], "--unset", "app-passwords")
+    site.herald("app", "delete", "phone")
+    settings = {"herald.direct": "shared", "herald.rooms": "admins", "herald.admin_second_factor": "on", "herald.general": "off"}
+    for key, value in (settings | {"herald.history.age": "1d", "herald.name": "later"}).items():
+        site.herald("settings", "set", key, value, "--yes")
+    site.herald("settings", "delete", "herald.session.length")
+    before = site.access()
+    listing = site.restore(backup).stdout
+
+    assert site.access() == before & in_backup and len(in_backup - before) >= 19
+    assert {key: value.decode() for key, value in site.query("SELECT key, value FROM settings")} == settings
+    wiki, protected, phone = app_settings(site)
+    assert (wiki["redirect_uris"], wiki["groups"], wiki["second_factor"]) == (["https://a.example/2"], [two["name"]], True)
+    assert not (wiki["everyone"] or wiki.get("scopes") or wiki.get("claims")) and len(wiki["rooms"]) == 1
+    assert not protected.get("forward") and protected["groups"] == [two["name"]] and phone["groups"] == []
+    site.undo(listing)
+    assert site.access() == in_backup and app_settings(site) == apps
+    assert site.query("SELECT key, value FROM settings") == [("herald.session.length", b"24h")]
+
+
+def test_restrictions_in_the_chat_stay(site):
+    ann, bob, cid = (site.add_user() for _ in range(3))
+    room, old = add_room(site, ann, bob, cid), add_room(site, ann)
+    site.manage("PUT", f"/v1/rooms/{room['uuid']}/members/{cid.uuid}", {"moderator": True})
+    backup, in_backup = site.back_up(), site.access()
+    site.manage("PUT", f"/v1/rooms/{room['uuid']}/members/{bob.uuid}", {"muted": True})
+    site.manage("PUT", f"/v1/rooms/{room['uuid']}/members/{cid.uuid}", {"moderator": False})
+    site.manage("DELETE", f"/v1/rooms/{old['uuid']}/members/{bob.uuid}")
+    site.manage("PATCH", f"/v1/rooms/{room['uuid']}", {"private": True})
+    site.manage("PATCH", f"/v1/rooms/{old['uuid']}", {"archived": True})
+    assert site.request("PUT", f"/v1/blocks/{bob.uuid}", user=ann.basic).status == 204
+    before, members = site.access(), site.query("SELECT * FROM user_room_members")
+    assert len(site.restore(backup).stdout.splitlines()) == 6
+    assert site.access() == before < in_backup and site.query("SELECT * FROM user_room_members") == members
+    assert site.request("POST", f"/v1/activities?with={ann.login}", {"text": "hi"}, user=bob.basic).code == "blocked"
+
+
+def test_exact_undoes_a_mass_disabling_and_prints_the_same_list(site):
+    logins = [site.add_user().login for _ in range(20)]
+    backup, in_backup = site.back_up(), site.access()
+    site.herald("user", "disable", *logins)
+    listing = site.restore(backup).stdout
+    assert in_backup - site.access() == {("enabled", login) for login in logins}
+    assert site.restore(backup, "--exact").stdout == listing and site.access() == in_backup
+    assert site.restore(site.back_up()).stdout == "" and site.access() == in_backup
+
+
+def test_a_second_restore_reads_every_earlier_database_and_the_newest_decides(site):
+    ann = site.add_user()
+    older = site.back_up()
+    bob, cid = site.add_user(), site.add_user()
+    site.change_user(cid, password=cid.password)
+    newer = site.back_up()
+    site.herald("user", "disable", ann.login, bob.login)
+    site.restore(older)
+    site.change_user(ann, disabled=False)
+    site.restore(newer)
+    assert [site.session(user).status for user in (ann, bob, cid)] == [201, 401, 201]
+
+
+def test_the_last_admin_of_the_backup_loses_the_role_too(site):
+    backup = site.back_up()
+    site.add_admin()
+    site.herald("admin", "remove", site.chief.login)
+    assert "herald admin link LOGIN" in site.restore(backup).stderr
+    assert site.control("admin_list")["admins"] == []
+
+
+def test_a_random_story_keeps_exactly_the_access_that_both_databases_give(site):
+    seed = int(os.environ.get("HERALD_SEED", random.randrange(1 << 32)))
+    print(f"HERALD_SEED={seed}")
+    dice = random.Random(seed)
+    users = [site.add_user() for _ in range(4)]
+    paths = [f"/v1/groups/{site.add_group()['uuid']}" for _ in range(2)] + [f"/v1/rooms/{add_room(site, site.chief)['uuid']}"]
+
+    def change():
+        for _ in range(40):
+            user, yes = dice.choice(users), dice.random() < 0.5
+            member, account = f"{dice.choice(paths)}/members/{user.uuid}", f"/v1/identities/{user.uuid}"
+            request = dice.choice([
+                ("PUT", member, {}), ("PUT", member, {"muted": yes}), ("PUT", member, {"moderator": yes}), ("DELETE", member),
+                ("PATCH", account, {"disabled": yes}), ("PATCH", account, {"admin": yes}),
+                ("PATCH", account, {"password": new_secret()}), ("PATCH", account, {"expires_at": "2097-07-31" if yes else None}),
+                ("PATCH", account, {"email": f"{user.login}{dice.randrange(2)}@example.org", "email_verified": yes})])
+            assert site.request(*request, user=site.chief.basic).status < 500
+
+    backups = []
+    for _ in range(2):
+        change()
+        backups.append((site.back_up(), site.access()))
+    change()
+    before = site.access()
+    backup, in_backup = dice.choice(backups)
+    site.restore(backup)
+    assert site.access() == before & in_backup
