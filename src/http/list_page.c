@@ -13,7 +13,6 @@ bool list_page_begin(struct call *call, const char *name, struct list_page *page
     if (resumes && !cursor_parse(after, &page->last))
         return call_refuse(call, PROBLEM_PARAMETER, "after must be the \"next\" value of the previous page",
                            "after");
-    (void)worker_store(call->worker);
     if (!call_saw_all(call)) return false;
     page->json = call_begin_json(call);
     json_begin_array(&page->json, name);

@@ -571,6 +571,9 @@ static enum step_result step_import_result(struct call *call) {
 // --- reads ------------------------------------------------------------------------------------------------
 
 enum step_result step_look(struct call *call) {
+    struct http_worker *worker = call->worker; // A response frees the call.
+    worker->handler = HANDLER_BEGUN;
     call->route->handle(call);
+    worker->handler = HANDLER_NONE;
     return STEP_OVER; // A handler that has not responded runs again through call_again.
 }

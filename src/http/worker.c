@@ -79,6 +79,8 @@ const char *worker_home(const struct http_worker *worker, char *text) {
 // of commits is compared too.
 struct store *worker_store(struct http_worker *worker) {
     struct err err;
+    if (worker->handler == HANDLER_HAS_REVISION) return worker->store;
+    if (worker->handler == HANDLER_BEGUN) worker->handler = HANDLER_HAS_READ;
     uint64_t clock = proposer_clock(worker->proposer), commits = proposer_commits(worker->proposer);
     if (worker->held_clock != clock || worker->held_commits != commits) release_snapshot(worker);
     if (worker->holds) return worker->store;

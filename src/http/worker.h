@@ -41,6 +41,8 @@ struct http_worker {
     uint64_t held_clock;           // the database revision on disk when the read snapshot was opened
     uint64_t held_commits;         // proposer_commits at that time
     bool holds;                    // whether a read snapshot is open in this loop iteration
+    // How far the read handler that is running has come. Once it has taken its revision, the snapshot must not change.
+    enum { HANDLER_NONE, HANDLER_BEGUN, HANDLER_HAS_READ, HANDLER_HAS_REVISION } handler;
     struct parser *parser;
     struct timer *timer;
     bool ticking;
