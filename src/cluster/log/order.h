@@ -90,11 +90,13 @@ struct log_end {
     uint64_t applied; // the batches that the database has, all of which were committed
     uint64_t batches; // those, and the ones that follow them in etcd's log before any gap
     uint64_t term;    // the latest Raft term among them, as far as etcd's log tells; otherwise 0
+    uint64_t mark;    // a checksum of the database's position, which differs between two histories
 };
 // Finds what the database would have after order_remains_of, and changes nothing. The counts are 0 unless it follows
-// the replicated log `identity`. After a failure, *end has what could be read.
+// the replicated log `identity`. After a failure, *end has what could be read. `witness` is the end
+// of another node, or zeroed. If etcd's log bypasses that node's database, its unapplied batches do not count.
 int order_remains_measure(remains_reader *read, void *log, struct store *store, const char *identity,
-                          struct log_end *end, struct err *err);
+                          const struct log_end *witness, struct log_end *end, struct err *err);
 
 struct journal;
 // Opens the implementation that orders batches through the cluster's replicated log `journal`, appending as

@@ -247,9 +247,21 @@ bool order_remains_end_at(remains_reader *read, void *log, struct store *store,
 struct measurement {
     struct remains_seen position;
     const char *identity;
+    const struct log_end *witness;
     struct log_end *end;
     bool has_gap;
 };
+
+static uint64_t mark_of(const struct remains_seen *position) {
+    uint32_t mark = 0;
+    for (size_t i = 0; i < position->count; i++) {
+        const struct store_slot *slot = &position->slots[i];
+        uint32_t hash = 2166136261u + slot->slot; // FNV-1a
+        for (const char *at = slot->member; *at; at++) hash = (hash ^ (uint8_t)*at) * 16777619u;
+        mark += hash * (uint32_t)(slot->version - 1);
+    }
+    return mark;
+}
 
 // Counts the batches that `sift` would keep.
 static int count_batch(void *context, const struct wal_batch *batch, struct err *err) {
@@ -263,14 +275,19 @@ static int count_batch(void *context, const struct wal_batch *batch, struct err 
         if (measurement->has_gap) return 0;
         slot->version++;
         end->batches++;
+        // A node without a log has no term, but its database proves that other batches were committed instead.
+        const struct log_end *witness = measurement->witness;
+        measurement->has_gap =
+            end->batches == witness->applied && mark_of(&measurement->position) != witness->mark;
+        if (measurement->has_gap) end->batches = end->applied;
     }
     if (batch->term > end->term) end->term = batch->term;
     return 0;
 }
 
 int order_remains_measure(remains_reader *read, void *log, struct store *store, const char *identity,
-                          struct log_end *end, struct err *err) {
-    struct measurement measurement = {.identity = identity, .end = end};
+                          const struct log_end *witness, struct log_end *end, struct err *err) {
+    struct measurement measurement = {.identity = identity, .witness = witness, .end = end};
     struct remains_seen *position = &measurement.position;
     struct store_journal journal;
     *end = (struct log_end){0};
@@ -280,6 +297,7 @@ int order_remains_measure(remains_reader *read, void *log, struct store *store, 
     if (position->failed) rc = err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < position->count; i++) end->applied += position->slots[i].version - 1;
     end->batches = end->applied;
+    end->mark = mark_of(position);
     if (rc == 0) rc = read(log, count_batch, &measurement, err);
     free(position->slots);
     return rc;

@@ -125,6 +125,7 @@ struct member {
         size_t turn;                // which address of `state.lost` to ask for its status next
         size_t learned;             // entries at the end of state.others learned without quorum
         uint64_t stamp;             // the state of the disk that `holdings` describes
+        struct log_end witness;     // of the responding node that has applied the most batches
         char found[ROSTER_ADDRESS]; // last learned node address, until etcd records it too
     } reach;
     struct {              // the last measurement of the replicated log's size

@@ -17,15 +17,16 @@ static void measure(struct member *member, struct log_end *end) {
     struct err err;
     *end = (struct log_end){0};
     struct store *store = store_open_reader(member->data, &err);
-    if (!store ||
-        order_remains_measure(order_read_wal, etcd.text, store, member->state.journal, end, &err) != 0)
+    if (!store || order_remains_measure(order_read_wal, etcd.text, store, member->state.journal,
+                                        &member->reach.witness, end, &err) != 0)
         log_warn(L_MSG("cannot read all changes that this node has"), L_STR("why", err.text));
     store_close(store);
 }
 
 void member_read_holdings(struct member *member, struct proposer *proposer) {
     struct holdings now = member->holdings;
-    uint64_t stamp = wal_stamp(member_path(member, "etcd").text) + proposer_revision(proposer, NULL);
+    uint64_t stamp = wal_stamp(member_path(member, "etcd").text) + proposer_revision(proposer, NULL) +
+                     member->reach.witness.mark;
     bool is_first = now.state != HOLDINGS_READ;
     if (is_first || stamp != member->reach.stamp) measure(member, &now.end);
     member->reach.stamp = stamp;
@@ -44,8 +45,8 @@ int holdings_write(const struct holdings *holdings, struct buf *out) {
     const struct log_end *end = &holdings->end;
     return buf_printf(out,
                       ",\"holdings\":{\"read\":%d,\"applied\":%" PRIu64 ",\"batches\":%" PRIu64
-                      ",\"term\":%" PRIu64 ",\"has_log\":%d,\"votes\":%d,\"name\":",
-                      holdings->state == HOLDINGS_READ, end->applied, end->batches, end->term,
+                      ",\"term\":%" PRIu64 ",\"mark\":%" PRIu64 ",\"has_log\":%d,\"votes\":%d,\"name\":",
+                      holdings->state == HOLDINGS_READ, end->applied, end->batches, end->term, end->mark,
                       holdings->has_log, holdings->votes) ||
                    value_write_text(out, str_of(holdings->name)) || buf_append_text(out, "}")
                ? -1
@@ -57,7 +58,8 @@ void holdings_read(const struct value *object, struct holdings *holdings) {
     bool is_read = str_equal_text(value_member_text(object, "read"), "1") &&
                    text_parse_u64(value_member_text(object, "applied"), &end->applied) &&
                    text_parse_u64(value_member_text(object, "batches"), &end->batches) &&
-                   text_parse_u64(value_member_text(object, "term"), &end->term);
+                   text_parse_u64(value_member_text(object, "term"), &end->term) &&
+                   text_parse_u64(value_member_text(object, "mark"), &end->mark);
     holdings->state = object == NULL ? HOLDINGS_UNREPORTED : is_read ? HOLDINGS_READ : HOLDINGS_UNREAD;
     holdings->has_log = str_equal_text(value_member_text(object, "has_log"), "1");
     holdings->votes = str_equal_text(value_member_text(object, "votes"), "1");

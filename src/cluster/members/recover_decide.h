@@ -11,7 +11,8 @@
 //     quorum, has data of a later generation, or has more of this generation's log. Nodes are compared by the ends
 //     of their logs, because a database lags after a power failure and catches up only with quorum. As in Raft, the
 //     unapplied end of a log does not count if another log has a later term: that log has all of it that was
-//     committed. While the end of a responding node's log is unknown, no recovery is allowed.
+//     committed. Nor does it count if it contradicts another node's database. While the end of a responding node's
+//     log is unknown, no recovery is allowed.
 //  4. With --survive, the node bootstraps the next generation automatically after that long without quorum,
 //     if rule 3 would allow it. Among nodes with equal ends, the one with the lowest address does so.
 // With quorum, in a generation that was bootstrapped by rule 4:

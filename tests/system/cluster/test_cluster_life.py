@@ -233,8 +233,7 @@ def test_all_members_with_other_addresses_find_each_other_by_a_file(cluster):
     for number in (1, 2):
         move(cluster, number, join_file=cluster.token)
     eventually(lambda: "has more changes" in at_home(cluster, 0, "recover").stderr, "it has found the others", 30)
-    eventually(lambda: at_home(cluster, 1, "recover", "--yes").returncode == 0,
-               lambda: at_home(cluster, 1, "recover").stderr, 30)
+    recover(cluster, 1, 2)
     for server in cluster.members:
         eventually(lambda server=server: cluster.is_ready(server), server.log_text, 60)
         assert has(server, "alice") and has(server, "bob")
@@ -365,9 +364,10 @@ def install(cluster, number, version):
     return cluster.back(number)
 
 
-def recover(cluster, number):
-    eventually(lambda: at_home(cluster, number, "recover", "--yes").returncode == 0,
-               lambda: at_home(cluster, number, "recover").stderr, 30)
+def recover(cluster, *numbers):
+    """Of several voters, the one that ran longest can have more in its log, and the others then refuse."""
+    eventually(lambda: any(at_home(cluster, number, "recover", "--yes").returncode == 0 for number in numbers),
+               lambda: at_home(cluster, numbers[0], "recover").stderr, 30)
 
 
 def test_a_new_cluster_takes_the_installed_etcd_and_admits_only_that_minor_version(start, tmp_path):
@@ -419,7 +419,7 @@ def test_all_members_go_over_to_another_etcd_together(start, tmp_path):
     for number in (1, 2):
         install(cluster, number, "3.6.1")
     assert all(has(server, "bob") for server in cluster.members)
-    recover(cluster, 1)
+    recover(cluster, 1, 2, 0)
     for server in cluster.members:
         eventually(lambda server=server: cluster.is_ready(server), server.log_text, 60)
     cluster.await_voters(3)

@@ -101,6 +101,7 @@ def test_a_running_node_replaces_its_damaged_database(start, tmp_path, part):
     assert not node.count_log("restore")
 
 
+@pytest.mark.long
 def test_the_only_node_keeps_its_damaged_database_and_advises_a_restore(start, tmp_path):
     cluster = Cluster(start, tmp_path)
     cluster.found()

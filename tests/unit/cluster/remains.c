@@ -103,7 +103,7 @@ static void the_end_of_a_log_is_the_last_batch_that_continues_the_database(void 
     } cases[] = {{"", 2, 0},      {"w", 2, 2},     {"wwwt", 4, 5},  {"gdww", 4, 5},
                  {"wwwdw", 3, 4}, {"wwwgw", 3, 4}, {"ggggw", 2, 0}, {"wwo", 2, 3}};
     struct scratch scratch;
-    struct log_end end;
+    struct log_end end, witness = {0};
     assert_int_equal(scratch_make(&scratch), 0);
     struct store *store = store_open_writer(scratch.root, NULL);
     assert_int_equal(order_begin(store, MEMBER MEMBER, false, NULL), 0);
@@ -112,14 +112,29 @@ static void the_end_of_a_log_is_the_last_batch_that_continues_the_database(void 
     const char *log;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         log = cases[i].log;
-        assert_int_equal(order_remains_measure(read_letters, (void *)&log, store, MEMBER MEMBER, &end, NULL),
-                         0);
+        assert_int_equal(
+            order_remains_measure(read_letters, (void *)&log, store, MEMBER MEMBER, &witness, &end, NULL), 0);
         assert_int_equal(end.applied, 2);
         assert_int_equal(end.batches, cases[i].batches);
         assert_int_equal(end.term, cases[i].term);
     }
-    assert_int_equal(order_remains_measure(read_letters, (void *)&log, store, "a later log", &end, NULL), 0);
+    assert_int_equal(
+        order_remains_measure(read_letters, (void *)&log, store, "a later log", &witness, &end, NULL), 0);
     assert_int_equal(end.batches, 0);
+
+    // The witness has applied a third batch: first the one that follows in this log, and then another one.
+    for (unsigned slot = 0; slot < 2; slot++) {
+        const struct store_slot third = {MEMBER, slot, slot == 0 ? 4 : 2};
+        log = "wwww";
+        assert_int_equal(store_journal_on(store, &third, 1, NULL), 0);
+        assert_int_equal(
+            order_remains_measure(read_letters, (void *)&log, store, MEMBER MEMBER, &end, &witness, NULL), 0);
+        assert_int_equal(
+            store_journal_on(store, &(struct store_slot){MEMBER, slot, third.version - 1}, 1, NULL), 0);
+        assert_int_equal(
+            order_remains_measure(read_letters, (void *)&log, store, MEMBER MEMBER, &witness, &end, NULL), 0);
+        assert_int_equal(end.batches, slot == 0 ? 4 : 2);
+    }
     store_rollback(store);
     store_close(store);
     scratch_remove(&scratch);
