@@ -12,6 +12,7 @@
 
 #include "etcd/proto.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -59,6 +60,7 @@ struct log {
 // Returns up to RECORD_MOST bytes from offset `at`, which stay valid until the next call. A failed read ends the file.
 static struct str view(struct log *log, struct file *file, size_t at) {
     size_t end = at + RECORD_MOST < file->size ? at + RECORD_MOST : file->size;
+    assert(log->window.bytes != NULL);
     if (at >= end) return STR("");
     if (log->window.file != file || at < log->window.at || end > log->window.at + log->window.len) {
         log->window.file = file;
@@ -292,8 +294,7 @@ static int open_all(struct log *log, const char *directory, struct err *err) {
     (void)snprintf(path, sizeof path, "%s/member/wal", directory);
     int found = scandir(path, &names, is_log, alphasort), rc = 0;
     size_t count = found > 0 ? (size_t)found : 0;
-    if (count > 0) log->window.bytes = malloc(WINDOW);
-    if (log->window.bytes) log->files = calloc(count, sizeof *log->files);
+    if (count > 0) log->files = calloc(count, sizeof *log->files);
     if (!log->files)
         rc = count > 0 ? err_set(err, ERR_MEMORY, "out of memory")
                        : err_set(err, ERR_ABSENT, "no etcd write-ahead log found in %s", path);
@@ -377,8 +378,9 @@ static bool read_batch(struct log *log, const struct entry *entry, struct wal_ba
 int wal_read(const char *directory,
              int (*each)(void *context, const struct wal_batch *batch, struct err *err), void *context,
              struct err *err) {
-    struct log log = {0};
+    struct log log = {.window.bytes = malloc(WINDOW)};
     struct wal_batch batch;
+    if (log.window.bytes == NULL) return err_set(err, ERR_MEMORY, "out of memory");
     make_table(log.table);
     int rc = open_all(&log, directory, err);
     for (size_t i = 0; rc == 0 && i < log.file_count; i++) rc = take_file(&log, &log.files[i], err);

@@ -21,6 +21,10 @@ TEXTS = [f"minutes {number}" for number in range(4)]
 UNDECIDED = re.compile("still looking|has not read its log|has quorum")
 
 
+def has(node, login):
+    return ask(node, "GET", f"/v1/identities?login={login}")[0] == 200
+
+
 def remove_log(wal):
     shutil.rmtree(wal)
 
@@ -51,18 +55,17 @@ class Site:
         self.disks = move_to_disks(cluster)
 
     def write(self):
+        """Returns as soon as every node has the last write, so that the power fails before the databases sync it."""
         node = self.cluster.members[0]
-        texts(node, self.ann)  # The first request waits for a password hash.
-        for login in LOGINS:
-            assert ask(node, "POST", "/v1/identities", {"login": login})[0] == 201
+        assert ask(node, "POST", "/v1/identities", {"login": LOGINS[0]})[0] == 201
         for text in TEXTS:
             publish(node, self.ann, text)
-        for number in range(len(self.disks)):
-            eventually(lambda number=number: self.writes_at(number) == {*LOGINS, *TEXTS}, "each node has received the writes")
+        assert ask(node, "POST", "/v1/identities", {"login": LOGINS[1]})[0] == 201
+        eventually(lambda: all(has(one, LOGINS[1]) for one in self.cluster.members), "each node has received the writes")
 
     def writes_at(self, number):
         node = self.cluster.members[number]
-        return {*texts(node, self.ann), *(one for one in LOGINS if ask(node, "GET", f"/v1/identities?login={one}")[0] == 200)}
+        return {*texts(node, self.ann), *(one for one in LOGINS if has(node, one))}
 
     def fail(self, damaged, harm=remove_log, gone=()):
         """All nodes lose power. The damaged ones return without a usable log, and those that are gone do not return."""
