@@ -60,8 +60,10 @@ def move_to_disks(cluster: Cluster) -> list[Disk]:
 
 def lose_power(cluster: Cluster, disks: list[Disk]) -> None:
     """`disks` belong to the first nodes. Their processes are stopped first, so that none reacts to a failed disk."""
-    pids = [pid for node in cluster.living()[:len(disks)] for pid in (node.process.pid, *node.children())]
-    for pid in pids:
+    nodes = cluster.living()[:len(disks)]
+    for node in nodes:
+        node.halt()  # Its threads must not end while children() lists them.
+    for pid in [pid for node in nodes for pid in node.children()]:
         os.kill(pid, signal.SIGSTOP)
     for disk in disks:
         disk.lose_power()
