@@ -13,7 +13,7 @@
 
 // The response of GET /v1/retention. A limit of UINT64_MAX means none.
 struct retention_preview {
-    unsigned status; // 0 without a response
+    unsigned status; // See final_status.
     bool lowers;
     uint64_t present, proposed, messages, files;
 };
@@ -58,9 +58,14 @@ void retention_say(const struct known_setting *setting, struct str stored) {
             in_words(setting, limit, words));
 }
 
+// Returns 0 without a response, or if the change could still succeed after this error. A proxy's error has no code.
+static unsigned final_status(struct api *api, const struct ask *ask) {
+    return ask->end != ASK_ANSWERED || ask->status == 429 || api_has_code(api, ask, "") ? 0 : ask->status;
+}
+
 // Returns false if the response has no count.
 static bool read_preview(struct api *api, const struct ask *ask, struct retention_preview *preview) {
-    unsigned status = ask->end == ASK_ANSWERED ? ask->status : 0;
+    unsigned status = final_status(api, ask);
     const struct value *counts = status == 200 ? api_value(api, ask) : NULL;
     *preview = (struct retention_preview){.status = status,
                                           .lowers = value_is_true(value_member(counts, "lowers")),

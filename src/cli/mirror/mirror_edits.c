@@ -20,11 +20,14 @@
 
 // --- uploading -------------------------------------------------------------------------------------------
 
+static bool is_final(const struct ask *ask) {
+    return ask->end == ASK_ANSWERED && ask->status < 500 && ask->status != 429;
+}
+
 // Handles the response to an upload. Returns EXIT_UNREACHABLE if the upload must be retried.
 static enum exits take_answer(struct setting_files *settings, struct mirror_setting *setting,
                               const struct ask *ask, const char *sum) {
-    bool refused = ask->end == ASK_ANSWERED && ask->status < 500 && ask->status != 429;
-    bool busy = !refused && (ask->end == ASK_ANSWERED || ask->end == ASK_UNKNOWN);
+    bool busy = !is_final(ask) && (ask->end == ASK_ANSWERED || ask->end == ASK_UNKNOWN);
     if (busy && !settings->waiting) say("%s: cannot be uploaded now; retrying", setting->key);
     settings->waiting = busy;
     if (ask->end == ASK_DISTRUSTED) return refusal_say(settings->api, ask);
@@ -79,7 +82,7 @@ static enum exits check_limit(struct api *api, const char *key, struct str value
     if (!retention_may_delete(str_of(key), value)) return EXIT_DONE;
     api_fill(api, &ask, "GET", RETENTION_PATH, STR(""));
     retention_query_setting(&ask, str_of(key), value);
-    bool answered = api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status < 500;
+    bool answered = api_wait(api, &ask) && is_final(&ask);
     enum exits outcome = !answered                                           ? EXIT_UNREACHABLE
                          : retention_refuses(api, &ask, "settings set", why) ? EXIT_REFUSED
                                                                              : EXIT_DONE;

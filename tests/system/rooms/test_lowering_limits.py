@@ -5,11 +5,12 @@ import json
 import pytest
 from herald_harness import eventually
 from herald_harness.backlog import add_backlog, count_rows
-from herald_harness.command import Command, url
+from herald_harness.command import Command, herald_run
 from herald_harness.files import Files
 from herald_harness.room_requests import path_of, publish, request, texts
 from herald_harness.rooms import School
 from herald_harness.site_files import Site
+from herald_harness.unreliable_proxy import UnreliableProxy
 
 AGE, SIZE, FILE_AGE = "herald.history.age", "herald.history.size", "herald.files.age"
 
@@ -98,10 +99,23 @@ def test_no_command_or_file_deletes_messages_without_a_terminal_or_yes(school, t
     assert texts(server, ann) == ["new in team"]
 
 
+def test_no_limit_is_set_after_a_proxy_has_refused_its_count(school, start, tmp_path):
+    proxy = start.keep(UnreliableProxy(school.server.http_port))
+    (tmp_path / "limit.jsonl").write_text(json.dumps({"group_settings": "team", "max_age": "30d"}) + "\n")
+    for status in "403", "404", "429":
+        proxy.rule = lambda line, status=status: status if line.startswith("GET /v1/retention") else "pass"
+        for words in ("settings", "set", AGE, "30d"), ("import", tmp_path / "limit.jsonl"):
+            done = herald_run(tmp_path, *words, "--server", proxy.address, HERALD_TOKEN=school.token)
+            assert done.returncode == 1 and "the server has not counted" in done.stderr, done
+    assert len(texts(school.server, school["ann"])) == 4
+
+
 @pytest.mark.long
 def test_the_mirror_uploads_only_a_limit_that_deletes_nothing(school, start, tmp_path):
     school.set(AGE, "90d")
-    mirror = start.keep(Command(tmp_path, "mirror", tmp_path / "mirror", "--both-ways", "--server", url(school.server),
+    proxy = start.keep(UnreliableProxy(school.server.http_port))
+    proxy.fail_once("GET /v1/retention", "429")
+    mirror = start.keep(Command(tmp_path, "mirror", tmp_path / "mirror", "--both-ways", "--server", proxy.address,
                                 HERALD_TOKEN=school.token))
     mirror.wait_err("1 settings")
     (tmp_path / "mirror/settings" / AGE).write_text("30d\n")
