@@ -178,7 +178,8 @@ static bool read_ttl(struct call *call, uint64_t *ttl_ms) {
     if (call->request->body.len > 0 && !fields_read(call, &ttl, 1)) return false;
     if (ttl.value == NULL) return true;
     struct str text = value_text(ttl.value);
-    if (value_kind(ttl.value) == VALUE_NUMBER && text_parse_u64(text, &seconds))
+    bool is_bare = text_parse_u64(text, &seconds); // The field is in seconds, also as a string.
+    if (is_bare)
         *ttl_ms = seconds <= BACKEND_TTL_MAX_MS ? seconds * 1000 : 0;
     else if (!quantity_parse_duration(text, ttl_ms))
         *ttl_ms = 0;
@@ -186,7 +187,7 @@ static bool read_ttl(struct call *call, uint64_t *ttl_ms) {
     return call_refuse_duration(
         call, PROBLEM_FIELD,
         "ttl must be a number of seconds from 1 to 86400, or a duration up to a day, such as \"15m\"", "ttl",
-        value_kind(ttl.value) == VALUE_TEXT ? text : STR(""));
+        value_kind(ttl.value) == VALUE_TEXT && !is_bare ? text : STR(""));
 }
 
 static enum step_result step_issue(struct call *call) {

@@ -87,9 +87,9 @@ def test_commands_files_and_the_api_refuse_months_and_bare_numbers(start, home, 
             assert applied.returncode != DONE and advice in applied.stderr, text
         for response in (http.request("POST", "/v1/groups", {"name": "9c", "max_age": typed}, **admin),
                          http.request("POST", "/v1/signups", {"expires": typed}, **admin),
-                         http.request("POST", f"/v1/identities/{carla}/tokens", {"ttl": typed}, **as_backend),
                          http.request("GET", f"/v1/identities?inactive={typed}", **admin),
                          http.request("GET", f"/v1/retention?to=7b&value={typed}", **admin),
                          http.request("GET", f"/v1/activities?since={typed}", **admin)):
             assert response.status in (400, 422) and advice in response.json["detail"], response.json
+    assert MISSPELLED["6M"] in http.request("POST", f"/v1/identities/{carla}/tokens", {"ttl": "6M"}, **as_backend).json["detail"]
     assert http.request("POST", "/v1/groups", {"name": "9c", "max_age": "6min"}, **admin).json["max_age"] == "6m"

@@ -191,6 +191,7 @@ def test_a_backend_gets_a_limited_token_for_its_user_without_any_application(sta
     assert provider.request("PATCH", f"/v1/identities/{user.uuid}", {"name": "x"}, token=first.json["access_token"]).status == 403
     provider.server.wait_log(f"event=access_token_made .*login={user.login} uuid={user.uuid} token=backend.* ttl=900")
     assert issue(provider, backend, user, {"ttl": 86400}).status == 201
+    assert issue(provider, backend, user, {"ttl": "900"}).json["expires_in"] == 900
     for ttl in (0, -1, 86401, 1.5, "2d", "500ms", True, None, [], 2**64 - 1):
         assert issue(provider, backend, user, {"ttl": ttl}).status == 422, ttl
 
