@@ -4,7 +4,7 @@ import json
 
 import pytest
 from herald_harness import Http, eventually
-from herald_harness.backlog import charge, count_rows
+from herald_harness.backlog import charge, count_rows, pass_days
 from herald_harness.browser import Driver
 from herald_harness.chat_page import Chat, Team
 from herald_harness.client_libraries import Setup
@@ -90,6 +90,19 @@ def test_the_webhook_of_a_bot_at_its_quota_is_refused_until_a_purge(start):
     assert refusal.status == 507 and REMEDY in refusal.json["detail"]
     school.ask("DELETE", "/v1/messages?by=bot")
     assert deliver().status == 200
+
+
+def test_an_age_limit_frees_a_quota_that_deleting_short_messages_does_not(start):
+    school = School(start(), {"team": ["ann"]})
+    short, _ = publish(school.server, school["ann"], "short"), publish(school.server, school["ann"], "other")
+    school.server.stop()
+    pass_days(school.server, 40)
+    charge(school.server, school["ann"].uuid, GIB)
+    school.server = start.restart(school.server)
+    assert request(school.server, school["ann"], "DELETE", path_of(short["name"]))[0] == 204
+    assert post(school, "ann")[0] == 507
+    school.set("herald.history.age", "30d")
+    eventually(lambda: post(school, "ann")[0] == 202, "the expired messages are removed")
 
 
 @pytest.mark.long

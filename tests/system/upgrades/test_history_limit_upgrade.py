@@ -5,7 +5,9 @@ from herald_harness import binary, eventually
 from herald_harness.backlog import add_backlog, charge, count_rows
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import upgrade
+from herald_harness.command import herald_run
 from herald_harness.earlier import PREVIOUS, earlier
+from herald_harness.mattermost import Export, Move
 from herald_harness.replicas import await_equal_digests, await_equal_tables, reports
 from herald_harness.room_requests import settled
 from herald_harness.rooms import School
@@ -45,6 +47,27 @@ def test_a_single_server_stops_evicting(start, monkeypatch):
     assert not evicts(school, server) and school.ask("GET", "/v1/status")["history"]["bytes"] > GIB
     school.set("herald.history.size", "1GiB")
     eventually(lambda: school.ask("GET", "/v1/status")["history"]["bytes"] <= GIB, "the former limit applies again")
+
+
+@pytest.mark.parametrize("as_cluster", [False, pytest.param(True, marks=needs_etcd)], ids=["server", "cluster"])
+def test_a_restored_database_of_the_previous_release_evicts_nothing(start, tmp_path, monkeypatch, as_cluster):
+    current, data = binary(), tmp_path / "member0"
+    school = full_school(start, monkeypatch)
+    monkeypatch.setenv("HERALDD", str(current))
+    assert herald_run(tmp_path, "restore", school.server.directory / "state.db", "--data", data).returncode == 0
+    server = Cluster.of_three(start, tmp_path).members[0] if as_cluster else start(data=data)
+    assert not evicts(school, server) and count_rows(server) == 1003
+
+
+def test_an_import_into_a_database_of_the_previous_release_evicts_nothing(start, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(PREVIOUS)))
+    move = Move(start, tmp_path, Export().channel("town").user("ann", "town").post("town", "ann", "imported"))
+    move.publish("ann", "with=ann", "earlier")
+    charge(move.stop().server, move["ann"].uuid, GIB)
+    monkeypatch.setenv("HERALDD", str(current))
+    move.run("--yes")
+    assert count_rows(move.server) == 2
 
 
 @needs_etcd
