@@ -200,17 +200,41 @@ def test_too_little_space_for_the_copy_keeps_the_old_server_running(machine):
         machine.run("sh", "-ec", "systemctl stop herald; umount /var/lib/herald")
 
 
-def test_the_check_sees_the_credentials_and_variables_of_the_service(machine):
+def drop_in(machine, *lines):
+    machine.run("systemctl", "edit", "herald", "--stdin", "--drop-in=test", input="\n".join(["[Service]", *lines, ""]))
+
+
+@pytest.mark.parametrize("mounts", ["", "BindReadOnlyPaths=/etc/herald:/mnt"])
+def test_the_check_sees_the_credentials_variables_and_arguments_of_the_service(machine, mounts):
     install(machine, "previous")
     machine.run("sh", "-ec", f"""
-        (umask 077; echo mail-password > /etc/herald/smtp_password)
-        printf '%s\\n' [Service] LoadCredential=smtp:/etc/herald/smtp_password Environment=HERALD_MAIL_FROM=herald@example.org \\
-            Environment=HERALD_SECRET=a-secret-of-the-federation | systemctl edit herald --stdin --drop-in=test
+        (umask 077; echo mail-password > /etc/herald/smtp_password; echo HERALD_MAIL_FROM=herald@example.org > /etc/herald/env)
         printf '%s\\n' 'smtp = smtps://herald@127.0.0.1' 'smtp_password_file = /run/credentials/herald.service/smtp' \\
-            'connect = 127.0.0.1:4780' >> {CONF}
-        systemctl restart herald""")
+            'connect = 127.0.0.1:4780' >> {CONF}""")
+    service = ["LoadCredential=smtp:/etc/herald/smtp_password", "EnvironmentFile=/etc/herald/env", mounts, "ExecStart=",
+               f"ExecStart=/usr/bin/heraldd -c {'/mnt/herald.conf' if mounts else CONF} \\", "# a comment",
+               "    --secret 'a secret of the federation'"]
     try:
-        install(machine, "current")
+        drop_in(machine, *service)
+        machine.run("systemctl", "restart", "herald")
+        drop_in(machine, *service, "Environment=HERALD_BACKUP_KEEP=many")
+        check_refused(machine, "HERALD_BACKUP_KEEP")
+        drop_in(machine, *service)
+        machine.run("dpkg", "--configure", "herald", DEBIAN_FRONTEND="noninteractive")
+        check_running(machine, edited=False)
+        assert "herald-check" not in machine.run("sh", "-c", "systemctl --failed; ls /run /run/systemd/system").stdout
+    finally:
+        machine.run("systemctl", "revert", "herald")
+
+
+def test_a_service_that_starts_a_script_is_upgraded_without_the_check(machine):
+    install(machine, "previous")
+    machine.path("/srv/start").write_text(f"exec heraldd -c {CONF}\n")
+    try:
+        drop_in(machine, "ExecStart=", "ExecStart=/bin/sh /srv/start")
+        machine.run("systemctl", "restart", "herald")
+        done = apt_install(machine, "current")
+        assert done.returncode == 0 and "was not checked" in done.stdout + done.stderr, done
         check_running(machine, edited=False)
     finally:
         machine.run("systemctl", "revert", "herald")
