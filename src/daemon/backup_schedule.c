@@ -66,13 +66,13 @@ struct round {
     struct config_backup options;
     char name[sizeof((struct config *)NULL)->name];
     struct backup_series series;
-    bool has_surplus; // Some backups on the data disk can give way.
-    bool anchored;    // `last_ms` and `made_ms` are valid for this series
     int64_t last_ms;  // wall clock time of the last backup, or 0 if there is none
     int64_t made_ms;  // elapsed time of the last backup
     int64_t swept_ms; // wall clock time of the last search for old copies, or 0 if another is due
     int64_t retry_ms;
     unsigned backoff_ms;
+    bool anchored;      // `last_ms` and `made_ms` are valid for this series
+    bool has_surplus;   // Some backups on the data disk can give way.
     bool failed;        // An attempt has failed in this round.
     bool empty;         // The first backup is due, but the database has no accounts.
     bool lacked_space;  // This process took the last backup, and had no space for some files.
@@ -164,7 +164,9 @@ static int check_database(const char *data, struct round *round, uint64_t *bytes
 static struct backup_disk disk_of(struct backup_schedule *schedule, const struct round *round) {
     return (struct backup_disk){
         .request = {.directory = schedule->data, .stop = &schedule->stop, .watch = &schedule->watch},
-        .current = round->anchored ? &round->series : NULL};
+        .current = round->anchored ? &round->series : NULL,
+        .epoch = round->series.epoch,
+        .is_empty = round->empty};
 }
 
 static int back_up(struct backup_schedule *schedule, struct round *round) {
@@ -180,10 +182,10 @@ static int back_up(struct backup_schedule *schedule, struct round *round) {
                                        .stop = &schedule->stop,
                                        .watch = &schedule->watch,
                                        .is_extra = began_ms < due_ms(round)};
-    const struct backup_disk disk = disk_of(schedule, round);
     uint64_t bytes;
     if (check_database(schedule->data, round, &bytes) != 0) return -1;
     if (round->empty) return 0;
+    const struct backup_disk disk = disk_of(schedule, round);
     (void)backup_space_count(&disk);
     if (!order.is_extra && store_image_is_on_disk(schedule->data, round->options.directory))
         (void)backup_space_free(&disk, bytes + bytes / 64); // The margin covers a list of shared copies.

@@ -137,9 +137,9 @@ static const char *const more[OPTION_COUNT] = {
         "directory is missing or not writable, the server reports the problem `backup`, and `--check` warns. "
         "An empty environment variable counts as unset, so use the file or `--backup-dir ''` to turn backups "
         "off.",
-    [OPTION_backup_keep] =
-        "Backups of other nodes and epochs are neither counted nor deleted. The newest backup that has all "
-        "uploaded files is always kept.",
+    [OPTION_backup_keep] = "Rotation neither counts nor deletes backups of other nodes and epochs. The "
+                           "newest backup that has all "
+                           "uploaded files is always kept.",
     [OPTION_backup_files] =
         "The default is `shared`, or `yes` if you set `backup_dir`. With `yes`, each backup contains all "
         "files. With `shared`, the backups share a folder in `backup_dir`, so copy that directory as a "

@@ -1,11 +1,14 @@
 // Counts and deletes the backups that may give way. See backup_space.h.
 #include "store/backup/backup_space.h"
 
+#include "base/clock.h"
 #include "store/backup/image.h"
 
 #include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define YOUNG_EPOCH_MS (7 * 24 * 3600 * INT64_C(1000))
 
 static atomic_uint_fast64_t surplus;
 
@@ -25,6 +28,12 @@ static void add_series(struct all_series *all, const struct backup_series *serie
     (void)buf_append(&all->list, series, sizeof *series); // Without memory, the series is spared.
 }
 
+// An epoch is the time at which it began (epoch_next).
+static bool is_spared(const struct backup_disk *disk, const struct backup_series *series) {
+    return series->epoch != disk->epoch &&
+           (disk->is_empty || clock_wall_ms() - YOUNG_EPOCH_MS < (int64_t)disk->epoch);
+}
+
 // Returns the number of series. The caller frees all->list.
 static size_t find_series(const struct backup_disk *disk, struct all_series *all) {
     const char *data = disk->request.directory;
@@ -34,7 +43,9 @@ static size_t find_series(const struct backup_disk *disk, struct all_series *all
         backup_files_default_folder(data, all->folder) ? scandir(all->folder, &entries, NULL, alphasort) : 0;
     for (int i = 0; i < count; i++) {
         struct backup_series series = {.directory = all->folder};
-        if (backup_files_identify(entries[i]->d_name, &series) == BACKUP_ENTRY_FILE) add_series(all, &series);
+        if (backup_files_identify(entries[i]->d_name, &series) == BACKUP_ENTRY_FILE &&
+            !is_spared(disk, &series))
+            add_series(all, &series);
         free(entries[i]);
     }
     free((void *)entries);

@@ -5,6 +5,8 @@
 // thread deletes backups once the uploads' reserve (store/files/file_space.h) is really in use.
 //
 // This covers all backups in the default folder, and the current backups in another backup_dir on the data disk.
+// Backups of earlier epochs do not give way while the database is empty, or in the first week of its epoch. The admin may
+// still need any of them, because the database was lost, or the wrong backup was restored.
 #pragma once
 
 #include "store/backup/backup_files.h"
@@ -18,6 +20,8 @@ uint64_t backup_space_add_surplus(uint64_t free, uint64_t least);
 struct backup_disk {
     struct backup_request request;       // Only `directory`, `stop` and `watch` are used.
     const struct backup_series *current; // NULL if backups are off, or backup_dir is unusable
+    uint64_t epoch;                      // of the database
+    bool is_empty;                       // The database has no accounts.
 };
 // Measures the surplus, and returns it.
 uint64_t backup_space_count(const struct backup_disk *disk);

@@ -89,8 +89,10 @@ static int check_space(const struct upgrade *upgrade, struct err *err) {
     struct store_room room;
     char needed_text[SIZE_TEXT_SIZE], free_text[SIZE_TEXT_SIZE];
     if (!store_room(upgrade->store.directory, &room)) return 0;
-    const uint64_t needed = 2 * upgrade->bytes + STORE_IMAGE_LEAVES,
-                   available = room.free + file_length(upgrade->copy) + file_length(upgrade->unfinished);
+    // The copy of an earlier upgrade stays until the new copy is complete, so its space serves only the migration.
+    const uint64_t needed = 2 * upgrade->bytes + STORE_IMAGE_LEAVES, earlier = file_length(upgrade->copy);
+    const uint64_t available =
+        room.free + file_length(upgrade->unfinished) + (earlier < upgrade->bytes ? earlier : upgrade->bytes);
     if (available >= needed) return 0;
     return err_set(err, ERR_LIMIT,
                    "the upgrade needs %s of disk space to copy and migrate the database, but has %s: free "

@@ -2,15 +2,17 @@
 
 import os
 import shutil
+import signal
 
 import pytest
 from herald_harness import eventually
 from herald_harness.backups import age, restore, uploader
-from herald_harness.places import Volume
+from herald_harness.cluster import Cluster
+from herald_harness.places import Volume, WallClock
 from herald_harness.room_requests import request
 
 MADE, DELETED = "backup created", "deleted an old backup early, because disk space is short"
-MIB, GIB = 1 << 20, 1 << 30
+MIB, GIB, DAY = 1 << 20, 1 << 30, 86400
 
 
 class Site:
@@ -72,6 +74,7 @@ def site(start, tmp_path):
     volume.close()
 
 
+@pytest.mark.long
 def test_old_backups_give_way_to_an_upload_and_the_last_complete_backup_stays(site, home, tmp_path):
     kept = site.share(1000)
     for _ in range(2):
@@ -96,6 +99,35 @@ def test_old_backups_give_way_to_an_upload_and_the_last_complete_backup_stays(si
     shutil.copytree(site.folder, tmp_path / "copied")
     assert "warning" not in restore(home, tmp_path / "copied" / last.name, tmp_path / "restored")
     assert os.listdir(tmp_path / "restored/files") == [kept]
+
+
+@pytest.mark.parametrize("database", ["restored", pytest.param("empty", marks=pytest.mark.long)])
+def test_a_wrong_database_on_a_tight_disk_costs_no_backup_of_the_earlier_epoch(site, home, tmp_path, database):
+    def start_after(days):
+        """Returns once the server has had the chance to delete backups."""
+        clock.jump(days * DAY + 600)
+        site.server = site.open(env=clock.env)
+        for name in f"earlier-2020010{days}T000000Z", f"earlier-2020010{days}T000001Z":  # The second needs another round.
+            (site.data / name).mkdir()
+            site.server.signal(signal.SIGHUP)
+            site.server.wait_log(pattern=name)
+        site.server.stop()
+
+    clock, last = WallClock(tmp_path), [site.back_up() for _ in range(2)][-1]
+    last = shutil.copy(last, tmp_path)
+    site.server.stop()
+    for path in site.data.glob("state.db*"):
+        path.unlink()
+    if database == "restored":
+        restore(home, last, tmp_path / "restored", "--without-files")
+        shutil.copy(tmp_path / "restored/state.db", site.data)
+    else:
+        site.open(backup_dir="").stop()
+    site.leave(100 * MIB)
+    start_after(6)
+    assert site.numbers() == [1, 2]
+    start_after(7)
+    assert site.numbers() == ([2] if database == "restored" else [1, 2])
 
 
 def test_no_backup_is_written_into_the_reserve(site):
@@ -157,3 +189,30 @@ def test_backups_on_another_disk_stay_when_the_data_disk_is_full(site, tmp_path)
     site.leave(100 * MIB)
     site.back_up(backup_dir=site.folder)
     assert site.numbers() == [1, 2, 3] and site.ann.create(1).status == 507
+
+
+@pytest.mark.long
+def test_the_old_backups_of_a_node_give_way_to_an_upload_at_the_coordinator(start, tmp_path):
+    cluster, volume = Cluster(start, tmp_path), start.keep(Volume(tmp_path / "disk", "2g"))
+    options, folder = {"under": volume.under, "backup_files": "yes"}, volume.inside() / "backups"
+    ann = uploader(cluster.found())
+    ann.attach("to=team", ann.upload(os.urandom(8 * MIB)))
+    cluster.join(data=volume.directory, **options)
+    eventually(lambda: [path.stat().st_size for path in volume.inside().glob("files/*")] == [8 * MIB], "the node has the file")
+    for _ in range(3):
+        cluster.members[1].stop()
+        age(folder)
+        cluster.back(1, backup_dir=None, **options).wait_log(msg=MADE)
+    newest = max(folder.glob("*.backup"))
+    size = shutil.disk_usage(folder).used + GIB + 3 * (volume.inside() / "state.db").stat().st_size + 4 * MIB
+    volume.run("mount", "--no-mtab", "-o", f"remount,size={size}", volume.directory)
+
+    def is_refused():
+        answer = ann.create(24 * MIB)
+        if answer.status == 201:  # It would reserve its space.
+            ann.delete(answer.json["id"])
+        return answer.status == 507
+    eventually(is_refused, "the node has reported its disk")
+    assert len(list(folder.glob("*.backup"))) == 3
+    ann.upload(os.urandom(14 * MIB))
+    eventually(lambda: list(folder.glob("*.backup")) == [newest], lambda: os.listdir(folder))

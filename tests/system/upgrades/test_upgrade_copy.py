@@ -143,6 +143,10 @@ def test_without_space_for_the_copy_the_check_and_the_start_fail_and_the_previou
     assert run("--check", **place).returncode == 0
     (volume.inside() / "filler").write_bytes(bytes(shutil.disk_usage(inside).free - (8 << 20)))
     running = run("--check", **place)
+    with open(inside / COPY, "wb") as earlier_copy:  # It stays until the new copy is complete.
+        earlier_copy.truncate(64 << 20)
+    assert run("--check", **place).returncode == 1
+    (inside / COPY).unlink()
     old.stop()
     before = contents(inside)
     for done in running, run("--check", **place), run(listen="127.0.0.1:0", http="off", **place):
