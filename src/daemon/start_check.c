@@ -108,11 +108,12 @@ static int refuse_without_token(const struct config *config, struct err *err) {
                    file, access(file, F_OK) == 0 ? "is empty" : "does not exist");
 }
 
-static int check_data(const struct config *config, struct buf *token, struct err *err) {
+static int check_data(const struct config *config, bool is_open, struct buf *token, struct err *err) {
     if (data_has(config->data, RESET_UNFINISHED))
         return err_set(err, ERR_INVALID,
                        "a reset was interrupted: run herald cluster reset --data '%s' again", config->data);
     if (member_check_left(config->data, err) != 0 || read_token(config, token, err) != 0) return -1;
+    if (is_open && upgrade_copy_make(config->data, err) != 0) return -1; // data_is_restored migrates.
     if (member_is_there(config->data)) return 0;
     bool has_token = token->len > 1;
     int restored = data_is_restored(config->data, err);
@@ -128,8 +129,10 @@ static int lock_directory(const char *data, int *lock, struct err *err) {
 }
 
 int start_check(const struct config *config, struct data_lock *lock, struct buf *token, struct err *err) {
-    if (lock_directory(config->data, &lock->fd, err) != 0 || check_data(config, token, err) != 0) return -1;
-    if (lock->fd >= 0) return upgrade_copy_make(config->data, err);
+    if (lock_directory(config->data, &lock->fd, err) != 0 ||
+        check_data(config, lock->fd >= 0, token, err) != 0)
+        return -1;
+    if (lock->fd >= 0) return 0;
     lock->is_new = access(config->data, F_OK) != 0;
     return atomic_file_directory(config->data, err) == 0 ? lock_directory(config->data, &lock->fd, err) : -1;
 }

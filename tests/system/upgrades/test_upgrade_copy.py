@@ -133,6 +133,16 @@ def test_the_previous_release_opens_the_data_after_a_kill_at_each_step(start, tm
 
 
 @pytest.mark.long
+def test_a_database_that_the_previous_release_has_just_restored_is_copied(start, tmp_path):
+    old, data = old_server(start)[0], tmp_path / "restored"
+    old.stop()
+    subprocess.run([earlier(PREVIOUS, "herald"), "restore", old.directory / "state.db", "--data", data], check=True,
+                   capture_output=True)
+    start(data=data).stop()
+    assert (data / COPY).exists() and query(data / COPY, "PRAGMA user_version") < query(data / "state.db", "PRAGMA user_version")
+
+
+@pytest.mark.long
 def test_without_space_for_the_copy_the_check_and_the_start_fail_and_the_previous_release_still_runs(start, tmp_path):
     volume = Volume(tmp_path / "disk", "64m")
     place, inside = {"data": volume.directory / "data", "under": volume.under}, volume.inside() / "data"
