@@ -444,7 +444,7 @@ def test_a_damaged_database_replaces_no_backup(start, folder, kind):
     damage(server.directory, kind)
     server = start.restart(server, backup_dir=folder, backup_keep=1)
     found = await_problem(server)
-    assert "damaged" in found["cause"] and "restore" in found["remedy"]
+    assert "damaged" in found["cause"] and "herald status gives the remedy" in found["remedy"]
     server.stop()
     assert names(folder) == good
 
