@@ -69,9 +69,11 @@ static int replay_all(struct replay *replay, const struct replay_request *reques
     char path[PATH_MAX];
     int count = scandir(request->directory, &folders, is_earlier_folder, newest_first);
     if (count < 0) return err_system(replay->err, errno, "cannot list %s", request->directory);
+    replay->outlived_epoch = true;
     int rc = replay_or_report(replay, request->directory, request->scratch);
     for (int i = 0; i < count; i++) {
         (void)snprintf(path, sizeof path, "%s/%s", request->directory, folders[i]->d_name);
+        replay->outlived_epoch = data_folder_is_later(folders[i]->d_name, (int64_t)replay->backup.epoch);
         if (rc == 0) rc = replay_or_report(replay, path, request->scratch);
         free(folders[i]);
     }

@@ -59,12 +59,32 @@ static void narrow_lines(char *narrow, const char *one, const char *other) {
     *narrow = '\0';
 }
 
+static bool is_same_claim(const struct app_claim *one, const struct app_claim *other) {
+    return strcmp(one->name, other->name) == 0 && one->source == other->source &&
+           str_equal(one->value, other->value) && uuid_equal(&one->group, &other->group);
+}
+
 static bool has_claim(const struct app_claims *claims, const struct app_claim *wanted) {
     struct str rules = app_claims_rules(claims);
     for (struct app_claim rule; app_claim_next(&rules, &rule);)
-        if (strcmp(rule.name, wanted->name) == 0 && rule.source == wanted->source &&
-            str_equal(rule.value, wanted->value) && uuid_equal(&rule.group, &wanted->group))
-            return true;
+        if (is_same_claim(&rule, wanted)) return true;
+    return false;
+}
+
+// The first matching rule of a name wins, but arrays are merged.
+static bool claims_compete(const struct app_claim *one, const struct app_claim *other) {
+    return strcmp(one->name, other->name) == 0 &&
+           !(str_starts_with(one->value, "[") && str_starts_with(other->value, "["));
+}
+
+// A rule stays only together with the rules that win over it in `limit`. Otherwise it would reach their users.
+static bool keeps_claim(const struct app_claims *kept, const struct app_claims *limit,
+                        const struct app_claim *wanted) {
+    struct str rules = app_claims_rules(limit);
+    for (struct app_claim rule; app_claim_next(&rules, &rule);) {
+        if (is_same_claim(&rule, wanted)) return true;
+        if (claims_compete(&rule, wanted) && !has_claim(kept, &rule)) break;
+    }
     return false;
 }
 
@@ -87,7 +107,7 @@ static struct app_settings intersect(const struct app_settings *one, const struc
     narrow.claims = (struct app_claims){0};
     struct str rules = app_claims_rules(&one->claims);
     for (struct app_claim rule; app_claim_next(&rules, &rule);)
-        if (has_claim(&other->claims, &rule)) (void)app_claims_add(&narrow.claims, &rule);
+        if (keeps_claim(&narrow.claims, &other->claims, &rule)) (void)app_claims_add(&narrow.claims, &rule);
     return narrow;
 }
 
@@ -142,29 +162,40 @@ static int undo_settings(struct replay *replay, struct buf *options, const struc
     return failed ? replay_out_of_memory(replay) : 0;
 }
 
-static int list_claim(struct replay *replay, const char *app, const struct app_claim *rule) {
+static int list_claim(struct replay *replay, const char *app, const struct app_claim *rule, bool loses_rank) {
     struct buf options = {0};
-    int failed = rule->source == APP_CLAIM_VALUE
-                     ? shell_word_append(&options, rule->value)
-                     : replay_option(&options, "--from", app_claim_source_name(rule->source));
-    int rc = failed ? replay_out_of_memory(replay) : undo_rooms(replay, &options, "--group", &rule->group, 1);
+    char value[APP_CLAIMS_BYTES];
+    bool has_value = rule->source == APP_CLAIM_VALUE && str_copy(rule->value, value, sizeof value);
+    int rc = !has_value && replay_option(&options, "--from", app_claim_source_name(rule->source))
+                 ? replay_out_of_memory(replay)
+                 : undo_rooms(replay, &options, "--group", &rule->group, 1);
     if (rc == 0)
-        rc = replay_list(replay, (struct undo){"app claim add", {app, rule->name}, buf_str(&options)},
-                         "the application %s has lost a rule for the claim %s", app, rule->name);
+        rc = replay_list(
+            replay,
+            (struct undo){"app claim add", {app, rule->name, has_value ? value : NULL}, buf_str(&options)},
+            "the application %s has lost a rule for the claim %s%s", app, rule->name,
+            loses_rank ? "; it returns after the other rules, so check their order" : "");
     buf_free(&options);
     return rc;
 }
 
-// A rule for a deleted group gave nothing, and must not return as a rule for everybody.
+// The last rule comes first, because the report is reversed. A rule for a deleted group gave nothing, and must not return
+// as a rule for everybody.
 static int list_claims(struct replay *replay, const struct app *app, const struct app_claims *narrow) {
-    struct str rules = app_claims_rules(&app->settings.claims);
-    for (struct app_claim rule; app_claim_next(&rules, &rule);) {
-        int applies = uuid_is_nil(&rule.group)
+    struct app_claim rules[APP_CLAIMS_MAX];
+    struct str rest = app_claims_rules(&app->settings.claims);
+    size_t count = 0;
+    while (count < APP_CLAIMS_MAX && app_claim_next(&rest, &rules[count])) count++;
+    for (size_t i = count; i-- > 0;) {
+        const struct app_claim *rule = &rules[i];
+        if (has_claim(narrow, rule)) continue;
+        bool loses_rank = false;
+        for (size_t later = i + 1; later < count; later++)
+            loses_rank |= claims_compete(rule, &rules[later]) && has_claim(narrow, &rules[later]);
+        int applies = uuid_is_nil(&rule->group)
                           ? 1
-                          : store_group(replay->restored, &rule.group, &(struct group){0}, replay->err);
-        if (applies < 0 ||
-            (applies == 1 && !has_claim(narrow, &rule) && list_claim(replay, app->name, &rule) != 0))
-            return -1;
+                          : store_group(replay->restored, &rule->group, &(struct group){0}, replay->err);
+        if (applies < 0 || (applies == 1 && list_claim(replay, app->name, rule, loses_rank) != 0)) return -1;
     }
     return 0;
 }
@@ -204,12 +235,15 @@ int replay_app(struct replay *replay, const struct named *named) {
     earlier.settings.flags &= ~(unsigned)APP_EVERYONE;
     earlier.settings.group_count = 0;
     earlier.settings.account = (struct uuid){0};
-    if (STORE_RUN(replay->restored, STATEMENT_CREDENTIALS_OF_APP_DROP, replay->err, AS_ID(&restored.uuid)) !=
-        0) {
-        replay->is_broken = true;
-        return -1;
-    }
     return narrow_app(replay, named, &restored, &earlier.settings, "was deleted, and admits nobody");
+}
+
+// No change log records this, so it is an aspect that a restored database never decides.
+int replay_app_passwords(struct replay *replay, const struct named *named) {
+    int rc = STORE_RUN(replay->restored, STATEMENT_CREDENTIALS_OF_APP_DROP, replay->err,
+                       AS_ID(&named->key.subject));
+    replay->is_broken = rc != 0;
+    return rc;
 }
 
 int replay_app_secret(struct replay *replay, const struct named *named) {
@@ -237,6 +271,7 @@ int replay_withdraw_from_apps(struct replay *replay, const struct named *named) 
     struct app app = {0};
     int more;
     while ((more = store_apps(replay->restored, app.created, 1, copy_app, &app, replay->err)) == 1) {
+        if (replay_is_overruled(replay, ASPECT_APP, &app.uuid)) continue;
         struct app_settings limit = app.settings;
         limit.group_count = 0;
         for (unsigned i = 0; i < app.settings.group_count; i++)

@@ -39,10 +39,11 @@ static int append_command(struct buf *out, const struct undo *undo) {
     bool has_dash = false;
     if (undo->words == NULL) return 0;
     int failed = buf_append_text(out, undo->words);
-    for (size_t i = 0; i < 2 && undo->operands[i] != NULL; i++) has_dash |= undo->operands[i][0] == '-';
+    size_t count = 0;
+    for (; count < sizeof undo->operands / sizeof *undo->operands && undo->operands[count] != NULL; count++)
+        has_dash |= undo->operands[count][0] == '-';
     if (has_dash) failed = failed || buf_append_str(out, undo->options) || buf_append_text(out, " --");
-    for (size_t i = 0; i < 2 && undo->operands[i] != NULL; i++)
-        failed = failed || shell_word_append(out, str_of(undo->operands[i]));
+    for (size_t i = 0; i < count; i++) failed = failed || shell_word_append(out, str_of(undo->operands[i]));
     return failed || (!has_dash && buf_append_str(out, undo->options));
 }
 

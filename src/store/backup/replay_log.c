@@ -14,7 +14,7 @@
 
 struct named_entry {
     struct named named;
-    bool is_decided; // A newer database has named it.
+    unsigned decided_by; // the newest database that names it, or 0 until that has been replayed
     UT_hash_handle hh;
 };
 
@@ -115,11 +115,16 @@ static void name_objects(struct reading *reading, const struct logged *logged) {
     case CHANGE_APP_DELETE:
         name(reading, ASPECT_APP, &logged->uuid);
         name(reading, ASPECT_APP_SECRET, &logged->uuid);
+        name(reading, ASPECT_APP_PASSWORDS, &logged->uuid);
         break;
-    case CHANGE_GROUP_MODIFY: name(reading, ASPECT_GROUP_ROOM, &logged->group); break;
+    case CHANGE_GROUP_MODIFY:
+        name(reading, ASPECT_GROUP_ROOM, &logged->group);
+        if (logged->sets & CHANGE_SETS_NAME) name(reading, ASPECT_GROUP_NAME, &logged->group);
+        break;
     case CHANGE_GROUP_DELETE:
         name(reading, ASPECT_UNIX, &logged->group);
-        name(reading, ASPECT_GROUP, &logged->group);
+        name(reading, ASPECT_DELETED_GROUP, &logged->group);
+        name(reading, ASPECT_GROUP_NAME, &logged->group);
         break;
     case CHANGE_MEMBER_ADD:
     case CHANGE_MEMBER_REMOVE: name_pair(reading, ASPECT_MEMBER, &logged->group, &logged->member); break;
@@ -174,9 +179,26 @@ static int compare_change(const struct replay *replay, uint64_t revision) {
                                                                             : CHANGE_DIFFERS;
 }
 
-// A database that continues the backup's history has the missing changes after the backup's revision, whatever its
-// clock said. Otherwise the histories have parted at a restore or a recovery, so only the time can tell. If the backup's
-// epoch is the newer one, the database may have stayed in use beside it, and an epoch is the time at which it began.
+// Advances *shared, a revision that both databases have, to the last such revision.
+static int find_parting(const struct replay *replay, uint64_t *shared) {
+    for (uint64_t last = replay->backup.clock; *shared < last;) {
+        uint64_t middle = last - (last - *shared) / 2;
+        int comparison = compare_change(replay, middle);
+        if (comparison < 0) return -1;
+        if (comparison == CHANGE_IS_SHARED)
+            *shared = middle;
+        else
+            last = middle - 1;
+    }
+    return 0;
+}
+
+// Reads the changes that the backup lacks:
+//   - A database that continues the backup's history has them after the backup's revision, whatever its clock said.
+//   - A database that stayed in use beside the backup's newer epoch, as during a trial restore, has them after the last
+//     shared revision.
+//   - Otherwise only the time can tell. The restore that began a newer epoch has settled everything before that time,
+//     possibly with --exact. An epoch is the time at which it began.
 static int read_log(struct reading *reading) {
     struct replay *replay = reading->replay;
     struct store_meta meta;
@@ -185,19 +207,24 @@ static int read_log(struct reading *reading) {
         find_change(replay->earlier, 0, &oldest, replay->err) != 0 ||
         find_change(replay->restored, 0, &oldest_restored, replay->err) != 0)
         return -1;
-    int start =
-        compare_change(replay, oldest.clock > oldest_restored.clock ? oldest.clock : oldest_restored.clock);
-    int end = compare_change(replay, replay->backup.clock);
+    uint64_t shared = oldest.clock > oldest_restored.clock ? oldest.clock : oldest_restored.clock;
+    int start = compare_change(replay, shared), end = compare_change(replay, replay->backup.clock);
     if (start < 0 || end < 0) return -1;
     if (start == CHANGE_DIFFERS) return 0;
-    bool continues = end == CHANGE_IS_SHARED && meta.epoch >= replay->backup.epoch;
+    bool is_older = meta.epoch < replay->backup.epoch, continues = end == CHANGE_IS_SHARED && !is_older;
     replay->report->has_earlier |= continues || meta.at_ms > replay->backup_ms;
-    reading->after_ms = continues ? INT64_MIN : replay->backup_ms;
-    if (meta.epoch < replay->backup.epoch && replay->backup.epoch < (uint64_t)replay->backup_ms)
-        reading->after_ms = (int64_t)replay->backup.epoch;
-    if (store_history(replay->earlier, continues ? replay->backup.clock : 0, UINT_MAX, read_change, reading,
-                      replay->err) < 0)
-        return -1;
+    reading->after_ms = INT64_MIN;
+    if (continues) {
+        shared = replay->backup.clock;
+    } else if (is_older && replay->outlived_epoch && start == CHANGE_IS_SHARED) {
+        if (find_parting(replay, &shared) != 0) return -1;
+    } else {
+        shared = 0;
+        reading->after_ms = is_older && replay->backup.epoch < (uint64_t)replay->backup_ms
+                                ? (int64_t)replay->backup.epoch
+                                : replay->backup_ms;
+    }
+    if (store_history(replay->earlier, shared, UINT_MAX, read_change, reading, replay->err) < 0) return -1;
     if (oldest.clock <= replay->backup.clock + 1 || oldest.at_ms <= replay->backup_ms) return 0;
     return err_set(replay->err, ERR_ABSENT, "its change log no longer reaches back to the backup");
 }
@@ -221,16 +248,26 @@ int replay_database(struct replay *replay) {
     static replay_function *const functions[] = {ASPECTS(ASPECT_ROW)};
 #undef ASPECT_ROW
     struct reading reading = {.replay = replay};
+    replay->database++;
     int rc = read_log(&reading);
     HASH_SORT(replay->seen, compare_aspects);
     for (struct named_entry *entry = replay->seen; entry != NULL && !replay->is_broken;
          entry = entry->hh.next) {
-        if (entry->is_decided) continue;
-        entry->is_decided = functions[entry->named.key.aspect](replay, &entry->named) == 0;
-        if (!entry->is_decided) rc = -1;
+        if (entry->decided_by != 0) continue;
+        if (functions[entry->named.key.aspect](replay, &entry->named) == 0)
+            entry->decided_by = replay->database;
+        else
+            rc = -1;
     }
     if (reading.has_later && !replay->is_broken && copy_revoked_secrets(replay) != 0) rc = -1;
     return replay->is_broken ? -1 : rc;
+}
+
+bool replay_is_overruled(const struct replay *replay, enum aspect aspect, const struct uuid *subject) {
+    const struct named_key key = {.aspect = aspect, .subject = *subject};
+    const struct named_entry *entry;
+    HASH_FIND(hh, replay->seen, &key, sizeof key, entry);
+    return entry != NULL && entry->decided_by != 0 && entry->decided_by < replay->database;
 }
 
 void replay_forget_seen(struct replay *replay) {

@@ -17,6 +17,7 @@
     X(WEBHOOK,         replay_webhook)        /* webhook */                                                  \
     X(APP,             replay_app)            /* application */                                              \
     X(APP_SECRET,      replay_app_secret)     /* application */                                              \
+    X(APP_PASSWORDS,   replay_app_passwords)  /* deleted application */                                      \
     X(UNIX,            replay_unix)           /* account or group */                                         \
     X(BLOCK,           replay_block)          /* account, blocked account */                                 \
     X(USER_ROOM,       replay_user_room)      /* room */                                                     \
@@ -29,7 +30,8 @@
     X(PASSWORD,        replay_password)       /* account */                                                  \
     X(ADDRESS,         replay_address)        /* account */                                                  \
     X(ENABLED,         replay_enabled)        /* account */                                                  \
-    X(GROUP,           replay_deleted_group)  /* group */
+    X(DELETED_GROUP,   replay_deleted_group)  /* group */                                                    \
+    X(GROUP_NAME,      replay_group_name)     /* group */
 // clang-format on
 
 enum aspect {
@@ -53,6 +55,8 @@ struct replay {
     struct store *earlier, *restored;
     struct store_meta backup; // the restored database before the replay
     int64_t backup_ms;
+    bool outlived_epoch;      // `earlier` was still in use after the backup's epoch had begun.
+    unsigned database;        // the number of `earlier`, which is 1 for the newest database
     struct named_entry *seen; // what the databases so far have named
     struct replay_report *report;
     struct buf starts; // the offset of each item in report->ended, as a size_t
@@ -70,6 +74,8 @@ ASPECTS(ASPECT_FUNCTION)
 
 // Replays replay->earlier. After a failure, it has still ended whatever it could read.
 int replay_database(struct replay *replay);
+// Returns true if a newer database than replay->earlier has decided this aspect.
+bool replay_is_overruled(const struct replay *replay, enum aspect aspect, const struct uuid *subject);
 void replay_forget_seen(struct replay *replay);
 
 // --- replay_change.c -----------------------------------------------------------------------------------------
@@ -80,7 +86,7 @@ int replay_apply(struct replay *replay, const struct named *named, struct change
 
 struct undo {
     const char *words;       // such as "user enable"; NULL if no command undoes it
-    const char *operands[2]; // They may be NULL.
+    const char *operands[3]; // They may be NULL.
     struct str options;      // already quoted, each after a space
 };
 // Adds an item to the report.

@@ -103,7 +103,8 @@ int replay_group_room(struct replay *replay, const struct named *named) {
                        "members of %s cannot read messages from before they joined", name);
 }
 
-// Applications also give roles by the names in the groups claim and in LDAP, so the group must not keep its name.
+// Applications also give roles by the names in the groups claim and in LDAP, so the group must not keep a name that it
+// has lost. Nor may it get its later name, which an intruder may have chosen.
 static int rename_group(struct replay *replay, const struct named *named, const struct group *group) {
     struct change change = {.kind = CHANGE_GROUP_MODIFY, .uuid = group->uuid, .sets = CHANGE_SETS_NAME};
     char name[sizeof RESTORED_GROUP_PREFIX + LOGIN_MAX_BYTES];
@@ -117,18 +118,23 @@ static int rename_group(struct replay *replay, const struct named *named, const 
         replay_apply(replay, named, &change) != 0)
         return -1;
     return replay_list(replay, (struct undo){"group rename", {name, group->name}},
-                       "the deleted group %s has another name, so that it gives no role in an application",
+                       "the group %s was deleted or renamed, so it must give no role in an application",
                        group->name);
 }
 
-int replay_deleted_group(struct replay *replay, const struct named *named) {
-    struct group group;
-    int found = store_group(replay->restored, &named->key.subject, &group, replay->err);
+int replay_group_name(struct replay *replay, const struct named *named) {
+    struct group restored, earlier = {0};
+    int found = store_has_apps(replay->restored, replay->err);
+    if (found == 1) found = store_group(replay->restored, &named->key.subject, &restored, replay->err);
     if (found != 1) return found;
-    if (replay_withdraw_from_apps(replay, named) != 0 || replay_withdraw_from_tokens(replay, named) != 0)
-        return -1;
-    found = store_has_apps(replay->restored, replay->err);
-    return found == 1 ? rename_group(replay, named, &group) : found;
+    if (store_group(replay->earlier, &restored.uuid, &earlier, replay->err) < 0) return -1;
+    return strcmp(earlier.name, restored.name) != 0 ? rename_group(replay, named, &restored) : 0;
+}
+
+int replay_deleted_group(struct replay *replay, const struct named *named) {
+    int found = store_group(replay->restored, &named->key.subject, &(struct group){0}, replay->err);
+    if (found != 1) return found;
+    return replay_withdraw_from_apps(replay, named) == 0 ? replay_withdraw_from_tokens(replay, named) : -1;
 }
 
 // --- user rooms ----------------------------------------------------------------------------------------------
@@ -173,18 +179,22 @@ int replay_room_member(struct replay *replay, const struct named *named) {
     const struct named_key *key = &named->key;
     int found = find_member_names(replay, named, &names);
     if (found != 1) return found;
-    if (store_room_member(replay->restored, &key->subject, &key->other, &restored, replay->err) != 0 ||
+    int exists = store_user_room(replay->earlier, &key->subject, &(struct user_room){0}, replay->err);
+    if (exists == 1)
+        exists = store_find_uuid(replay->earlier, &key->other, &(struct account){0}, NULL, replay->err);
+    if (exists < 0 ||
+        store_room_member(replay->restored, &key->subject, &key->other, &restored, replay->err) != 0 ||
         store_room_member(replay->earlier, &key->subject, &key->other, &earlier, replay->err) != 0)
         return -1;
     // The log must decide where the room or the account has been deleted since.
-    bool is_out =
-        earlier.joined == 0 && (named->kind != CHANGE_ROOM_MEMBER_SET || earlier.muted || earlier.removed);
+    bool is_out = exists == 1 ? earlier.joined == 0 : named->kind != CHANGE_ROOM_MEMBER_SET;
     bool is_banned =
         is_out && (earlier.removed || named->kind == CHANGE_ROOM_MEMBER_REMOVE) && !restored.removed;
     bool has_left = is_out && restored.joined != 0;
-    bool is_demoted = restored.moderator && !earlier.moderator && earlier.joined != 0;
+    bool is_demoted = restored.moderator && !earlier.moderator && (exists == 1 || is_out);
     struct user_room_change fields = {.muted = earlier.muted && !restored.muted};
-    fields.sets = (fields.muted ? USER_ROOM_SETS_MUTED : 0u) | (is_demoted ? USER_ROOM_SETS_MODERATOR : 0u);
+    fields.sets =
+        (fields.muted ? USER_ROOM_SETS_MUTED : 0u) | (is_demoted && !is_out ? USER_ROOM_SETS_MODERATOR : 0u);
     if (!is_banned && !has_left && fields.sets == 0) return 0;
     enum change_kind kind = is_banned  ? CHANGE_ROOM_MEMBER_REMOVE
                             : has_left ? CHANGE_ROOM_MEMBER_LEAVE

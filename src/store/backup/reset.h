@@ -24,6 +24,9 @@
 
 // Returns true if `name` is that of a folder into which a reset or a restore has moved a database.
 bool data_is_earlier_folder(const char *name);
+// Returns true if the folder with such a name was created more than a minute after this Unix time. Names are not exact,
+// because each folder needs a second of its own.
+bool data_folder_is_later(const char *name, int64_t at_ms);
 
 // Moves the database, the cluster membership and the public messages into a new folder of `directory`, and writes
 // that folder's name to `folder`. The name is empty if there was nothing to move, or no directory. Run by root, it gives

@@ -184,6 +184,7 @@ def test_each_restriction_stays_and_its_listed_command_undoes_it(site):
     site.herald("app", "add", "wiki", "--redirect", "https://a.example/1", "--redirect", "https://a.example/2", "--everyone",
                 "--scope", "email", "--stream", "--all-rooms")
     site.herald("app", "claim", "add", "wiki", "roles", '["admin"]', "--group", one["name"])
+    site.herald("app", "claim", "add", "wiki", "level", "--", "-1")
     site.herald("app", "add", "site", "--forward", "https://old.example", "--allow-origin", "https://b.example", "--app-passwords",
                 "--group", one["name"], "--group", two["name"])
     site.herald("app", "add", "phone", "--public", "--redirect", "https://c.example/", "--group", two["name"])
@@ -208,6 +209,7 @@ def test_each_restriction_stays_and_its_listed_command_undoes_it(site):
     site.herald("app", "modify", "wiki", "--redirect", "https://a.example/2", "--redirect", "https://intruder.example/", "--unset",
                 "everyone", "--group", two["name"], "--second-factor", "--unset", "scope", "--room", one["name"])
     site.herald("app", "claim", "remove", "wiki", "roles", "--group", one["name"])
+    site.herald("app", "claim", "remove", "wiki", "level")
     site.herald("app", "modify", "site", "--forward", "https://new.example", "--group", two["name"], "--unset", "app-passwords")
     site.herald("app", "delete", "phone")
     settings = {"herald.direct": "shared", "herald.rooms": "admins", "herald.admin_second_factor": "on", "herald.general": "off"}
@@ -266,6 +268,77 @@ def test_a_second_restore_reads_every_earlier_database_and_the_newest_decides(si
     site.change_user(ann, disabled=False)
     site.restore(newer)
     assert [site.session(user).status for user in (ann, bob, cid)] == [201, 401, 201]
+
+
+def test_a_second_restore_keeps_what_an_admin_gave_back_but_no_password_of_a_deleted_application(site):
+    ann = site.add_user()
+    group = site.add_group(ann)
+    site.add_app(groups=[group["name"]])
+    tv = forward.Site(site, app_passwords=True)
+    password = site.add(ann, site.sign_in(ann), "app_password", label="tv", app=tv.name)["password"]
+    backup, apps = site.back_up(), app_settings(site)
+    site.control("app_delete", name=tv.name)
+    site.manage("DELETE", f"/v1/groups/{group['uuid']}")
+    site.undo(site.restore(backup).stdout)
+    site.restore(backup)
+    assert (tv.check(headers=forward.basic(ann.login, password)).status, app_settings(site)) == (401, apps)
+
+
+def test_a_renamed_group_gives_the_roles_of_neither_name(site):
+    def names():
+        return [name for name, in site.query("SELECT name FROM groups ORDER BY created")]
+
+    old, back = (site.add_group()["name"] for _ in range(2))
+    site.add_app()
+    backup = site.back_up()
+    for before, after in (old, "admins"), (back, "meanwhile"), ("meanwhile", back):
+        site.herald("group", "rename", before, after)
+    listing = site.restore(backup).stdout
+    assert names() == [f"restored-{old}", back]
+    site.undo(listing)
+    assert names() == [old, back]
+
+
+def test_a_removed_member_stays_out_although_the_ban_was_lifted_and_a_lost_role_is_listed(site):
+    ann, bob, cid = (site.add_user() for _ in range(3))
+    members = f"/v1/rooms/{add_room(site, ann, bob, cid)['uuid']}/members"
+    site.manage("PUT", f"{members}/{cid.uuid}", {"moderator": True})
+    backup = site.back_up()
+    site.manage("DELETE", f"{members}/{cid.uuid}")
+    site.herald("settings", "set", "herald.direct", "off")
+    for method in "DELETE", "PUT":  # Without direct messages, the PUT only lifts the ban.
+        site.request(method, f"{members}/{bob.uuid}", {} if method == "PUT" else None, user=ann.basic)
+    assert site.query("SELECT joined > 0, removed FROM user_room_members ORDER BY account") == [(1, 0), (0, 1)]
+    before = site.access()
+    listing = site.restore(backup).stdout
+    assert site.access() == before and f"{cid.login} no longer moderates" in listing
+
+
+def test_a_claim_rule_never_takes_the_place_of_an_earlier_rule(site):
+    guest = site.add_user()
+    group, app = site.add_group(guest)["name"], site.add_app()
+
+    def claim(verb, *words):
+        site.herald("app", "claim", verb, app.name, *words)
+
+    def claims():
+        given = site.userinfo(site.tokens(app, site.sign_in(guest))).json
+        return [given.get(name) for name in ("role", "rank")]
+
+    for name in "role", "rank":
+        claim("add", name, '"guest"', "--group", group)
+        claim("add", name, '"editor"')
+    backup = site.back_up()
+    claim("remove", "role")
+    claim("remove", "rank", "--group", group)
+    claim("add", "role", '"reader"', "--group", group)
+    claim("add", "role", '"editor"')
+    assert claims() == ["reader", "editor"]
+    listing = site.restore(backup).stdout
+    assert claims() == [None, "editor"]
+    assert [line.count("claim rank") for line in listing.splitlines() if "check their order" in line] == [1]
+    site.undo(listing)
+    assert claims()[0] == "guest"
 
 
 def test_the_last_admin_of_the_backup_loses_the_role_too(site):

@@ -110,15 +110,24 @@ def test_a_database_with_another_history_changes_nothing(site, tmp_path):
     assert UNKNOWN in done.stderr and UNREADABLE not in done.stderr
 
 
-def test_a_backup_of_a_trial_server_keeps_what_the_original_server_has_ended_meanwhile(site, tmp_path):
+@pytest.mark.parametrize("is_reset", [False, True])
+def test_a_backup_of_a_trial_server_keeps_what_the_original_server_has_ended_meanwhile(site, tmp_path, is_reset):
     site.start()
-    trial = Restorable(site.home, tmp_path / "trial")
-    trial.restore(site.back_up())
+    site.add_user("late")
+    first = site.back_up()
     site.herald("user", "disable", "newcomer")
+    trial = Restorable(site.home, tmp_path / "trial")
+    trial.restore(first)
+    site.herald("user", "disable", "late")
+    trial.herald("user", "enable", "leaver")
     backup = trial.back_up()
     trial.server.finish()
-    site.restore(backup)
-    assert users(site) == {"leaver": 1, "newcomer": 1}
+    site.server.finish()
+    if is_reset:
+        site.herald("cluster", "reset")
+        next(site.data.glob("reset-*")).rename(site.data / "reset-20990101T000000Z")
+    site.herald("restore", backup, "--yes")
+    assert users(site) == {"leaver": 0, "newcomer": 1, "late": 1}
 
 
 def test_a_clock_that_was_ahead_hides_no_revocation(site, tmp_path):
