@@ -137,13 +137,12 @@ static uint64_t rank_setting(const struct known_setting *setting, struct str sto
 
 static int restrict_setting(struct replay *replay, const struct named *named,
                             const struct known_setting *setting, struct buf *restored, struct buf *earlier) {
-    struct change change = {0};
     int found = store_setting(replay->restored, setting->key, &(struct setting){0}, restored, replay->err);
     int kept = store_setting(replay->earlier, setting->key, &(struct setting){0}, earlier, replay->err);
     if (found < 0 || kept < 0) return -1;
     if (rank_setting(setting, buf_str(earlier)) >= rank_setting(setting, buf_str(restored))) return 0;
-    change.kind = kept == 1 ? CHANGE_SETTING_PUT : CHANGE_SETTING_DELETE;
-    change.value = buf_str(earlier);
+    struct change change = {.kind = kept == 1 ? CHANGE_SETTING_PUT : CHANGE_SETTING_DELETE,
+                            .value = buf_str(earlier)};
     (void)str_copy(str_of(setting->key), change.setting, sizeof change.setting);
     if (replay_apply(replay, named, &change) != 0) return -1;
     if (buf_append(restored, "", 1) != 0) return replay_out_of_memory(replay);

@@ -8,6 +8,7 @@
 
 #include <limits.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
@@ -27,20 +28,30 @@ struct reading {
 
 // --- what a change names -------------------------------------------------------------------------------------
 
+static struct named_entry *find_entry(const struct replay *replay, const struct named_key *key) {
+    struct named_entry *entry;
+    // NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): it cannot read a struct as bytes.
+    HASH_FIND(hh, replay->seen, key, sizeof *key, entry);
+    return entry;
+}
+
+// Returns NULL if out of memory.
+static struct named_entry *add_entry(struct replay *replay, const struct named_key *key) {
+    struct named_entry *entry = calloc(1, sizeof *entry);
+    if (entry == NULL) return NULL;
+    memcpy(&entry->named.key, key, sizeof *key);
+    HASH_ADD(hh, replay->seen, named.key, sizeof *key, entry);
+    if (entry->hh.tbl != NULL) return entry;
+    free(entry);
+    return NULL;
+}
+
 static void name_pair(struct reading *reading, enum aspect aspect, const struct uuid *subject,
                       const struct uuid *other) {
     struct replay *replay = reading->replay;
     const struct named_key key = {aspect, *subject, *other};
-    struct named_entry *entry;
-    HASH_FIND(hh, replay->seen, &key, sizeof key, entry);
-    if (entry == NULL && (entry = calloc(1, sizeof *entry)) != NULL) {
-        entry->named.key = key;
-        HASH_ADD(hh, replay->seen, named.key, sizeof key, entry);
-        if (entry->hh.tbl == NULL) {
-            free(entry);
-            entry = NULL;
-        }
-    }
+    struct named_entry *entry = find_entry(replay, &key);
+    if (entry == NULL) entry = add_entry(replay, &key);
     if (entry == NULL) {
         (void)replay_out_of_memory(replay);
         return;
@@ -265,8 +276,7 @@ int replay_database(struct replay *replay) {
 
 bool replay_is_overruled(const struct replay *replay, enum aspect aspect, const struct uuid *subject) {
     const struct named_key key = {.aspect = aspect, .subject = *subject};
-    const struct named_entry *entry;
-    HASH_FIND(hh, replay->seen, &key, sizeof key, entry);
+    const struct named_entry *entry = find_entry(replay, &key);
     return entry != NULL && entry->decided_by != 0 && entry->decided_by < replay->database;
 }
 

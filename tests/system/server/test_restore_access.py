@@ -147,7 +147,8 @@ def test_deleted_rooms_and_messages_return_but_give_no_access_and_an_erased_user
     listing = site.restore(backup).stdout
 
     assert texts(site, ann, f"to=restored-{group['name']}") == [f"by {ann.login}", f"by {leaver.login}"]
-    assert texts(site, ann, f"to={room['to']}") == ["in the room"] and texts(site, ann, f"to={staff['name']}") == ["deleted alone"]
+    assert texts(site, ann, f"to={room['to']}") == ["in the room"]
+    assert texts(site, ann, f"to={staff['name']}") == ["deleted alone"]
     assert not texts(site, ann, f"with={erased.uuid}")
     assert site.manage("GET", f"/v1/identities/{leaver.uuid}")["disabled"]
     assert site.request("GET", f"/v1/identities/{erased.uuid}", token=site.admin).status == 404
@@ -185,8 +186,8 @@ def test_each_restriction_stays_and_its_listed_command_undoes_it(site):
                 "--scope", "email", "--stream", "--all-rooms")
     site.herald("app", "claim", "add", "wiki", "roles", '["admin"]', "--group", one["name"])
     site.herald("app", "claim", "add", "wiki", "level", "--", "-1")
-    site.herald("app", "add", "site", "--forward", "https://old.example", "--allow-origin", "https://b.example", "--app-passwords",
-                "--group", one["name"], "--group", two["name"])
+    site.herald("app", "add", "site", "--forward", "https://old.example", "--allow-origin", "https://b.example",
+                "--app-passwords", "--group", one["name"], "--group", two["name"])
     site.herald("app", "add", "phone", "--public", "--redirect", "https://c.example/", "--group", two["name"])
     backup, in_backup, apps = site.back_up(), site.access(), app_settings(site)
 
@@ -206,8 +207,8 @@ def test_each_restriction_stays_and_its_listed_command_undoes_it(site):
     site.manage("PATCH", "/v1/webhooks/paused", {"paused": True})
     site.herald("webhook", "delete", "deleted")
     site.herald("admin", "token", "revoke", token["id"])
-    site.herald("app", "modify", "wiki", "--redirect", "https://a.example/2", "--redirect", "https://intruder.example/", "--unset",
-                "everyone", "--group", two["name"], "--second-factor", "--unset", "scope", "--room", one["name"])
+    site.herald("app", "modify", "wiki", "--redirect", "https://a.example/2", "--redirect", "https://intruder.example/",
+                "--unset", "everyone", "--group", two["name"], "--second-factor", "--unset", "scope", "--room", one["name"])
     site.herald("app", "claim", "remove", "wiki", "roles", "--group", one["name"])
     site.herald("app", "claim", "remove", "wiki", "level")
     site.herald("app", "modify", "site", "--forward", "https://new.example", "--group", two["name"], "--unset", "app-passwords")

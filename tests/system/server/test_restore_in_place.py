@@ -72,7 +72,8 @@ def test_a_restore_asks_before_it_replaces_a_database_and_can_be_undone(site):
     assert f"herald --data {site.data} user enable leaver  # leaver is disabled\n" in shown
 
     result = json.loads(site.herald("restore", folder / "state.db", "--exact", "--yes", "--json").stdout)
-    assert users(site) == {"leaver": 1, "newcomer": 0} and (result["restrictions"], result["folder"]) == (0, folders(site)[1].name)
+    assert users(site) == {"leaver": 1, "newcomer": 0}
+    assert (result["restrictions"], result["folder"]) == (0, folders(site)[1].name)
 
 
 def test_a_damaged_backup_leaves_the_database_in_place(site):
@@ -91,8 +92,8 @@ def test_an_unreadable_database_needs_a_confirmation_and_the_others_are_still_re
     (damaged := site.data / "earlier-20990101T000000Z").mkdir()
     (damaged / "state.db").write_bytes(b"not a database" * 1000)
     refused = site.run("restore", site.backup)
-    assert refused.returncode == REFUSED and f"{UNREADABLE} {damaged}/state.db" in refused.stderr and "add --yes" in refused.stderr
-    assert not (site.data / "state.db").exists()
+    assert refused.returncode == REFUSED and f"{UNREADABLE} {damaged}/state.db" in refused.stderr
+    assert "add --yes" in refused.stderr and not (site.data / "state.db").exists()
     assert UNKNOWN in site.herald("restore", site.backup, "--yes").stderr and users(site) == {"leaver": 1}
 
 
@@ -175,7 +176,8 @@ def test_a_database_of_the_previous_release_is_replayed_and_stays_unchanged(home
     unpack(previous_release() / "stopped", place := tmp_path / "place")
     database = place / "data/state.db"
     execute(database, "UPDATE accounts SET disabled = 1 WHERE login = 'bob'")
-    execute(database, "INSERT INTO changes SELECT clock + 1, 2, 16, uuid, login, name, at_ms, NULL FROM meta, accounts WHERE disabled")
+    execute(database, "INSERT INTO changes SELECT clock + 1, 2, 16, uuid, login, name, at_ms, NULL "
+                      "FROM meta, accounts WHERE disabled")
     contents = database.read_bytes()
     done = herald_run(home, "restore", place / "herald.backup", "--data", place / "data", "--yes")
     assert done.returncode == DONE and "user enable bob" in done.stdout and UNREADABLE not in done.stderr
