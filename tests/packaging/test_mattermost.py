@@ -181,7 +181,7 @@ def test_the_page_moves_a_team_without_notifying_anybody(site, tmp_path):
     assert "already has an imported history" in follow(machine, history, succeeds=False)
     assert machine.path(f"{FOLDER}/report.txt").read_text() == report
     restore = code_block("admin/backup.md", "sh", "systemctl stop")
-    follow(machine, restore.replace("/var/backups/herald/FILE", "before.backup --yes"))
+    follow(machine, restore.replace("FILE", "before.backup --yes"))
     assert site.count_messages(ann) == 0
 
     # The restore has ended all sessions, and paused the webhooks.

@@ -135,7 +135,7 @@ def restore_in_place(host):
     configure(host, "backup_dir = /var/backups/herald")
     host.run("systemctl", "reload", "herald")
     backup = await_backup(host, "/var/backups/herald")
-    recipe = code_block("admin/backup.md", "sh", "systemctl stop").replace("FILE", f"{backup} --yes")
+    recipe = code_block("admin/backup.md", "sh", "systemctl stop").replace("FILE", f"/var/backups/herald/{backup} --yes")
     host.run("herald", "create", "later")
     return recipe
 

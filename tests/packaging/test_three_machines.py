@@ -517,7 +517,7 @@ def restore_cluster(site, founder, writer):
     reset, restore = page_sections(RECOVERY)["Restore a cluster"]
     for machine in site.machines:
         follow(machine, reset)
-    follow(founder, with_text(restore, "FILE", "latest"))
+    follow(founder, with_text(restore, "FILE", "/var/backups/herald/latest"))
     for machine in without(site.machines, founder):
         join(founder, machine)
     await_three_voters(site)

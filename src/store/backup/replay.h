@@ -26,7 +26,7 @@ struct replay_report {
     // empty text. The commands work in this order.
     struct buf ended;
     uint64_t count;
-    bool has_earlier; // Some database has the backup's history, and may therefore know what has ended since.
+    bool has_earlier;      // Some database continues the backup's history, and so knows what has ended since.
     struct buf unreadable; // why a database, which the text names, was not replayed in full
 };
 void replay_report_fini(struct replay_report *report);

@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#define NO_SHELL "/usr/sbin/nologin"
+
 struct accounts {
     struct account restored, earlier; // `earlier` is all zeros after a deletion.
     bool is_deleted, has_other_password;
@@ -83,23 +85,29 @@ int replay_expiry(struct replay *replay, const struct named *named) {
                              "expires earlier");
 }
 
+static int withdraw_address(struct replay *replay, const struct named *named, const struct account *account,
+                            bool only_unverifies) {
+    struct change change = {.sets = CHANGE_SETS_EMAIL};
+    if ((only_unverifies && email_parse_stored(str_of(account->email), &change.email, replay->err) != 0) ||
+        modify(replay, named, &change) != 0)
+        return -1;
+    return list_modification(replay, account, "--email", account->email,
+                             account->verified ? " --email-verified yes" : "",
+                             only_unverifies ? "has an address that is no longer verified"
+                                             : "has no address, because it was replaced");
+}
+
 // The former mailbox could reset the password, and applications would trust the address.
 int replay_address(struct replay *replay, const struct named *named) {
     struct accounts both;
-    struct change change = {.sets = CHANGE_SETS_EMAIL};
-    struct email earlier = {0};
+    struct email restored, earlier;
     int found = find_accounts(replay, named, &both);
     if (found != 1 || both.restored.email[0] == '\0') return found < 0 ? -1 : 0;
-    if (email_parse_stored(str_of(both.restored.email), &change.email, replay->err) != 0) return -1;
+    if (email_parse_stored(str_of(both.restored.email), &restored, replay->err) != 0) return -1;
     bool is_same = email_parse_stored(str_of(both.earlier.email), &earlier, &(struct err){0}) == 0 &&
-                   strcmp(earlier.fold, change.email.fold) == 0;
+                   strcmp(earlier.fold, restored.fold) == 0;
     if (is_same && (both.earlier.verified || !both.restored.verified)) return 0;
-    if (!is_same) change.email = (struct email){0};
-    if (modify(replay, named, &change) != 0) return -1;
-    return list_modification(replay, &both.restored, "--email", both.restored.email,
-                             both.restored.verified ? " --email-verified yes" : "",
-                             is_same ? "has an address that is no longer verified"
-                                     : "has no address, because it was replaced");
+    return withdraw_address(replay, named, &both.restored, is_same);
 }
 
 // --- passwords and other credentials -------------------------------------------------------------------------
@@ -162,10 +170,15 @@ static int end_credential(struct replay *replay, const struct named *named, cons
     return rc;
 }
 
+enum { RANK_NONE, RANK_PASSKEY, RANK_TOTP };
+
 // Returns how well the password is guarded, or -1. It works alone beside a passkey, but cannot add a second factor.
 static int rank_factors(struct replay *replay, struct store *store, const struct uuid *account) {
     int factors = store_factors(store, account, replay->err);
-    return factors < 0 ? -1 : factors & FACTOR_TOTP ? 2 : factors & FACTOR_PASSKEY ? 1 : 0;
+    return factors < 0                ? -1
+           : factors & FACTOR_TOTP    ? RANK_TOTP
+           : factors & FACTOR_PASSKEY ? RANK_PASSKEY
+                                      : RANK_NONE;
 }
 
 int replay_credentials(struct replay *replay, const struct named *named) {
@@ -183,6 +196,10 @@ int replay_credentials(struct replay *replay, const struct named *named) {
     int left = rc == 0 ? rank_factors(replay, replay->restored, account) : -1;
     if (left < 0) return -1;
     if (left >= in_backup && left >= earlier) return 0;
+    // Without an authenticator app, a verified mailbox alone can set a new password.
+    if (earlier == RANK_TOTP && both.restored.verified &&
+        withdraw_address(replay, named, &both.restored, true) != 0)
+        return -1;
     return remove_password(replay, named, &both.restored, "it would work without the second factor");
 }
 
@@ -227,7 +244,7 @@ static int list_unix(struct replay *replay, const struct unix_entry *entry, bool
     undo.options = buf_str(&options);
     int rc = failed ? replay_out_of_memory(replay)
                     : replay_list(replay, undo, "the Unix name %s %s", entry->fields.name,
-                                  is_deleted ? "is removed" : "has no login shell");
+                                  is_deleted ? "is removed" : "has no login shell, because it was replaced");
     buf_free(&options);
     return rc;
 }
@@ -240,7 +257,10 @@ int replay_unix(struct replay *replay, const struct named *named) {
     int kept = found == 1 ? store_unix_of(replay->earlier, &change.member, &earlier, replay->err) : 0;
     if (found != 1 || kept < 0) return kept < 0 ? -1 : found;
     if (kept == 1) {
-        if (!refuses_logins(earlier.fields.shell) || refuses_logins(restored.fields.shell)) return 0;
+        if (strcmp(earlier.fields.shell, restored.fields.shell) == 0 || refuses_logins(restored.fields.shell))
+            return 0;
+        // Either shell may be the restricted one, such as git-shell.
+        if (!refuses_logins(earlier.fields.shell)) memcpy(earlier.fields.shell, NO_SHELL, sizeof NO_SHELL);
         earlier.fields.chosen = UNIX_SHELL;
         if (unix_fields_encode(&earlier.fields, &value) != 0) return replay_out_of_memory(replay);
         change.kind = CHANGE_UNIX_MODIFY;

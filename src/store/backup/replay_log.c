@@ -223,7 +223,7 @@ static int read_log(struct reading *reading) {
     if (start < 0 || end < 0) return -1;
     if (start == CHANGE_DIFFERS) return 0;
     bool is_older = meta.epoch < replay->backup.epoch, continues = end == CHANGE_IS_SHARED && !is_older;
-    replay->report->has_earlier |= continues || meta.at_ms > replay->backup_ms;
+    replay->report->has_earlier |= continues;
     reading->after_ms = INT64_MIN;
     if (continues) {
         shared = replay->backup.clock;

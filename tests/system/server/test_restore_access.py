@@ -111,6 +111,7 @@ def test_revoked_credentials_stay_revoked_and_new_ones_are_not_copied(site):
     assert "ssh_key" not in site.kinds(owner) and site.kinds(loser) == site.kinds(guarded) == []
     for user in loser, guarded, mailer:
         assert site.session(user).status == 401 and f"user link {user.login} " in listing
+    assert ["email_verified" in site.manage("GET", f"/v1/identities/{user.uuid}") for user in (loser, guarded)] == [True, False]
     assert site.basic(mailer, replacement).status == 401 and not site.manage("GET", f"/v1/identities/{mailer.uuid}").get("email")
     assert [site.request("GET", "/v1/webhooks", token=one).status for one in (token["token"], new_token)] == [401, 401]
     for secret in app.secret, new_client_secret:
@@ -203,7 +204,7 @@ def test_each_restriction_stays_and_its_listed_command_undoes_it(site):
     site.manage("DELETE", f"/v1/rooms/{room['uuid']}/members/{dash.uuid}")
     assert site.request("DELETE", f"/v1/rooms/{room['uuid']}/members/{ann.uuid}", user=ann.basic).status == 204
     site.herald("unix", "delete", ann.login)
-    site.herald("unix", "modify", bob.login, "--shell", "/usr/sbin/nologin")
+    site.herald("unix", "modify", bob.login, "--shell", "/usr/bin/git-shell")
     site.manage("PATCH", "/v1/webhooks/paused", {"paused": True})
     site.herald("webhook", "delete", "deleted")
     site.herald("admin", "token", "revoke", token["id"])

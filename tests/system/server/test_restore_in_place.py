@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import shutil
 import signal
 import sqlite3
 import subprocess
@@ -129,6 +130,15 @@ def test_a_backup_of_a_trial_server_keeps_what_the_original_server_has_ended_mea
         next(site.data.glob("reset-*")).rename(site.data / "reset-20990101T000000Z")
     site.herald("restore", backup, "--yes")
     assert users(site) == {"leaver": 0, "newcomer": 1, "late": 1}
+
+
+def test_a_restore_warns_if_the_database_that_continued_the_backup_is_gone(site):
+    site.start()
+    newer = site.back_up()
+    site.restore(site.backup)
+    site.add_user("latest")
+    shutil.rmtree(folders(site)[0])
+    assert UNKNOWN in site.restore(newer).stderr
 
 
 def test_a_clock_that_was_ahead_hides_no_revocation(site, tmp_path):
