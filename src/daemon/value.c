@@ -400,9 +400,7 @@ int option_permitted(enum option_id id, struct buf *out) {
     case TYPE_SIZE:
         return buf_printf(out, "%s to %s%s%s, such as 4096, 64KiB or 1MiB", option->least, option->most,
                           comma, also);
-    case TYPE_DURATION:
-        return buf_printf(out, "%s to %s%s%s, such as 250ms, 5s or 2m", option->least, option->most, comma,
-                          also);
+    case TYPE_DURATION: return buf_printf(out, "%s to %s%s%s", option->least, option->most, comma, also);
     case TYPE_COUNT:
         return buf_printf(out, "a whole number, %s to %s%s%s", option->least, option->most, comma, also);
     case TYPE_CHOICE: return permitted_words(option->least, out);

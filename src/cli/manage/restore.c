@@ -74,23 +74,26 @@ static bool ask(void *context, const struct store_restored *restored) {
     return !restoring->is_declined;
 }
 
-// The lines form a shell script, so that an admin can pick those to run.
+// The lines form a shell script, so that an admin can pick those to run. After --exact, a command could only do harm.
 static enum exits list_ended(const struct args *args, const struct replay_report *replay) {
     enum exits outcome = EXIT_DONE;
     const char *what = replay->ended.data;
-    if (replay->count > 0)
-        say(args->exact
-                ? "because of --exact, these later restrictions of access are undone:"
-                : "these later restrictions of access stay; each command undoes one, and --exact all:");
+    if (replay->count > 0 && args->exact)
+        say("because of --exact, none of these later restrictions applies:");
+    if (replay->count > 0 && !args->exact)
+        say("these later restrictions still apply; run a line to undo one, or restore with --exact to undo "
+            "all:");
     for (uint64_t i = 0; i < replay->count && outcome == EXIT_DONE; i++) {
         const char *command = what + strlen(what) + 1;
         struct buf line = {0};
-        int failed = command[0] != '\0' &&
+        int failed = command[0] != '\0' && !args->exact &&
                      (buf_append_text(&line, "herald") ||
                       (args->data != NULL &&
                        (buf_append_text(&line, " --data") || output_shell_word(&line, args->data))) ||
                       plain_append_after(&line, " ", str_of(command)) || buf_append_text(&line, "  "));
-        failed = failed || plain_append_after(&line, "# ", str_of(what));
+        const char *advice = args->exact ? strstr(what, "; ") : NULL;
+        const struct str text = {what, advice != NULL ? (size_t)(advice - what) : strlen(what)};
+        failed = failed || plain_append_after(&line, args->exact ? "# not applied: " : "# ", text);
         if (args->json && !failed) say("%.*s", (int)line.len, line.data);
         if (!args->json || failed) outcome = output_line(&line, failed);
         buf_free(&line);

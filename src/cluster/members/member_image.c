@@ -308,7 +308,7 @@ static int replace_unusable(struct member *member, struct err *err) {
     struct err why;
     uint64_t end_ms = clock_monotonic_ms() + STANDING_PATIENCE_MS; // The other nodes may be starting too.
     if (member->state.count == 0) return -1;
-    log_error(L_MSG("this node cannot start with its database"), L_STR("why", err->text));
+    log_error(L_MSG("this node's database is unusable, so it fetches a copy"), L_STR("why", err->text));
     while (fetch_while_online(member, NULL, &fetch, &why) != 0) {
         if (clock_monotonic_ms() >= end_ms || is_stopping(member)) {
             log_warn(L_MSG("cannot get a database snapshot from another node"), L_STR("why", why.text));

@@ -6,7 +6,8 @@
 #include "store/internal.h"
 
 // The aspects of an object that can give access, in the order in which the replay ends them. The order matters: an
-// admin cannot expire, and the other commands of the report need the group's earlier name.
+// admin cannot expire, and the commands for members and applications need the group's earlier name. The report has the
+// reverse order, so the many lines about accounts come first, and do not push the others off the screen.
 // clang-format off
 #define ASPECTS(X)                                                                                           \
     /* aspect          function               subject, other */                                              \
@@ -24,14 +25,14 @@
     X(ROOM_MEMBER,     replay_room_member)    /* room, account */                                            \
     X(GROUP_ROOM,      replay_group_room)     /* group */                                                    \
     X(MEMBER,          replay_member)         /* group, account */                                           \
+    X(DELETED_GROUP,   replay_deleted_group)  /* group */                                                    \
+    X(GROUP_NAME,      replay_group_name)     /* group */                                                    \
     X(ADMIN,           replay_admin)          /* account */                                                  \
     X(EXPIRY,          replay_expiry)         /* account */                                                  \
     X(CREDENTIALS,     replay_credentials)    /* account */                                                  \
     X(PASSWORD,        replay_password)       /* account */                                                  \
     X(ADDRESS,         replay_address)        /* account */                                                  \
-    X(ENABLED,         replay_enabled)        /* account */                                                  \
-    X(DELETED_GROUP,   replay_deleted_group)  /* group */                                                    \
-    X(GROUP_NAME,      replay_group_name)     /* group */
+    X(ENABLED,         replay_enabled)        /* account */
 // clang-format on
 
 enum aspect {

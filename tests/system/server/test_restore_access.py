@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import random
+import re
 
 import pytest
 from herald_harness import forward, new_name, new_secret
@@ -249,13 +250,14 @@ def test_restrictions_in_the_chat_stay(site):
     assert site.request("POST", f"/v1/activities?with={ann.login}", {"text": "hi"}, user=bob.basic).code == "blocked"
 
 
-def test_exact_undoes_a_mass_disabling_and_prints_the_same_list(site):
+def test_exact_undoes_a_mass_disabling_and_lists_it_without_commands(site):
     logins = [site.add_user().login for _ in range(20)]
     backup, in_backup = site.back_up(), site.access()
     site.herald("user", "disable", *logins)
     listing = site.restore(backup).stdout
     assert in_backup - site.access() == {("enabled", login) for login in logins}
-    assert site.restore(backup, "--exact").stdout == listing and site.access() == in_backup
+    assert site.restore(backup, "--exact").stdout == re.sub(r"(?m)^herald .*  # ", "# not applied: ", listing)
+    assert site.access() == in_backup
     assert site.restore(site.back_up()).stdout == "" and site.access() == in_backup
 
 

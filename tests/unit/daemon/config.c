@@ -291,7 +291,7 @@ static void wrong_course_flags_are_told_as_typed(void **state) {
     assert_complaints(&told, "-lp: \"65536\" is not valid; expected a port, 0 to 65535\n"
                              "-rp: \"0\" is not valid; expected a port, 1 to 65535\n"
                              "-rh: \"a b\" is not valid; expected a host name or numeric address\n"
-                             "-a: \"99ms\" is not valid; expected 100ms to 1h, such as 250ms, 5s or 2m\n");
+                             "-a: \"99ms\" is not valid; expected 100ms to 1h\n");
     told_free(&told);
     tell(&told, "-s", "abc", "-rp", "4001", "--connect", "a:1", NULL);
     assert_complaints(&told, "--connect: give either --connect or -rh and -rp, not both\n");
