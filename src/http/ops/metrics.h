@@ -31,7 +31,7 @@ enum metrics_token {
         METRICS_TOKEN_COUNT
 };
 
-#define METRICS_ROUTES   176
+#define METRICS_ROUTES   192
 #define METRICS_STATUSES 40
 
 struct metrics {
