@@ -19,6 +19,10 @@ struct store_disk { // Sizes in bytes; 0 means unknown.
 };
 void store_disk(const struct store *store, struct store_disk *disk); // May be called on any thread.
 
+// Returns the error as clients may see it. An error of the database keeps only its cause, because the remedy and the
+// path are for the log. Other errors stay as they are.
+struct err store_public_error(const struct err *err);
+
 struct file_id {
     uint64_t device, inode;
 };

@@ -42,6 +42,16 @@ bool store_reports_damage(const struct err *err) {
     return strncmp(err->text, STORE_DAMAGED, strlen(STORE_DAMAGED)) == 0;
 }
 
+struct err store_public_error(const struct err *err) {
+    struct err shown = *err;
+    bool is_of_store = err->code == ERR_STORAGE || str_starts_with(str_of(err->text), "the database ");
+    char *path = is_of_store ? strstr(shown.text, " (") : NULL;
+    if (path == NULL) return shown;
+    *path = '\0';
+    shown.text[strcspn(shown.text, ":")] = '\0';
+    return shown;
+}
+
 int store_refused(const struct store *store, int rc, struct err *err) {
     int primary = rc & 0xff;
     int errnum = store->db ? sqlite3_system_errno(store->db) : 0;

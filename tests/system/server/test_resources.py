@@ -84,13 +84,20 @@ def says_that_the_disk_is_full(server, http, home):
 
 def test_a_refused_write_names_the_disk_although_it_reports_free_space(start, home):
     server = start(http="127.0.0.1:0")
-    name, password = server.register()
-    with full_disk(server), Http(server) as http:
+    name, _ = server.register()
+    with full_disk(server):
         done = herald_run(home, "user", "disable", name, "--data", server.directory)
-        refusal = http.request("POST", "/v1/activities?to=@general", {"text": "hello"}, user=(name, password)).json["detail"]
-    assert "the disk is full" in refusal and "state.db" not in refusal
     assert done.returncode == 1 and "the disk is full: nothing was changed" in done.stderr, done
     assert "state.db" not in done.stderr
+
+
+def test_a_refused_message_does_not_reveal_the_data_directory(start, tmp_path):
+    """The path is so long that the error has no space for the name of the database."""
+    server = start(http="127.0.0.1:0", data=tmp_path / ("secret" * 35))
+    user = server.register()
+    with full_disk(server), Http(server) as http:
+        refusal = http.request("POST", "/v1/activities?to=@general", {"text": "hello"}, user=user).json["detail"]
+    assert "the disk is full" in refusal and "secret" not in refusal
 
 
 def test_a_full_disk_by_a_limit(start):
