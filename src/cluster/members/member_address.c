@@ -43,7 +43,9 @@ static bool read_standing(struct member *member, const char *address, struct str
                 text_parse_u64(value_member_text(object, "generation"), &standing->generation);
     holdings_read(value_member(object, "holdings"), &standing->holdings);
     (void)text_parse_u64(value_member_text(object, "root"), &standing->root);
-    standing->survives = str_equal_text(value_member_text(object, "survives"), "1");
+    // Release 0.7.0 has another name for this field, and therefore leaves no tie to a node that would wait for it.
+    standing->survives = str_equal_text(value_member_text(object, "automatic"), "1") ||
+                         str_equal_text(value_member_text(object, "survives"), "1");
     standing->there = str_equal_text(value_member_text(object, "there"), "1");
     standing->twin = str_equal_text(value_member_text(object, "twin"), "1");
     (void)text_parse_u64(value_member_text(object, "revision"), &standing->revision);
@@ -152,7 +154,7 @@ int member_host_standing(struct member *member, const char *who, uint64_t run, s
     }
     int rc = buf_printf(out,
                         "{\"journal\":\"%s\",\"generation\":%" PRIu64 ",\"root\":%" PRIu64
-                        ",\"clock\":%" PRIu64 ",\"revision\":%" PRIu64 ",\"reached\":%d,\"survives\":%d",
+                        ",\"clock\":%" PRIu64 ",\"revision\":%" PRIu64 ",\"reached\":%d,\"automatic\":%d",
                         view->journal, view->generation, view->root, clock, revision, view->reached,
                         member->settings.survive_ms > 0) |
              write_known(member, who, run, out) | write_health(view, out) |

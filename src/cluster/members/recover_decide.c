@@ -67,13 +67,15 @@ struct outlook standing_judge(const struct standing *own, const struct standing 
         // Rule 3: this node must not recover the cluster if another node has, or may have, more.
         if (is_ahead(other, outlook.better ? outlook.better : own, term)) outlook.better = other;
         if (same && other->holdings.state != HOLDINGS_READ) outlook.unknown = other;
-        first &= !survives_first(own, other, term);
+        if (same && other->holdings.state == HOLDINGS_UNREPORTED && other->survives)
+            first &= alone_ms >= survive_ms + STANDING_PATIENCE_MS; // It may be waiting for this node.
+        else
+            first &= !survives_first(own, other, term) && outlook.unknown != other;
         own_runs |= other->reached && same;
     }
     if (own->abstains && own_runs && (!outlook.other || goes_before(own, outlook.other)))
         return (struct outlook){.move = MOVE_RESUME}; // rule 6
-    if (outlook.move == MOVE_STAY && !outlook.better && !outlook.unknown && first && survive_ms > 0 &&
-        alone_ms >= survive_ms)
+    if (outlook.move == MOVE_STAY && !outlook.better && first && survive_ms > 0 && alone_ms >= survive_ms)
         outlook.move = MOVE_FOUND; // rule 4: recover the cluster automatically on this node
     return outlook;
 }

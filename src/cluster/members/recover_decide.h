@@ -14,7 +14,9 @@
 //     committed. Nor does it count if it contradicts another node's database. While the end of a responding node's
 //     log is unknown, no recovery is allowed.
 //  4. With --survive, the node bootstraps the next generation automatically after that long without quorum,
-//     if rule 3 would allow it. Among nodes with equal ends, the one with the lowest address does so.
+//     if rule 3 would allow it. Among nodes with equal ends, the one with the lowest address does so. A node with
+//     --survive whose release does not report its end goes first, but only for STANDING_PATIENCE_MS. It merges its
+//     writes when it rejoins.
 // With quorum, in a generation that was bootstrapped by rule 4:
 //  5. The node yields to a generation that has quorum and takes precedence. Precedence goes to the later
 //     root, then the earlier generation, then the lower log ID. So an automatic generation never displaces
