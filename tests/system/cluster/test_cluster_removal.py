@@ -11,7 +11,7 @@ from herald_harness.command import DONE
 from herald_harness.replicas import tables_of
 from herald_harness.voters import in_order
 
-pytestmark = needs_etcd
+pytestmark = [needs_etcd, pytest.mark.long]
 
 
 class SteadyWriter(threading.Thread):
@@ -73,7 +73,6 @@ def test_a_voter_finishes_its_writes_before_it_is_removed(start, tmp_path):
     remove_under_load(in_order(Cluster(start, tmp_path)), 1, 0, "remove", "s2")
 
 
-@pytest.mark.long
 def test_a_standby_the_coordinator_and_the_last_nodes_finish_their_writes_too(start, tmp_path):
     cluster = in_order(Cluster(start, tmp_path), 5)
     remove_under_load(cluster, 4, 1, "remove", "s5")
@@ -83,7 +82,6 @@ def test_a_standby_the_coordinator_and_the_last_nodes_finish_their_writes_too(st
     remove_under_load(cluster, 3, 3, "leave")
 
 
-@pytest.mark.long
 def test_a_voter_that_a_removal_demotes_fails_no_write(start, tmp_path):
     cluster = in_order(Cluster(start, tmp_path), 4, voters=5)
     cluster.join(cluster.new_token(), voters=5)
@@ -91,7 +89,6 @@ def test_a_voter_that_a_removal_demotes_fails_no_write(start, tmp_path):
     remove_under_load(cluster, 1, 0, "remove", "s2")
 
 
-@pytest.mark.long
 def test_a_removal_right_after_a_join_counts_on_the_new_node(start, tmp_path):
     cluster = in_order(Cluster(start, tmp_path))
     for old in range(3):
