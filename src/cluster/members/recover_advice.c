@@ -3,6 +3,7 @@
 #include "cluster/members/member_private.h"
 
 #include "etcd/wal.h"
+#include "store/damage.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
@@ -11,16 +12,18 @@
 
 // --- holdings ---------------------------------------------------------------------------------------------
 
-// A recovery could not use an unreadable part either, so that part does not count.
-static void measure(struct member *member, struct log_end *end) {
+// A recovery could not use an unreadable part of the log either, so that part does not count. Returns false if a damaged
+// database hides where the log continues it. The log may then have anything.
+static bool measure(struct member *member, struct log_end *end) {
     struct member_path etcd = member_path(member, "etcd");
-    struct err err;
+    struct err err = {0};
     *end = (struct log_end){0};
     struct store *store = store_open_reader(member->data, &err);
     if (!store || order_remains_measure(order_read_wal, etcd.text, store, member->state.journal,
                                         &member->reach.witness, end, &err) != 0)
         log_warn(L_MSG("cannot read all changes that this node has"), L_STR("why", err.text));
     store_close(store);
+    return !store_reports_damage(&err) || !member_has_etcd_log(member);
 }
 
 void member_read_holdings(struct member *member, struct proposer *proposer) {
@@ -28,12 +31,12 @@ void member_read_holdings(struct member *member, struct proposer *proposer) {
     uint64_t stamp = wal_stamp(member_path(member, "etcd").text) + proposer_revision(proposer, NULL) +
                      member->reach.witness.mark;
     bool is_first = now.state != HOLDINGS_READ;
-    if (is_first || stamp != member->reach.stamp) measure(member, &now.end);
+    if (is_first || stamp != member->reach.stamp)
+        now.state = measure(member, &now.end) ? HOLDINGS_READ : HOLDINGS_UNREAD;
     member->reach.stamp = stamp;
     // An etcd with damaged data is tried again now and then, which proves nothing until it keeps running.
     now.has_log = member_has_etcd_log(member) && member->local.mode != LOCAL_OUSTED &&
                   (is_first || now.has_log || member->view.etcd_runs);
-    now.state = HOLDINGS_READ;
     now.votes = member->state.votes;
     (void)str_copy(str_of(member->state.name), now.name, sizeof now.name);
     pthread_mutex_lock(&member->mutex);
@@ -97,10 +100,10 @@ static struct err refusal_of(const struct outlook *outlook) {
                       "upgrade that server, and try again",
                       label_of(unknown).text);
     else if (unknown)
-        (void)err_set(
-            &err, ERR_BUSY,
-            "%s has not read its log yet: try again in a few seconds, or stop that server if it hangs",
-            label_of(unknown).text);
+        (void)err_set(&err, ERR_BUSY,
+                      "%s has not read its log yet: try again in a few seconds, or stop that server if it "
+                      "hangs or its database is damaged",
+                      label_of(unknown).text);
     else if (better)
         (void)err_set(&err, ERR_INVALID,
                       "%s has more changes: recover the cluster there, or stop that server if that fails",

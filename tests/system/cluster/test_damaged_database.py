@@ -1,6 +1,7 @@
 """A node replaces a damaged database with another node's copy, and keeps it if there is none."""
 
 import contextlib
+import shutil
 import sqlite3
 
 import pytest
@@ -125,3 +126,20 @@ def test_a_damaged_database_stays_in_place_until_another_node_sends_a_copy(start
     assert path.read_bytes() == damaged and not list(path.parent.glob("cluster/abandoned-*"))
     cluster.back(0)  # It has no quorum alone, but can send its database.
     assert has_ann(goes_on(cluster, 1))
+
+
+@pytest.mark.long
+def test_a_node_whose_damaged_database_hides_the_end_of_its_log_blocks_a_recovery(start, tmp_path):
+    cluster = pair(start, tmp_path, 2)
+    node, path = cluster.members[1], cluster.options[1]["data"] / "state.db"
+    shutil.rmtree(stop(cluster, 0).parent / "cluster/etcd/member/wal")
+    swap_page(path, root_pages(path)["slots"])
+    node.wait_log(msg="cannot read all changes that this node has", seconds=60)
+    cluster.back(0)
+
+    def decision():
+        done = at_home(cluster, 0, "recover", "--yes")
+        return "still looking" not in done.stderr and done
+
+    done = eventually(decision, node.log_text, 60)
+    assert done.returncode == 1 and "its database is damaged" in done.stderr, done
