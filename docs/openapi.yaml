@@ -9959,8 +9959,8 @@ components:
       required: [lowers, present, proposed, messages, files]
       properties:
         lowers: {type: boolean}
-        present: {type: [integer, 'null'], description: "Bytes or milliseconds, or null."}
-        proposed: {type: [integer, 'null'], description: "The same. null means no limit."}
+        present: {type: [integer, 'null'], format: int64, description: "Bytes or milliseconds."}
+        proposed: {type: [integer, 'null'], format: int64, description: "null means no limit."}
         messages: {type: integer, format: int64}
         files: {type: integer, format: int64}
     Problem:

@@ -80,7 +80,8 @@ def test_a_mirror_does_not_follow_a_link_into_a_data_directory(run, stopped, hom
 
 def test_other_names_in_a_data_directory_and_these_names_elsewhere_are_allowed(run, stopped, home):
     (home / "lock").touch()
-    for path in stopped / "backup.2027", stopped / "state.db.bak", "state.db", "state.db", "files":
+    (stopped / "backups").mkdir()
+    for path in stopped / "backup.2027", stopped / "backups/mine", stopped / "state.db.bak", "state.db", "state.db", "files":
         assert run("backup", path).returncode == DONE, path
     assert run("mirror", stopped, "--once").returncode == DONE
 
@@ -89,6 +90,7 @@ def test_every_name_in_the_manual_is_protected(run, stopped):
     section = (ROOT / "docs/man/heraldd.8").read_text().partition(".Sh FILES")[2].partition("\n.Sh ")[0]
     names = " , ".join(re.findall(r"(?m)^\.It Pa (.+)", section)).replace("TIME", "20270104T120000Z").split(" , ")
     assert len(names) > 20
+    names.remove("backups")  # Admins may keep backups of their own there, as in any backup_dir.
     for name in names:
         assert_refused(run("mirror", stopped / name, "--once"))
 
