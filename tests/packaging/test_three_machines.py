@@ -82,7 +82,9 @@ def nodes_at(machine):
 
 
 def node_of(machine):
-    (name,) = (name for name, (*_, address) in nodes_at(machine).items() if address == machine.address)
+    """A node that has just started may not have reported its address yet."""
+    (name,) = eventually(lambda: [name for name, (*_, address) in nodes_at(machine).items() if address == machine.address],
+                         lambda: nodes_at(machine))
     return name
 
 
