@@ -54,7 +54,8 @@ def lose_the_data_and_restore(machine, backup):
         if starts:
             machine.run("systemctl", "restart", "herald")
             eventually(lambda: "waiting for an account" in machine.run("herald", "status").stdout, "no backup is taken")
-        assert "start the server: systemctl start herald" in follow(machine, with_text(restore, "FILE", f"/var/backups/herald/{backup} --yes"))
+        recipe = with_text(restore, "FILE", f"/var/backups/herald/{backup} --yes")
+        assert "start the server: systemctl start herald" in follow(machine, recipe)
     machine.run("systemctl", "reset-failed", "herald")
 
 

@@ -4,7 +4,8 @@ What an account keeps is the table in docs/reference/account-lifecycle.md. A new
 and a new item needs one in HOLDINGS. Each holding is probed for whoever has the login after the event. The probes use
 the credentials and read the messages, but they only look up the links and the address.
 
-What ends access is the table in SECURITY.md. A new row needs its cases in access_ends.py, and a new column a probe in ways_in.py."""
+What ends access is the table in SECURITY.md. A new row needs its cases in access_ends.py, and a new column a probe in
+ways_in.py."""
 
 import contextlib
 import re
