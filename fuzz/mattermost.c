@@ -3,7 +3,7 @@
 //
 // An input that starts like a ZIP archive is read as it is. Any other input is the lines after the version line.
 #include "base/secret.h"
-#include "cli/history/posts.h"
+#include "cli/mattermost/posts.h"
 #include "lists/decode.h"
 #include "wire/message_change.h"
 #include "wire/preference_change.h"

@@ -1,5 +1,5 @@
 // Completes the addresses of a command's servers: those of options, else those in HERALD_SERVERS, else the default
-// address. manage/local_admin.c replaces the default address with that of a data directory's server.
+// address. connect/local_admin.c replaces the default address with that of a data directory's server.
 #include "cli/args.h"
 
 #include "base/address.h"

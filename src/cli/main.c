@@ -3,8 +3,8 @@
 #include "cli/help.h"
 #include "cli/local/access_token.h"
 #include "cli/local/place.h"
-#include "cli/manage/discover.h"
-#include "cli/manage/locate.h"
+#include "cli/connect/discover.h"
+#include "cli/connect/locate.h"
 
 #include <signal.h>
 #include <stdlib.h>

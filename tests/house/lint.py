@@ -26,7 +26,8 @@ FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lis
 SIDES = {"client": {"base", "wire", "net"}, "ask": {"base", "net"},
          "cli": {"base", "wire", "net", "store", "lists", "render", "client", "ask"}}
 # The layers within a folder, where "" is the folder itself. main.c may include all of them.
-DRAWERS = {"cli": {"": 0, "local": 1, "manage": 2, "site_file": 3, "import": 3, "history": 3, "mirror": 3, "live": 4},
+DRAWERS = {"cli": {"": 0, "local": 1, "connect": 2, "manage": 3, "site_file": 4, "import": 4, "mattermost": 4, "mirror": 4,
+                   "live": 5},
            "cluster": {"": 0, "log": 1, "files": 2, "merge": 3, "members": 4}}
 
 # Folders that must be free of I/O, with the folders that they may include.

@@ -1,7 +1,7 @@
 // Lists and disables the users who are not in the file (--disable-missing).
 #include "cli/import/work.h"
 
-#include "cli/manage/pages.h"
+#include "cli/connect/pages.h"
 #include "cli/output.h"
 #include "render/plain.h"
 

@@ -6,7 +6,7 @@
 #include "cli/live/event_stream.h"
 #include "cli/live/room_messages.h"
 #include "cli/live/thread.h"
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "cli/output.h"
 #include "client/events.h"
 

@@ -2,7 +2,7 @@
 #include "cli/live/room.h"
 
 #include "base/clock.h"
-#include "cli/manage/pages.h"
+#include "cli/connect/pages.h"
 #include "wire/change.h"
 #include "wire/message_change.h"
 #include "wire/room.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/uuid.h"
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "herald.h"
 
 #include <stdbool.h>

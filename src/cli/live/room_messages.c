@@ -3,11 +3,11 @@
 
 #include "base/secret.h"
 #include "cli/confirm.h"
-#include "cli/history/history.h"
+#include "cli/mattermost/history.h"
 #include "cli/live/note.h"
 #include "cli/live/thread.h"
-#include "cli/manage/exchange.h"
-#include "cli/manage/pages.h"
+#include "cli/connect/exchange.h"
+#include "cli/connect/pages.h"
 #include "lists/decode.h"
 #include "render/plain.h"
 

@@ -1,7 +1,7 @@
 // Shared parts of the commands that handle stored room messages.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "wire/message_change.h"
 
 #define MESSAGE_NOT_STORED "the message was delivered but not stored, so it has no ID and --key has no effect"

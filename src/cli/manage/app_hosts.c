@@ -3,8 +3,8 @@
 
 #include "cli/confirm.h"
 #include "cli/manage/app_fields.h"
-#include "cli/manage/control.h"
-#include "cli/manage/exchange.h"
+#include "cli/connect/control.h"
+#include "cli/connect/exchange.h"
 
 #define LOCK_OUT                                                                                             \
     "a generated secret locks all users of Herald out of this application's Linux hosts, and the old "       \

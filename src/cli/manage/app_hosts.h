@@ -1,7 +1,7 @@
 // Tells an admin that a command locks all users out of the Linux hosts of an application.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 
 // Finds out whether the command removes --unix from an application that has it. Call it before the change. `api` is NULL
 // for the control socket. Prints the cause of a failure.

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/atomic_file.h"
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 
 // Writes a backup to out->fd and verifies its checksum. `name` stands for the file in error messages. Prints the cause
 // unless it returns EXIT_DONE. The server's audit log names `user`, a login or a UUID.

@@ -4,7 +4,7 @@
 //   changes_begin ──► servers_start, servers_wait ──► take, take, ... ──► response ends ──► changes_end, repeat
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "wire/frame.h"
 
 struct changes {

@@ -8,7 +8,7 @@
 // An available node is online, has caught up and is fit. The JSON output has no reasons and no events about fitness.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "wire/value.h"
 
 #include <stdbool.h>

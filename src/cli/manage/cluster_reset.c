@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "cli/local/place.h"
-#include "cli/manage/control.h"
+#include "cli/connect/control.h"
 #include "cli/output.h"
 #include "store/backup/reset.h"
 

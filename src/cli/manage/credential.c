@@ -2,8 +2,8 @@
 #include "cli/args.h"
 
 #include "cli/local/place.h"
-#include "cli/manage/exchange.h"
-#include "cli/manage/sign_in.h"
+#include "cli/connect/exchange.h"
+#include "cli/connect/sign_in.h"
 #include "cli/table.h"
 #include "lists/decode.h"
 #include "render/plain.h"

@@ -1,7 +1,7 @@
 // `herald file get`: downloads a file, and resumes at any server after a lost connection.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 
 // Writes the file to `path`, where it appears only when it is complete, or to standard output for "-". An existing
 // file is kept unless `replaces` is set. Prints the cause unless it returns EXIT_DONE.

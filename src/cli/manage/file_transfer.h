@@ -1,7 +1,7 @@
 // What uploads and downloads share: the progress bar, and the decision whether to repeat a failed request.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "cli/manage/progress.h"
 
 #define FILES_PATH          "/v1/files"

@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/uuid.h"
-#include "cli/manage/pages.h"
+#include "cli/connect/pages.h"
 #include "cli/manage/retention.h"
 #include "wire/change.h"
 

@@ -7,7 +7,7 @@
 //   {"group_settings":"7b","past":"all"}           The room options that differ from their defaults.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 
 // Returns false only if the server is known to have no groups.
 bool group_settings_may_exist(struct api *api);

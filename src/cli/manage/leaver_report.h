@@ -1,7 +1,7 @@
 // Summarizes which access has ended for one or more leavers, and which access remains. The server supplies the texts.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 
 struct leaver_item;
 

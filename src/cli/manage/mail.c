@@ -1,8 +1,8 @@
 // `herald mail`: sends a test e-mail, shows the mail queue and unsent invitations, invites a group and verifies an address.
 #include "cli/manage/mail.h"
 
-#include "cli/manage/exchange.h"
-#include "cli/manage/pages.h"
+#include "cli/connect/exchange.h"
+#include "cli/connect/pages.h"
 #include "render/plain.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 // Reports what a new password has removed from an account.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 
 // Replaces `report` with the lines about the credentials that the change will remove. Call it before the change, after
 // which the command's own password may be invalid. If the request fails, it silently leaves `report` empty.

@@ -2,7 +2,7 @@
 #include "cli/manage/picture.h"
 
 #include "cli/local/place.h"
-#include "cli/manage/exchange.h"
+#include "cli/connect/exchange.h"
 #include "wire/file_change.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 // Sets and removes the pictures that a server keeps: the users' avatars and the site's logo.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 
 // `path` names an image file. An empty path removes the picture. Both functions print the cause unless they return
 // EXIT_DONE.

@@ -1,7 +1,7 @@
 // Prints the report of GET /v1/privacy, which the control socket also returns.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 
 #define PRIVACY_SETTING "herald.private"
 

@@ -1,7 +1,7 @@
 // Explains and confirms changes to the limits of the message history, and to the age limit of files.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "wire/known_settings.h"
 
 #define RETENTION_PATH     "/v1/retention"

@@ -1,7 +1,7 @@
 // `herald shrink` gives the unused space in a stopped server's database back to the file system.
 #include "store/backup/shrink.h"
 #include "base/size_text.h"
-#include "cli/manage/stopped_server.h"
+#include "cli/connect/stopped_server.h"
 #include "cli/output.h"
 
 static enum exits shrink_run(struct args *args) {

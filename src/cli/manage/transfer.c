@@ -2,7 +2,7 @@
 #include "cli/manage/transfer.h"
 
 #include "base/clock.h"
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "cli/manage/cluster.h"
 #include "cli/manage/setting.h"
 #include "cli/output.h"

@@ -7,7 +7,7 @@
 #include "base/media_type.h"
 #include "cli/local/place.h"
 #include "cli/manage/backup_download.h"
-#include "cli/manage/exchange.h"
+#include "cli/connect/exchange.h"
 #include "cli/manage/user_data_text.h"
 #include "cli/signals.h"
 #include "store/backup/user_data.h"

@@ -3,7 +3,7 @@
 
 #include "cli/manage/expires.h"
 #include "cli/manage/leaver_report.h"
-#include "cli/manage/lookup.h"
+#include "cli/connect/lookup.h"
 
 #include <unistd.h>
 

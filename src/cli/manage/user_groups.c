@@ -1,7 +1,7 @@
 // The option --group of `herald user add`.
 #include "cli/manage/user.h"
 
-#include "cli/manage/lookup.h"
+#include "cli/connect/lookup.h"
 #include "cli/manage/unix.h"
 #include "render/plain.h"
 

@@ -2,7 +2,7 @@
 #include "cli/manage/user.h"
 
 #include "base/quantity.h"
-#include "cli/manage/exchange.h"
+#include "cli/connect/exchange.h"
 
 #include <inttypes.h>
 #include <stdio.h>

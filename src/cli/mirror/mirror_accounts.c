@@ -2,7 +2,7 @@
 #include "cli/mirror/mirror_accounts.h"
 
 #include "cli/local/place.h"
-#include "cli/manage/pages.h"
+#include "cli/connect/pages.h"
 #include "lists/row.h"
 #include "wire/frame.h"
 

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/uuid.h"
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "cli/mirror/mirror_state.h"
 
 #define ACCOUNTS_CHANGED 256u // if more accounts change, all accounts are downloaded

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/buf.h"
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 
 #define HOOK_CHANGED_MOST (64u * 1024)        // maximum bytes of HERALD_CHANGED
 #define HOOK_MOST_MS      (10u * 60u * 1000u) // default time limit

@@ -3,7 +3,7 @@
 
 #include "base/atomic_file.h"
 #include "cli/local/place.h"
-#include "cli/manage/pages.h"
+#include "cli/connect/pages.h"
 #include "cli/manage/setting.h"
 #include "cli/mirror/mirror_edits.h"
 #include "store/backup/server_files.h"

@@ -7,7 +7,7 @@
 // file.
 #pragma once
 
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "cli/mirror/mirror_state.h"
 
 #define SETTING_NAME_SIZE 256    // size of a file name, including the NUL

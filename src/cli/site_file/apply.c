@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "cli/advice.h"
-#include "cli/manage/control.h"
+#include "cli/connect/control.h"
 #include "cli/output.h"
 
 #include <errno.h>

@@ -9,7 +9,7 @@ from herald_harness.command import DONE, REFUSED, Command, herald_run
 from herald_harness.older_server import OlderServer
 from herald_harness.server import ROOT
 
-OLDEST = re.findall(r'SERVER_VERSION_OLDEST "(.*?)"', (ROOT / "src/cli/manage/server_version.h").read_text())[0]
+OLDEST = re.findall(r'SERVER_VERSION_OLDEST "(.*?)"', (ROOT / "src/cli/connect/server_version.h").read_text())[0]
 REFUSAL = f" is older than Herald {OLDEST}; upgrade and restart heraldd, or use the herald of the server's release\n"
 MESSAGE = f"herald: the server{REFUSAL}"
 

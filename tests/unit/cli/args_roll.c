@@ -1,5 +1,5 @@
 // The command line of the commands for identities: the course's forms, servers as URLs, passwords.
-#include "cli/habits.h"
+#include "cli/other_tools.h"
 #include "cli/output.h"
 #include "parsing.h"
 

@@ -1,5 +1,5 @@
-// Which servers are asked of those that answer on a network: the rules of cli/manage/discover.h.
-#include "cli/manage/discover.h"
+// Which servers are asked of those that answer on a network: the rules of cli/connect/discover.h.
+#include "cli/connect/discover.h"
 
 #include "parsing.h"
 

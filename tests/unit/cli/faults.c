@@ -4,7 +4,7 @@
 
 #include "cli/args.h"
 #include "cli/live/note.h"
-#include "cli/manage/pages.h"
+#include "cli/connect/pages.h"
 
 #include "../fault.h"
 

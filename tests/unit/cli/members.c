@@ -1,5 +1,5 @@
 // Where the members are that a server tells of, and whether we may go there.
-#include "cli/manage/known_nodes.h"
+#include "cli/connect/known_nodes.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

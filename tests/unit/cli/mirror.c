@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 #include "base/dice.h"
-#include "cli/manage/api.h"
+#include "cli/connect/api.h"
 #include "cli/mirror/mirror_hook.h"
 #include "cli/mirror/mirror_settings.h"
 #include "cli/signals.h"

@@ -1,5 +1,5 @@
 // The texts of a bulk export: lines, and emoji codes in messages.
-#include "cli/history/post_text.h"
+#include "cli/mattermost/post_text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,285 @@
+// A line of JSON to DATA/control.sock, and one back. See control.h.
+#include "cli/connect/control.h"
+
+#include "base/clock.h"
+#include "cli/local/access_token.h"
+#include "cli/local/place.h"
+#include "cli/connect/api.h"
+#include "cli/connect/server_version.h"
+#include "cli/output.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#define RETRY_MS 50
+
+static int socket_path(const struct args *args, char path[PLACE_MAX], struct err *err) {
+    char usual[PLACE_MAX];
+    if (!args->data && place_data(0, usual, err) != 0) return -1;
+    int len = snprintf(path, PLACE_MAX, "%s/" CONTROL_FILE, args->data ? args->data : usual);
+    return len < PLACE_MAX ? 0 : err_set(err, ERR_INVALID, "--data: the path is too long");
+}
+
+bool control_needs_sudo(void) {
+    return getuid() != 0 && access(PLACE_SERVICE, F_OK) == 0;
+}
+
+const char *control_token(bool here) {
+    char usual[PLACE_MAX], path[PLACE_MAX];
+    bool own = place_data(0, usual, NULL) == 0 &&
+               snprintf(path, sizeof path, "%s/" CONTROL_FILE, usual) < PLACE_MAX && access(path, F_OK) == 0;
+    if (here && own) return "herald admin token add LABEL";
+    if (!here || control_needs_sudo()) return "sudo herald admin token add LABEL";
+    return "herald admin token add LABEL --data DIR, where DIR is the server's data directory";
+}
+
+static void hint(const struct args *args, bool root, const char *why, const char *words) {
+    struct buf data = {0};
+    int status = args->data ? buf_append_text(&data, " --data") || output_shell_word(&data, args->data) : 0;
+    if (!status && buf_append(&data, "", 1) == 0)
+        say("%s: %sherald %s%s", why, root ? "sudo " : "", words, data.data);
+    buf_free(&data);
+}
+
+void control_hint(const struct args *args, const char *why, const char *words) {
+    hint(args, getuid() == 0 && getenv("SUDO_USER"), why, words);
+}
+
+// What was typed, for root.
+static void say_sudo(const struct args *args, const char *why) {
+    struct buf line = {0};
+    char name[SUBCOMMAND_NAME_SIZE];
+    subcommand_full_name(args->noun, args->subcommand, name);
+    int status = buf_append_text(&line, name);
+    for (size_t i = 0; i < args->word_count && !status; i++)
+        status = output_shell_word(&line, args->words[i]);
+    if (!status && buf_append(&line, "", 1) == 0) hint(args, true, why, line.data);
+    buf_free(&line);
+}
+
+bool control_is_stopped(int number) {
+    return number == ENOENT || number == ECONNREFUSED;
+}
+
+enum exits control_say_unreachable(const struct args *args, int number) {
+    char path[PLACE_MAX] = "";
+    const char *directory = args->source == SOURCE_DATA_VARIABLE ? getenv("HERALD_DATA") : args->data;
+    (void)socket_path(args, path, NULL);
+    say("cannot connect to %s: %s", path,
+        control_is_stopped(number) ? "the server is not running"
+        : number == EAGAIN         ? "the server does not respond; check its log"
+                                   : strerror(number));
+    if (number == EAGAIN) return EXIT_UNREACHABLE;
+    if (number == EACCES)
+        say_sudo(args, "only the server's user and root have access");
+    else if (!args->data && !place_data_is_named() && control_needs_sudo())
+        say_sudo(args, "the installed service needs root");
+    else if (directory != NULL ? place_is_of_service(directory) : place_has_service())
+        say("%s, or name another server's data directory with --data DIR", place_start_advice());
+    else if (args->source == SOURCE_DATA_VARIABLE)
+        say("start the server of HERALD_DATA, or name another server");
+    else
+        say("run this command on the machine of a running server, and name its data directory with --data "
+            "DIR");
+    if (number != EACCES)
+        say("a server that is still starting has no control socket yet; its log shows the progress");
+    return number == EACCES ? EXIT_REFUSED : EXIT_UNREACHABLE;
+}
+
+static uint64_t deadline(const struct args *args) {
+    return clock_monotonic_ms() + (args->timeout_ms ? args->timeout_ms : API_TIMEOUT_MS);
+}
+
+// Returns the connected socket, or -1 and sets errno. EAGAIN means that the server's backlog was full until `until`.
+static int connect_to(const char *path, uint64_t until) {
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    errno = ENAMETOOLONG;
+    if (!str_copy(str_of(path), address.sun_path, sizeof address.sun_path)) return -1;
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) return -1;
+    do { // Linux does not restart a connect with a time limit after Ctrl-Z.
+        uint64_t now = clock_monotonic_ms(), left_ms = until > now ? until - now : 1;
+        struct timeval limit = {(time_t)(left_ms / 1000), (suseconds_t)(left_ms % 1000 * 1000)};
+        if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
+            connect(fd, (const struct sockaddr *)&address, sizeof address) == 0)
+            return fd;
+    } while (errno == EINTR);
+    int number = errno;
+    close(fd);
+    errno = number;
+    return -1;
+}
+
+int control_connect(const struct args *args) {
+    char path[PLACE_MAX];
+    if (socket_path(args, path, NULL) == 0) return connect_to(path, deadline(args));
+    errno = EINVAL;
+    return -1;
+}
+
+bool control_is_reachable(const struct args *args) {
+    char path[PLACE_MAX];
+    if (socket_path(args, path, NULL) != 0) return false;
+    int fd = connect_to(path, 0);
+    if (fd >= 0) close(fd);
+    return fd >= 0 || errno == EAGAIN;
+}
+
+// With --timeout, this function waits for a stopped server.
+static enum exits dial(const struct args *args, int *fd) {
+    char path[PLACE_MAX];
+    struct err err = {0};
+    if (socket_path(args, path, &err)) {
+        say("%s", err.text);
+        return EXIT_USAGE;
+    }
+    uint64_t until = clock_monotonic_ms() + args->timeout_ms;
+    while ((*fd = connect_to(path, deadline(args))) < 0 && control_is_stopped(errno) &&
+           clock_monotonic_ms() < until)
+        (void)poll(NULL, 0, RETRY_MS);
+    return *fd >= 0 ? EXIT_DONE : control_say_unreachable(args, errno);
+}
+
+static bool await(int fd, uint64_t until, struct buf *answer) {
+    for (;;) {
+        struct pollfd wait = {.fd = fd, .events = POLLIN};
+        uint64_t now = clock_monotonic_ms();
+        if (buf_reserve(answer, 65536)) break;
+        if (now >= until || (poll(&wait, 1, (int)(until - now)) <= 0 && errno != EINTR)) break;
+        ssize_t got = recv(fd, answer->data + answer->len, 65536, MSG_DONTWAIT);
+        if (got < 0 && (errno == EAGAIN || errno == EINTR)) continue;
+        if (got <= 0 || answer->len > CONTROL_ANSWER_MOST) break;
+        answer->len += (size_t)got;
+        if (answer->data[answer->len - 1] == '\n') return true;
+    }
+    return false;
+}
+
+void control_exchange(const struct args *args, int fd, struct str line, struct control_response *response) {
+    struct err err;
+    response->value = NULL;
+    buf_truncate(&response->text, 0);
+    if (response->parser == NULL) response->parser = parser_open(CONTROL_ANSWER_MOST + 65536, 16);
+    if (response->parser != NULL && say_raw(fd, line) == 0 && await(fd, deadline(args), &response->text))
+        response->value = value_read(response->parser, buf_str(&response->text), &err);
+}
+
+// The server closes a connection at once while it has too many, so this function tries again.
+int control_try(const struct args *args, const char *line, struct control_response *response,
+                int *unreachable, struct err *err) {
+    char path[PLACE_MAX];
+    *unreachable = 0;
+    if (socket_path(args, path, err) != 0) return -1;
+    for (uint64_t until = deadline(args); clock_monotonic_ms() < until; (void)poll(NULL, 0, RETRY_MS)) {
+        int fd = connect_to(path, until);
+        if (fd < 0 && errno == EAGAIN) break;
+        if (fd < 0) {
+            *unreachable = errno;
+            return err_system(err, errno, "cannot open %s", path);
+        }
+        buf_truncate(&response->text, 0);
+        bool answered = dprintf(fd, "%s\n", line) > 0 && await(fd, until, &response->text);
+        close(fd);
+        if (!answered) continue;
+        response->parser = parser_open(CONTROL_LINE_MOST, 16);
+        if (response->parser == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+        response->value = value_read(response->parser, buf_str(&response->text), err);
+        return response->value != NULL ? 0 : -1;
+    }
+    return err_set(err, ERR_BUSY, "%s does not respond; check the server's log", path);
+}
+
+bool control_check_version(const struct args *args, int fd) {
+    static bool checked;
+    struct control_response response = {0};
+    if (checked) return !server_version_was_refused();
+    control_exchange(args, fd, STR("{\"command\":\"status\"}\n"), &response);
+    checked = response.value != NULL;
+    bool has_status = !str_equal_text(value_member_text(response.value, "error"), CONTROL_UNKNOWN_COMMAND);
+    bool accepted = server_version_accept(
+        "the server",
+        has_status ? value_member_text(value_member(response.value, "status"), "version") : STR("0"));
+    control_response_fini(&response);
+    return accepted;
+}
+
+// The user may expect that such an option limits the command's rights, or verifies the server.
+static bool check_options(const struct args *args) {
+    const struct {
+        bool given;
+        const char *name;
+    } options[] = {{args->user != NULL, "--user"},
+                   {args_has_password(&args->password), "the password"},
+                   {args_has_password(&args->code), "--code"},
+                   {args->token_file != NULL, "--token-file"},
+                   {args->tls || args->ca != NULL, "the options for TLS"}};
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        if (!options[i].given) continue;
+        say("this command uses the control socket on this machine; remove %s", options[i].name);
+        return false;
+    }
+    return true;
+}
+
+// Fills response->text.
+static enum exits exchange_line(const struct args *args, struct buf *line,
+                                struct control_response *response) {
+    int fd = -1;
+    if (line->len + 2 > CONTROL_LINE_MOST) {
+        say("the command exceeds the control socket's limit of %u bytes; shorten it, or use --user",
+            CONTROL_LINE_MOST);
+        return EXIT_USAGE;
+    }
+    if (!check_options(args)) return EXIT_USAGE;
+    if (server_version_was_refused()) return EXIT_REFUSED;
+    enum exits outcome = dial(args, &fd);
+    if (outcome != EXIT_DONE) return outcome;
+    if (buf_append_text(line, "}\n") == 0) (void)send(fd, line->data, line->len, MSG_NOSIGNAL);
+    bool answered = await(fd, deadline(args), &response->text);
+    bool is_useless = answered && !control_check_version(args, fd) && response->is_read;
+    close(fd);
+    if (answered) return is_useless ? EXIT_REFUSED : EXIT_DONE;
+    say("%sthe server did not respond", response->is_read ? "" : "outcome unknown: ");
+    return response->is_read ? EXIT_UNREACHABLE : EXIT_UNKNOWN;
+}
+
+bool control_is_chosen(const struct args *args) {
+    if (args->user != NULL || args->source == SOURCE_OPTION || args->source == SOURCE_VARIABLE) return false;
+    if (args->source == SOURCE_DATA_OPTION) return true;
+    return args->token_file == NULL &&
+           (access_token_find_default() == NO_DEFAULT_TOKEN || control_is_reachable(args));
+}
+
+enum exits control_request(const struct args *args, struct buf *line, struct control_response *response) {
+    struct err err = {0};
+    enum exits outcome = exchange_line(args, line, response);
+    if (outcome != EXIT_DONE) return outcome;
+    response->parser = parser_open(CONTROL_ANSWER_MOST + 65536, 16);
+    response->value = response->parser ? value_read(response->parser, buf_str(&response->text), &err) : NULL;
+    struct str why = value_member_text(response->value, "error");
+    if (!response->value) say("cannot parse the response: %s", response->parser ? err.text : "out of memory");
+    if (why.len > 0 && !server_version_was_refused()) say("refused: %.*s", (int)why.len, why.ptr);
+    return response->value && why.len == 0 ? EXIT_DONE : EXIT_REFUSED;
+}
+
+void control_response_fini(struct control_response *response) {
+    if (response->parser) parser_close(response->parser);
+    buf_wipe(&response->text);
+    *response = (struct control_response){0};
+}
+
+enum exits control_command(const struct args *args, const char *command, struct control_response *response) {
+    struct buf line = {0};
+    enum exits outcome = buf_printf(&line, "{\"command\":\"%s\"", command) == 0
+                             ? control_request(args, &line, response)
+                             : output_out_of_memory();
+    buf_free(&line);
+    return outcome;
+}
