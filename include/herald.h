@@ -24,12 +24,14 @@ extern "C" {
 
 // --- what to be ----------------------------------------------------------------------------------------
 
-// TLS 1.3. A server whose key is known (herald_know) must have that key. Of others an authority must vouch
-// for the name or address they were asked for by.
+// With TLS 1.3, a server must have its known key (herald_know), or else a certificate from a trusted authority.
 enum herald_tls {
-    HERALD_TLS_OFF = 0,
-    HERALD_TLS_ON = 1,
-    HERALD_TLS_FIRST_USE = 2, // of whom nothing is known may be anybody: HERALD_MET tells its key, to be kept
+    HERALD_TLS_REMOTE = 0, // TLS on every connection whose peer is not a loopback address
+    HERALD_TLS_ON = 1,     // TLS on every connection
+    HERALD_TLS_FIRST_USE =
+        2, // as ON, but any key of an unknown server is accepted and reported as HERALD_MET
+    HERALD_TLS_REMOTE_FIRST_USE = 3, // as REMOTE, with the same trust on first use
+    HERALD_TLS_OFF = 4,              // plaintext, also for passwords that leave this machine
 };
 
 struct herald_options {

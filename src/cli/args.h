@@ -51,6 +51,7 @@ struct args {
         with_settings, once, both_ways, dry_run, update, disable_missing;
     bool replace_groups; // implies `update`
     bool allow_self_registered;
+    bool plaintext;    // allow connections to other machines without TLS
     bool help_options; // `herald help options`
     bool discover;     // find the servers on the local network (discover.h)
     enum server_source source;

@@ -280,6 +280,7 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     case CLI_OPTION_stream_port:
     case CLI_OPTION_numport: return take_port(walk, name, value, &walk->numport);
     case CLI_OPTION_tls: args->tls = true; return 0;
+    case CLI_OPTION_plaintext: args->plaintext = true; return 0;
     case CLI_OPTION_fingerprint: return take_fingerprint(walk, value);
     case CLI_OPTION_discover: args->discover = true; return 0;
     case CLI_OPTION_ca:

@@ -24,6 +24,8 @@
     X(remote_port, NULL, "-rp", "PORT", ONE, CLI_IN_STREAM, "server port (3780)")                            \
     X(tls, "--tls", NULL, NULL, NONE, CLI_IN_HTTP | CLI_IN_STREAM,                                           \
       "use TLS; an unknown server's key is trusted on first use")                                            \
+    X(plaintext, "--plaintext", NULL, NULL, NONE, CLI_IN_HTTP | CLI_IN_STREAM,                               \
+      "connect to another machine without TLS, which exposes passwords")                                     \
     X(authority, "--ca", NULL, "FILE", ONE, CLI_IN_STREAM, "use TLS and trust these CA certificates (PEM)")  \
     X(user, "--user", "-u", "USER", ONE, CLI_IN_STREAM, "user to log in as; the default is anonymous")       \
     X(asker, "--user", "-u", "LOGIN", ONE, CLI_IN_ASKING, "user to authenticate as, such as an admin")       \

@@ -14,8 +14,8 @@ struct known {
 };
 
 struct trust {
-    struct tls_context *context;
-    bool first_use;
+    struct tls_context *context; // NULL until it is needed, because loading the system's authorities is slow
+    enum herald_tls mode;
     struct known *known;
     size_t count;
 };
@@ -32,17 +32,25 @@ struct cloak {
 
 // --- whom to trust ----------------------------------------------------------------------------------------
 
-struct trust *trust_open(bool first_use, const char *ca_file, struct err *err) {
+struct trust *trust_open(enum herald_tls mode, const char *ca_file, struct err *err) {
     struct trust *trust = calloc(1, sizeof *trust);
     if (!trust) {
         err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
-    trust->first_use = first_use;
-    trust->context = tls_context_client(&(struct tls_authorities){.system = !ca_file, .file = ca_file}, err);
-    if (trust->context) return trust;
+    trust->mode = mode;
+    if (ca_file) trust->context = tls_context_client(&(struct tls_authorities){.file = ca_file}, err);
+    if (trust->context || !ca_file) return trust;
     free(trust);
     return NULL;
+}
+
+bool trust_exempts_loopback(const struct trust *trust) {
+    return trust->mode == HERALD_TLS_REMOTE || trust->mode == HERALD_TLS_REMOTE_FIRST_USE;
+}
+
+static bool trusts_first_use(const struct trust *trust) {
+    return trust->mode == HERALD_TLS_FIRST_USE || trust->mode == HERALD_TLS_REMOTE_FIRST_USE;
 }
 
 void trust_close(struct trust *trust) {
@@ -89,7 +97,7 @@ static bool judge(void *context, const struct tls_peer *peer) {
         return false;
     }
     if (!peer->fault) return true;
-    if (cloak->trust->first_use && !known) { // known once it has proved that the key is its own
+    if (trusts_first_use(cloak->trust) && !known) { // known once it has proved that the key is its own
         str_copy(str_of(peer->fingerprint), cloak->met, sizeof cloak->met);
         return true;
     }
@@ -101,6 +109,8 @@ static bool judge(void *context, const struct tls_peer *peer) {
 // --- life -------------------------------------------------------------------------------------------------
 
 struct cloak *cloak_open(struct trust *trust, const struct where *server, struct err *err) {
+    if (!trust->context) trust->context = tls_context_client(&(struct tls_authorities){.system = true}, err);
+    if (!trust->context) return NULL;
     struct cloak *cloak = calloc(1, sizeof *cloak);
     if (!cloak) {
         err_set(err, ERR_MEMORY, "out of memory");

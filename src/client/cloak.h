@@ -1,4 +1,4 @@
-// TLS between a connection of a session and its socket, when the program asks for it; and whom it trusts.
+// TLS between a connection of a session and its socket; and whom it trusts.
 //
 //   socket ──recv──► cloak_take ──► cloak_plain ──► lines
 //      ▲                 └─► sealed ◄── cloak_seal ◄── words
@@ -14,14 +14,16 @@
 #include "client/where.h"
 #include "net/tls_certificate.h"
 
+#include <herald.h>
 #include <stdbool.h>
 
 #define CLOAK_BATCH (64u * 1024) // bytes sealed at a time
 
 struct trust;
 
-// first_use: rule 3. NULL: `err`.
-struct trust *trust_open(bool first_use, const char *ca_file, struct err *err);
+// `mode` is not HERALD_TLS_OFF. NULL: `err`.
+struct trust *trust_open(enum herald_tls mode, const char *ca_file, struct err *err);
+bool trust_exempts_loopback(const struct trust *trust);
 void trust_close(struct trust *trust); // NULL is fine
 // -1: memory is out.
 int trust_know(struct trust *trust, const char *server, const char *key);

@@ -1,7 +1,9 @@
 // One connection of a session. See conn.h.
 #include "client/conn.h"
 
+#include "base/address.h"
 #include "base/liveness.h"
+#include "client/events.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -15,6 +17,10 @@
 #define SHARE_LEAST_MS 250u // of the time, for one of several addresses
 
 #define IDLE_S 30 // then a machine that says nothing is asked whether it is there
+
+// The first byte of a server's response to a TLS handshake is one of these record types.
+#define RECORD_ALERT     21
+#define RECORD_HANDSHAKE 22
 
 void conn_init(struct client_conn *conn, int epoll, unsigned slot) {
     *conn = (struct client_conn){.fd = -1, .epoll = epoll, .tag = slot};
@@ -79,19 +85,35 @@ void conn_want(struct client_conn *conn, bool input, bool output) {
 
 // --- dialling ------------------------------------------------------------------------------------------
 
+// Names the remedy if the server has not responded with TLS, unless the program has asked for TLS everywhere.
+static void fail_handshake(struct client_conn *conn, const char *cause) {
+    char why[sizeof conn->why];
+    bool advises = !conn->heard_tls && trust_exempts_loopback(conn->trust);
+    (void)snprintf(why, sizeof why, "%s%s", cause, advises ? EVENTS_NO_TLS EVENTS_TLS_OFF : "");
+    conn_fail(conn, why);
+}
+
 // Sends and takes what there is of the greeting.
 static void greet(struct client_conn *conn) {
     char bytes[4096];
     struct err err;
     ssize_t got = recv(conn->fd, bytes, sizeof bytes, MSG_DONTWAIT);
     if (got < 0 && errno != EAGAIN && errno != EINTR) {
-        conn_fail(conn, strerror(errno));
+        fail_handshake(conn, strerror(errno));
         return;
     }
     if (got == 0) {
-        conn_fail(conn, "closed the connection during the TLS handshake");
+        fail_handshake(conn, "closed the connection during the TLS handshake");
         return;
     }
+    if (got > 0 && !conn->heard_tls && bytes[0] != RECORD_HANDSHAKE && bytes[0] != RECORD_ALERT) {
+        if (str_starts_with((struct str){bytes, (size_t)got}, "HTTP/"))
+            conn_fail(conn, EVENTS_HTTP_PORT);
+        else
+            fail_handshake(conn, "the server does not offer TLS");
+        return;
+    }
+    conn->heard_tls |= got > 0;
     int status = got > 0 ? cloak_take(conn->cloak, (struct str){bytes, (size_t)got}, &err) : 0;
     bool sent = cloak_flush(conn->cloak, conn->fd) == 0;
     if (status) {
@@ -108,6 +130,7 @@ static void greet(struct client_conn *conn) {
 static void begin_greeting(struct client_conn *conn) {
     struct err err;
     conn->state = CONN_GREETING;
+    conn->heard_tls = false;
     conn->cloak = cloak_open(conn->trust, &conn->server, &err);
     if (conn->cloak)
         greet(conn);
@@ -115,10 +138,17 @@ static void begin_greeting(struct client_conn *conn) {
         conn_fail(conn, err.text);
 }
 
+// Asks the kernel, so that neither a host name nor its spelling can pass for loopback.
+static bool peer_is_loopback(int fd) {
+    struct address peer = {0};
+    socklen_t len = sizeof peer.storage;
+    return getpeername(fd, &peer.storage.any, &len) == 0 && address_is_loopback(&peer);
+}
+
 static void opened(struct client_conn *conn) {
     conn->state = CONN_OPEN;
     liveness_tune(conn->fd, IDLE_S);
-    if (conn->trust)
+    if (conn->trust && !(trust_exempts_loopback(conn->trust) && peer_is_loopback(conn->fd)))
         begin_greeting(conn);
     else
         conn_want(conn, true, false);
@@ -169,7 +199,7 @@ void conn_dial_step(struct client_conn *conn, bool ready, uint64_t now) {
         if (conn->spot_next < conn->spot_count)
             dial_next(conn, ETIMEDOUT, now);
         else
-            conn_fail(conn, "TLS handshake timed out: does this port use TLS?");
+            fail_handshake(conn, "TLS handshake timed out: does this port use TLS?");
         return;
     }
     if (conn->state != CONN_DIALLING) return;

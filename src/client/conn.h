@@ -35,7 +35,8 @@ struct client_conn {
     char why[128];                  // CONN_FAILED
     bool announced;                 // the plan knows that it is open
     bool broken;                    // sending has failed
-    struct trust *trust;            // of the session; NULL: no TLS
+    bool heard_tls;                 // the server's first byte began a TLS record
+    struct trust *trust;            // of the session; NULL: HERALD_TLS_OFF
     struct where server;            // with TLS: whose certificate it must be
     struct cloak *cloak;            // from GREETING on
     char met[TLS_FINGERPRINT_SIZE]; // the key of a server met for the first time; "": none, or it was told

@@ -10,8 +10,11 @@
 #define EVENTS_MOST  512             // then, or with
 #define EVENTS_BYTES (1024u * 1024u) // so many bytes of text, it is full: add nothing that can wait
 
-// Part of the text of an event, by which the CLI recognizes this cause.
+// Parts of the text of an event, by which the CLI recognizes these causes.
 #define EVENTS_OTHER_DATABASE "has a different database"
+#define EVENTS_HTTP_PORT      "this is an HTTP port; the message stream uses another port"
+#define EVENTS_NO_TLS         "; to send passwords and messages unencrypted, use " // EVENTS_TLS_OFF follows
+#define EVENTS_TLS_OFF        "HERALD_TLS_OFF"
 
 struct queued;
 

@@ -158,11 +158,11 @@ static int take_since(struct herald *session, const char *since, struct err *err
 }
 
 static int take_trust(struct herald *session, const struct herald_options *options, struct err *err) {
-    if (options->tls < HERALD_TLS_OFF || options->tls > HERALD_TLS_FIRST_USE)
+    if (options->tls < HERALD_TLS_REMOTE || options->tls > HERALD_TLS_OFF)
         return err_set(err, ERR_INVALID, "options.tls must be a value of enum herald_tls");
     if (options->tls == HERALD_TLS_OFF)
-        return options->ca_file ? err_set(err, ERR_INVALID, "ca_file requires TLS: also set options.tls") : 0;
-    session->trust = trust_open(options->tls == HERALD_TLS_FIRST_USE, options->ca_file, err);
+        return options->ca_file ? err_set(err, ERR_INVALID, "ca_file cannot be used with HERALD_TLS_OFF") : 0;
+    session->trust = trust_open((enum herald_tls)options->tls, options->ca_file, err);
     return session->trust ? 0 : -1;
 }
 
@@ -445,7 +445,7 @@ int herald_mark_read(herald *session, const char *to, const char *with, uint64_t
 int herald_know(herald *session, const char *server, const char *key) {
     struct where where;
     if (!session->trust)
-        return err_set(&session->error, ERR_INVALID, "a key fingerprint requires TLS, which is not enabled");
+        return err_set(&session->error, ERR_INVALID, "a key fingerprint cannot be used with HERALD_TLS_OFF");
     if (!server || !where_parse(str_of(server), &where))
         return err_set(&session->error, ERR_INVALID, "invalid server address: write host:port or host");
     if (!key || strlen(key) != TLS_FINGERPRINT_SIZE - 1 || strncmp(key, "SHA256:", 7) != 0)

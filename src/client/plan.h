@@ -24,8 +24,8 @@
 //     before, unless PLAN_REFUSALS come in a row: a server may be too busy to look, or not know the name yet.
 //     Other words instead of an answer (INVALID_MESSAGE: too many connections, say) count as no answer.
 //  5. A REDIRECT is followed at once. The same step (from, to) twice or more than max_redirects without a stay
-//     of PLAN_STAY_MS end the session. When the target does not answer, a new round of the list begins after
-//     a pause, with the server that redirected last.
+//     of PLAN_STAY_MS end the session. When the target is invalid or does not answer, a new round of the list begins
+//     after a pause, with the server that redirected last.
 //  6. A pause is drawn between 200 ms and a most that begins at 400 ms, doubles up to 10 s with each failure,
 //     and begins anew after a stay.
 //  7. What was sent on a connection that is lost, and was not heard back, may have been taken or not. A logout

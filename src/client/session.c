@@ -46,6 +46,10 @@ static void on_dial(void *context, unsigned slot, const struct where *where, uns
     conn_begin(conn, session->max_message, now + session->connect_timeout_ms);
     conn->spot_next = skip;
     if (session->trust) conn_cloak(conn, session->trust, where);
+    if (!where->host[0]) {
+        conn_fail(conn, "this is not a valid host name and port");
+        return;
+    }
     if (where_is_numeric(where, &spot)) {
         conn_found(conn, &spot, 1, "", now);
         return;
@@ -230,7 +234,9 @@ static void take_others(struct herald *session, unsigned slot, struct str others
         size_t len = blank ? (size_t)(blank - others.ptr) : others.len;
         struct where where;
         if (where_parse((struct str){others.ptr, len}, &where)) {
-            if (session->trust && trust_told(session->trust, where.text, teller)) session->no_memory = true;
+            // A server on loopback has shown no key that the other nodes could be held to.
+            if (session->conns[slot].cloak && trust_told(session->trust, where.text, teller))
+                session->no_memory = true;
             plan_learn(&session->plan, &where);
         }
         others.ptr += blank ? len + 1 : len;
@@ -349,8 +355,7 @@ static void take_line(struct herald *session, unsigned slot, struct str line) {
         if (err.code == ERR_MEMORY)
             session->no_memory = true;
         else if (is_http(line))
-            plan_closed(&session->plan, slot, "is an HTTP port; the message stream uses another port", false,
-                        clock_monotonic_ms());
+            plan_closed(&session->plan, slot, EVENTS_HTTP_PORT, false, clock_monotonic_ms());
         else
             refuse(session, slot, err.text);
     } else if (is_heard(session, &message)) {

@@ -30,7 +30,7 @@ struct herald {
     int epoll;
     struct plan plan;
     struct client_conn conns[PLAN_SLOTS];
-    struct trust *trust;   // NULL: no TLS
+    struct trust *trust;   // NULL: HERALD_TLS_OFF
     struct finder *finder; // NULL until a name has to be looked up
     struct parser *parser;
     struct outbox outbox;

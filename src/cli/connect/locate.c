@@ -8,10 +8,10 @@
 #include "base/address.h"
 #include "base/clock.h"
 #include "base/secret.h"
+#include "cli/connect/api.h"
 #include "cli/local/known.h"
 #include "cli/local/place.h"
 #include "cli/local/saved.h"
-#include "cli/connect/api.h"
 #include "cli/output.h"
 
 #include <stdio.h>
@@ -240,6 +240,8 @@ static enum exits locate_in_directory(struct args *args) {
             args->fingerprint = memcpy(args->local_key, local.key, sizeof local.key);
             args->tls = true;
         }
+        // The control socket shows that this address belongs to this machine.
+        args->plaintext |= !args->tls && !args->ca && !address_text_is_loopback(str_of(local.stream));
         args->may_use_http = can_use_http(args);
     }
     if (outcome == EXIT_UNREACHABLE && args->command == CLI_logout)

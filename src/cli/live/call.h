@@ -46,6 +46,7 @@ struct live_call {
     uint64_t missed;     // activities of a HERALD_MISSED of which more is to come
     bool missed_unknown; // there are others that nobody has counted
     char missed_text[40];
+    struct buf reworded; // the text of the last HERALD_LOST or HERALD_ENDED
     // --cursor-file.
     struct buf cursor;    // to be written, with a newline
     uint64_t write_at_ms; // 0: it is written

@@ -558,7 +558,7 @@ def test_no_server_ends_with_status_3(home, words):
 
 def test_the_port_of_the_api_is_told_from_that_of_the_stream(home, shared):
     done = herald_run(home, "login", "--server", f"127.0.0.1:{shared.http_port}")
-    assert done.returncode == UNREACHABLE and "is an HTTP port" in done.stderr, done.stderr
+    assert done.returncode == UNREACHABLE and ": this is an HTTP port" in done.stderr, done.stderr
 
 
 def test_a_server_that_comes_in_time_is_found(start, begin):

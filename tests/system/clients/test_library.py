@@ -341,6 +341,17 @@ def test_a_redirect_to_a_dead_server_leads_back(fake, session):
     one.logged_in(server=a.address)
 
 
+@pytest.mark.parametrize("host", ["vm/127.0.0.1", "", "a b", "x" * 300])
+def test_a_redirect_to_an_invalid_host_names_it_and_leads_back(fake, session, host):
+    a = fake()
+    one = session(a)
+    a.accept().lets_in().say("REDIRECT", hostname=host, port=4000)
+    text = one.expect("LOST", skip=True)["text"]
+    assert text.startswith("redirected to ") and host[:200] in text and text.endswith(":4000: this is not a valid host name and port")
+    a.accept().lets_in()
+    one.logged_in(server=a.address)
+
+
 def test_a_dead_list_ends_with_a_word_on_each(session):
     ports = [reserve_port(), reserve_port()]
     ended = session(*(f"127.0.0.1:{port}" for port in ports), once=1).ends(UNREACHABLE)
@@ -396,7 +407,6 @@ def test_a_server_that_never_accepts_is_no_server(session):
     (b'{"command":"ACTIVITY_BROADCAST"}\n', "activity is missing"),
     (b'{"command":"ACTIVITY_BROADCAST","activity":7}\n', "activity must be an object"),
     (b'{"command":"ACTIVITY_BROADCAST","activity":' + b"[" * 2000 + b"]" * 2000 + b"}\n", "nested"),
-    (b'{"command":"REDIRECT","hostname":"a b","port":1}\n', "REDIRECT is not expected"),
     (b'{"command":"REDIRECT","hostname":"a","port":0}\n', "port must be"),
     (b'{"command":"LOGIN_SUCCESS","info":"again"}\n', "LOGIN_SUCCESS is not expected"),
     (b'{"command":"SERVER_ANNOUNCE","id":"a","load":1,"hostname":"a","port":1}\n', "not expected"),
@@ -754,6 +764,9 @@ def test_a_registration_cut_off_is_tried_as_a_login_first(fake, session):
     (["a", "user="], "1 to 1024 bytes"),
     (["a", "user=anonymous", "register=1"], "anonymous needs no registration"),
     (["a", "register=1"], "name a user to register"),
+    (["a", "tls=5"], "must be a value of enum herald_tls"),
+    (["a", "tls=4", "ca=file"], "cannot be used with HERALD_TLS_OFF"),
+    (["a", "ca=/nowhere/ca.pem"], "/nowhere/ca.pem"),
 ])
 def test_wrong_options_are_refused_with_a_reason(words, why):
     done = shell(built("tests", "unit", "client", "drive"), *words, env=environment())

@@ -90,7 +90,7 @@ def test_herald_follow_leaves_a_node_that_is_cut_off(start, tmp_path, home, stac
     school = School(cluster.members[1], {"7b": ["ann"]})
     cluster.await_same()
     follower = start.keep(Command(home, "follow", "--to", "7b", "--server", f"{machines[0].address}:3780",
-                                  "--user", "ann", "--password=" + school["ann"].secret)).ready()
+                                  "--plaintext", "--user", "ann", "--password=" + school["ann"].secret)).ready()
     for other in machines[1:]:
         machines[0].lose(other)
     eventually(lambda: ask(school.server, "POST", "/v1/activities?to=7b", {"type": "Note", "content": "news"},

@@ -2,7 +2,7 @@
 // lines on stdout, its own poll() loop over both as herald.h asks for it.
 //
 //     drive SERVER... [user=U] [secret=S] [register=1] [once=1] [connect_timeout=MS] [give_up=MS]
-//           [max_redirects=N] [max_message=N] [max_unsent=N] [tls=1|2] [ca=FILE] [know=KEY] [since=] [rooms=1]
+//           [max_redirects=N] [max_message=N] [max_unsent=N] [tls=0..4] [ca=FILE] [know=KEY] [since=] [rooms=1]
 //           [to=ROOM] [with=USER] [all_rooms=1] [updates=1]
 //
 //     know: the key that every SERVER has.
