@@ -9,6 +9,7 @@
 // steps, but keeps the values that flags and the environment set at startup.
 #include "daemon/config.h"
 
+#include "base/link_key.h"
 #include "base/secret.h"
 #include "daemon/parts.h"
 #include "daemon/privacy.h"
@@ -53,6 +54,9 @@ static void lay_course(struct config *config, struct complaints *complaints) {
     str_copy(str_of(course->connect_host[0] ? course->connect_host : "localhost"), target->host,
              sizeof target->host);
     target->port = course->connect_port >= 0 ? (uint16_t)course->connect_port : 3780;
+    // A container or a file may set `plaintext` for a proxy, so only the flag counts.
+    target->plaintext =
+        config->plaintext == PLAINTEXT_YES && config->origin[OPTION_plaintext].kind == ORIGIN_FLAG;
     config->stream.tree.connect_count = 1;
 }
 
@@ -243,6 +247,34 @@ static void check_tls(const struct config *config, struct complaints *complaints
     tls_certificate_close(certificate);
 }
 
+// A host name counts as remote, because this check resolves no names.
+static bool needs_encryption(const struct settings_target *target) {
+    char text[ADDRESS_HOST_MAX + 16];
+    (void)address_join(str_of(target->host), target->port, text, sizeof text);
+    return !target->plaintext && !address_text_is_loopback(str_of(text));
+}
+
+static void check_connect(const struct config *config, struct complaints *complaints) {
+    const struct tree_settings *tree = &config->stream.tree;
+    bool course = config->course.connect_port >= 0 || config->course.connect_host[0];
+    char place[OPTION_PLACE_SIZE];
+    option_place(config, OPTION_connect, place);
+    for (size_t i = 0; i < tree->connect_count && complaints->count == 0; i++) {
+        if (!tree->secret[0])
+            complain(complaints, course ? "-rh, -rp" : place,
+                     "connecting to another server needs the server secret: give --secret-file FILE (or -s "
+                     "SECRET) "
+                     "with the secret that the parent was configured with or printed at startup");
+        else if (needs_encryption(&tree->connect[i]) && !link_key_allows(tree->secret))
+            complain(
+                complaints, course ? "-rh, -rp" : place,
+                "the encrypted link to %s needs a server secret of at least %d characters: give all servers "
+                "a longer random secret, or %s if you trust the network",
+                tree->connect[i].host, LINK_SECRET_MIN,
+                course ? "add --plaintext" : "write " SETTINGS_PLAINTEXT " before the address");
+    }
+}
+
 static void check_together(const struct config *config, struct complaints *complaints) {
     const struct stream_settings *stream = &config->stream;
     char place[OPTION_PLACE_SIZE];
@@ -271,14 +303,7 @@ static void check_together(const struct config *config, struct complaints *compl
     check_push_origins(config, complaints);
     check_address(config, complaints);
     check_ldap(config, complaints);
-    if (stream->tree.connect_count > 0 && !stream->tree.secret[0] && complaints->count == 0) {
-        bool course = config->course.connect_port >= 0 || config->course.connect_host[0];
-        option_place(config, OPTION_connect, place);
-        complain(
-            complaints, course ? "-rh, -rp" : place,
-            "connecting to another server needs the server secret: give --secret-file FILE (or -s SECRET) "
-            "with the secret that the parent was configured with or printed at startup");
-    }
+    check_connect(config, complaints);
     buf_free(&size);
     buf_free(&message);
 }

@@ -101,9 +101,9 @@ void config_help(struct buf *out) {
 // A list is one line a target: a line then never grows too long to be read back.
 static void print_targets(const struct config *config, struct buf *out) {
     for (size_t i = 0; i < config->stream.tree.connect_count; i++) {
-        const struct settings_target *target = &config->stream.tree.connect[i];
-        buf_printf(out, strchr(target->host, ':') ? "connect = [%s]:%u\n" : "connect = %s:%u\n", target->host,
-                   target->port);
+        buf_append_text(out, "connect = ");
+        option_print_target(&config->stream.tree.connect[i], out);
+        buf_append_text(out, "\n");
     }
     if (config->stream.tree.connect_count == 0) buf_append_text(out, "connect =\n");
 }

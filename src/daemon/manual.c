@@ -117,7 +117,9 @@ static const char *const more[OPTION_COUNT] = {
     [OPTION_connect] =
         "Give several on separate lines or separated by commas. The first server that responds becomes the "
         "parent. After losing the link, the server retries from the top of the list, with a backoff of up to "
-        "10 s. Flags replace the list in the file.",
+        "10 s. Flags replace the list in the file. A link beyond loopback is encrypted, and needs a server "
+        "secret of at least 16 characters, unless its address starts with `plaintext://`. A reload that "
+        "removes such an address closes its link.",
     [OPTION_tls] =
         "Only TLS 1.3 is supported, except on the `ldap` port. TLS and plaintext share the same ports, and "
         "the server detects TLS from "
@@ -126,8 +128,8 @@ static const char *const more[OPTION_COUNT] = {
         "covers the host name, `localhost`, the loopback addresses, `advertise` and `listen`. With `file`, "
         "the server uses `tls_certificate` and `tls_key`. The fingerprint identifies the key, so renewing a "
         "certificate with the same key does not change it. When TLS is on, remote plaintext clients are "
-        "rejected unless `plaintext = yes`. Local clients may always use plaintext. Links between cluster "
-        "nodes use TLS, but federation links do not.",
+        "rejected unless `plaintext = yes`. Local clients may always use plaintext. This option does not "
+        "affect the encryption of links between servers.",
     [OPTION_tls_certificate] = "The server loads a renewed certificate and key within seconds, without a "
                                "signal. Existing connections stay "
                                "open. The server keeps the old certificate until the files are a valid pair.",
@@ -144,7 +146,8 @@ static const char *const more[OPTION_COUNT] = {
         "The default is `shared`, or `yes` if you set `backup_dir`. With `yes`, each backup contains all "
         "files. With `shared`, the backups share a folder in `backup_dir`, so copy that directory as a "
         "whole. With `no`, copy the folder `files` of the data directory yourself.",
-    [OPTION_plaintext] = "On the command line, `--plaintext` without a value means yes.",
+    [OPTION_plaintext] = "This server's own link to its parent stays encrypted; see `connect`. On the "
+                         "command line, `--plaintext` without a value means yes.",
     [OPTION_confine] = "The log line `confined` lists what is in force. Turn it off to attach a debugger "
                        "without root, or if `etcd` names a wrapper that needs privileges, such as a snap.",
     [OPTION_announce_interval] =

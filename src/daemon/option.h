@@ -51,7 +51,8 @@ bool option_nearest(struct str text, enum option_id *id);
 const char *option_mistake(enum option_id id, struct str value);
 // -1: not permitted, and nothing has changed. A list grows by what `value` holds.
 int option_set(struct config *config, enum option_id id, struct str value);
-int option_permitted(enum option_id id, struct buf *out); // the words after "expected "
+int option_print_target(const struct settings_target *target, struct buf *out); // one entry of `connect`
+int option_permitted(enum option_id id, struct buf *out);                       // the words after "expected "
 int option_print(const struct config *config, enum option_id id, struct buf *out);
 // Its line of --help: "most connections at a time (4096; 0 to 10000000)", as `defaults` have it.
 void option_tell(const struct config *defaults, enum option_id id, struct buf *out);

@@ -98,7 +98,7 @@
     X(tls_key, PATH, tls_key, "", "0", "4000", NULL, RELOAD, SERVER,                                         \
       "TLS private key file (PEM); mode 0600")                                                               \
     X(plaintext, CHOICE, plaintext, "no", "no|yes", NULL, NULL, RESTART, SERVER,                             \
-      "allow remote clients to connect without TLS")                                                         \
+      "allow remote clients and servers without TLS")                                                        \
     X(confine, CHOICE, confine, "yes", "no|yes", NULL, NULL, RESTART, SERVER,                                \
       "give up unneeded privileges and system calls")                                                        \
     X(backup_dir, PATH, backup.directory, NULL, "0", "4000", NULL, RELOAD, SERVER,                           \

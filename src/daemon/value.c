@@ -117,15 +117,6 @@ static bool text_is_line(struct str text) {
     return text.len == 0 || (text.ptr[0] != ' ' && text.ptr[text.len - 1] != ' ');
 }
 
-// A name or a numeric address that others can connect to; no port.
-static bool host_is_usable(struct str text) {
-    char host[ADDRESS_HOST_MAX + 1];
-    struct address address;
-    if (!str_copy(text, host, sizeof host) || strcspn(host, " /[]@,") != text.len) return false;
-    if (address_parse(host, 1, &address)) return !address_is_wildcard(&address);
-    return !strchr(host, ':');
-}
-
 static int text_set(struct config *config, enum option_id id, struct str text) {
     const struct option *option = option_of(id);
     uint64_t least = 0, most = 0;
@@ -165,12 +156,12 @@ static int place_set(struct config *config, struct str text) {
     struct stream_settings *stream = &config->stream;
     char host[ADDRESS_HOST_MAX + 1];
     uint16_t port = 0;
-    if (text.len > 0 && !host_is_usable(text)) {
+    if (text.len > 0 && !settings_host_is_usable(text)) {
         if (!address_split(text, host, &port) || port == 0 || text.ptr[0] == ':') return -1;
         text = str_of(host);
-        if (!host_is_usable(text)) return -1;
+        if (!settings_host_is_usable(text)) return -1;
     }
-    if (!text_is_line(text) || !str_copy(text, stream->advertise, sizeof stream->advertise)) return -1;
+    if (!str_copy(text, stream->advertise, sizeof stream->advertise)) return -1;
     stream->advertise_port = port;
     return 0;
 }
@@ -297,21 +288,25 @@ static int targets_set(struct config *config, struct str text) {
     while (text.len > 0) {
         struct str one = take_one(&text);
         struct settings_target target = {0};
+        target.plaintext = str_take_prefix(&one, SETTINGS_PLAINTEXT);
         if (count == SETTINGS_MAX_CONNECT || !address_split(one, target.host, &target.port)) return -1;
-        if (target.port == 0 || !text_is_line(str_of(target.host)) || !host_is_usable(str_of(target.host)))
-            return -1;
+        if (target.port == 0 || !settings_host_is_usable(str_of(target.host))) return -1;
         tree->connect[count++] = target;
     }
     tree->connect_count = count;
     return 0;
 }
 
+int option_print_target(const struct settings_target *target, struct buf *out) {
+    return buf_printf(out, strchr(target->host, ':') ? "%s[%s]:%u" : "%s%s:%u",
+                      target->plaintext ? SETTINGS_PLAINTEXT : "", target->host, target->port);
+}
+
 static int targets_print(const struct config *config, struct buf *out) {
     int rc = 0;
     for (size_t i = 0; i < config->stream.tree.connect_count && rc == 0; i++) {
-        const struct settings_target *target = &config->stream.tree.connect[i];
-        rc = buf_printf(out, strchr(target->host, ':') ? "%s[%s]:%u" : "%s%s:%u", i > 0 ? ", " : "",
-                        target->host, target->port);
+        rc = buf_append_text(out, i > 0 ? ", " : "");
+        rc |= option_print_target(&config->stream.tree.connect[i], out);
     }
     return rc;
 }
@@ -319,8 +314,7 @@ static int targets_print(const struct config *config, struct buf *out) {
 static bool targets_same(const struct tree_settings *a, const struct tree_settings *b) {
     if (a->connect_count != b->connect_count) return false;
     for (size_t i = 0; i < a->connect_count; i++)
-        if (strcmp(a->connect[i].host, b->connect[i].host) != 0 || a->connect[i].port != b->connect[i].port)
-            return false;
+        if (!settings_target_equal(&a->connect[i], &b->connect[i])) return false;
     return true;
 }
 
@@ -396,7 +390,9 @@ int option_permitted(enum option_id id, struct buf *out) {
         return buf_printf(
             out, "numeric addresses and networks, such as 10.1.2.3 or 10.1.0.0/16, at most %d of them",
             NETWORKS_MAX);
-    case TYPE_TARGETS: return buf_printf(out, "HOST:PORT, at most %d of them", SETTINGS_MAX_CONNECT);
+    case TYPE_TARGETS:
+        return buf_printf(out, "HOST:PORT or " SETTINGS_PLAINTEXT "HOST:PORT, at most %d of them",
+                          SETTINGS_MAX_CONNECT);
     case TYPE_SIZE:
         return buf_printf(out, "%s to %s%s%s, such as 4096, 64KiB or 1MiB", option->least, option->most,
                           comma, also);

@@ -73,7 +73,7 @@ bool tls_is_hello(const void *bytes, size_t len) {
     return len > 0 && byte[0] == HANDSHAKE && (len < 2 || byte[1] == 3);
 }
 
-static struct tls *tls_open(struct tls_context *context, struct err *err) {
+struct tls *tls_open(struct tls_context *context, struct err *err) {
     struct tls *tls = calloc(1, sizeof *tls);
     BIO *bio = NULL;
     if (tls != NULL) tls->base = tls_base_current(context);
@@ -133,6 +133,7 @@ static int tls_break(struct tls *tls, struct err *err) {
     int reason = ERR_GET_LIB(code) == ERR_LIB_SSL ? ERR_GET_REASON(code) : 0;
     const char *fault = server_fault(tls);
     tls->broken = true;
+    tls->reason = reason;
     if (tls->no_memory)
         err_set(err, ERR_MEMORY, "out of memory");
     else if (reason > SSL_AD_REASON_OFFSET)

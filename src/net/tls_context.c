@@ -44,7 +44,8 @@ static SSL_CTX *server_with(const struct tls_certificate *certificate, const str
     if (made != NULL && SSL_CTX_set_num_tickets(made, 0) == 1 &&
         SSL_CTX_set_cipher_list(made, TLS_1_2_CIPHERS) == 1 &&
         (mutual == NULL || tls_mutual_demand(mutual, made) == 0) &&
-        SSL_CTX_use_cert_and_key(made, certificate->own, certificate->key, certificate->chain, 1) == 1) {
+        (certificate == NULL ||
+         SSL_CTX_use_cert_and_key(made, certificate->own, certificate->key, certificate->chain, 1) == 1)) {
         SSL_CTX_set_alpn_select_cb(made, tls_select_protocol, NULL);
         return made;
     }

@@ -23,6 +23,7 @@ struct tls_base {
     SSL_CTX *made;
 };
 
+struct tls_links;
 struct tls_mutual;
 
 struct tls_context {
@@ -44,19 +45,24 @@ struct tls {
     uint32_t unfinished; // tls_unfinished_size
     bool responded;      // The server has sent a part of the handshake.
     bool server, ready, ended, finished, broken, no_memory;
-    bool guest; // tls_mutual.c
+    bool guest;              // tls_mutual.c
+    bool has_short_secret;   // tls_link.c
+    int reason;              // OpenSSL's reason why the connection broke, or 0
+    struct tls_links *links; // tls_link.c
 };
 
 // What new connections begin with, held for the caller.
 struct tls_base *tls_base_current(struct tls_context *context);
 void tls_base_release(struct tls_base *base); // may be NULL
 
-BIO_METHOD *tls_bytes_method(void); // tls.c; NULL: memory is out
+struct tls *tls_open(struct tls_context *context, struct err *err); // The caller chooses the side.
+BIO_METHOD *tls_bytes_method(void);                                 // tls.c; NULL: memory is out
 int tls_select_protocol(SSL *ssl, const unsigned char **chosen, unsigned char *chosen_len,
                         const unsigned char *offered, unsigned offered_len, void *context);
 int tls_judge(X509_STORE_CTX *store, void *context); // of a client's context: is this the server?
 
 // Takes `mutual`, which may be NULL: everybody is let in. On NULL it is still the caller's.
+// Without a `certificate`, only a pre-shared key can complete a handshake.
 struct tls_context *tls_context_serving(const struct tls_certificate *certificate, struct tls_mutual *mutual,
                                         struct err *err);
 

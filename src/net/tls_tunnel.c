@@ -128,6 +128,7 @@ int tls_tunnel_open(struct tls_tunnel **all, struct loop *loop, struct tls_tunne
         if (pipe->far.sock != NULL) {
             pipe->tls = far->tls;
             pipe->far.unsent = far->out;
+            pipe->far.ended = tls_ended(far->tls);
             pipe->all = all;
             *far = (struct tls_tunnel_end){.fd = -1};
             DL_APPEND(*all, pipe);
@@ -140,6 +141,13 @@ int tls_tunnel_open(struct tls_tunnel **all, struct loop *loop, struct tls_tunne
     close(pair[0]);
     close(pair[1]);
     return -1;
+}
+
+void tls_tunnel_end_close(struct tls_tunnel_end *far) {
+    if (far->fd >= 0) close(far->fd);
+    tls_close(far->tls);
+    buf_free(&far->out);
+    *far = (struct tls_tunnel_end){.fd = -1};
 }
 
 void tls_tunnel_close_all(struct tls_tunnel **all) {

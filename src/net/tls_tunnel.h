@@ -25,5 +25,7 @@ struct tls_tunnel_end {
 // Starts a tunnel over the TLS connection `far`, takes ownership of its contents and clears it. Returns the
 // local plaintext socket. On failure, returns -1 and sets `err`, and the caller still owns `far`.
 int tls_tunnel_open(struct tls_tunnel **all, struct loop *loop, struct tls_tunnel_end *far, struct err *err);
+// Closes the contents of `far` that no tunnel has taken.
+void tls_tunnel_end_close(struct tls_tunnel_end *far);
 // Closes all tunnels and discards their buffered data. The thread's event loop must not be running.
 void tls_tunnel_close_all(struct tls_tunnel **all);

@@ -24,6 +24,7 @@
 #include <stdatomic.h>
 
 struct desk;
+struct tls_links;
 
 #define HUB_ROLL_SIZE 72
 
@@ -61,7 +62,8 @@ struct hub {
     struct balance *balance;
     struct peer_accounts acquaint; // which accounts other servers know; under balance_lock, too
     pthread_mutex_t balance_lock;
-    struct secret_key key; // of digests that live as long as the process
+    struct secret_key key;       // of digests that live as long as the process
+    struct tls_links *tls_links; // has its own lock
     struct mailbox *core_mailbox;
     struct wake *core_wake;
     // Where mails to the core thread go (mail.deliver), which have the stream as context.

@@ -27,8 +27,8 @@ struct stream_settings {
     struct address listen_more[SETTINGS_MAX_LISTEN - 1];
     size_t listen_count;
     struct networks proxy_from; // who tells by the PROXY protocol for whom it connects
-    struct tls_context *tls;    // for those who begin with a ClientHello; NULL: TLS is not spoken. Not owned
-    bool plaintext;             // clients on other machines may do without TLS
+    struct tls_context *tls;    // for those who begin with a ClientHello; NULL: only links use TLS. Not owned
+    bool plaintext;             // clients and servers on other machines may do without TLS
     char advertise[ADDRESS_HOST_MAX + 1]; // empty: the address of `listen`
     uint16_t advertise_port;              // 0: that of `listen`
     struct tree_settings tree;            // its secret: wipe

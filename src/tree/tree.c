@@ -30,11 +30,8 @@ static size_t tree_list(const struct tree_settings *settings, const struct clust
 
 static bool tree_has_targets(const struct tree *tree, const struct settings_target *targets, size_t count) {
     if (tree->count != count) return false;
-    for (size_t i = 0; i < count; i++) {
-        const struct settings_target *old = &tree->targets[i], *new = &targets[i];
-        if (old->port != new->port || old->member != new->member || strcmp(old->host, new->host) != 0)
-            return false;
-    }
+    for (size_t i = 0; i < count; i++)
+        if (!settings_target_equal(&tree->targets[i], &targets[i])) return false;
     return true;
 }
 

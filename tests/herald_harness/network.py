@@ -7,12 +7,15 @@ Needs root, and ip of iproute2. Nothing goes beyond these namespaces."""
 
 import contextlib
 import os
+import socket
+import struct
 import subprocess
 import threading
 
 from . import needs
 
 HOME = "10.77.0.254"
+SOL_PACKET, PACKET_STATISTICS = 263, 6
 
 
 def _ip(*words, under=()):
@@ -88,6 +91,32 @@ class Machine:
         _ip("link", "set", self.port, "up")
         while self.lost:
             _ip("route", "delete", "blackhole", self.lost.pop().address, under=self.under)
+
+
+class Capture:
+    """Records every packet that these machines send or receive."""
+
+    def __init__(self, machines):
+        self.sockets = [socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK) for _ in machines]
+        for sock, machine in zip(self.sockets, machines):
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 << 20)
+            sock.bind((machine.port, socket.ETH_P_ALL))
+
+    def take(self):
+        """Returns the packets since the last call, joined. Fails if any were lost."""
+        packets = []
+        for sock in self.sockets:
+            with contextlib.suppress(BlockingIOError):
+                while True:
+                    packets.append(sock.recv(1 << 17))
+            _, dropped = struct.unpack("II", sock.getsockopt(SOL_PACKET, PACKET_STATISTICS, 8))
+            assert dropped == 0, "the capture lost packets; call take() more often"
+        assert packets, "the capture is empty"
+        return b"".join(packets)
+
+    def close(self):
+        for sock in self.sockets:
+            sock.close()
 
 
 @contextlib.contextmanager

@@ -8,11 +8,12 @@ import threading
 class Line:
     """A way to a server. What comes while it is held is lost when it is cut; who was linked comes again."""
 
-    def __init__(self, server):
+    def __init__(self, server, host="127.0.0.1"):
         self.port, self.flows, self.ends = server.port, threading.Event(), []
         self.flows.set()
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.address = "127.0.0.1:%d" % self.listener.getsockname()[1]
+        self.listener = socket.create_server((host, 0))
+        self.address = f"{host}:{self.listener.getsockname()[1]}"
+        self.is_carrying = False  # Some bytes have arrived.
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self):
@@ -27,7 +28,11 @@ class Line:
 
     def carry(self, source, target, cut):
         with contextlib.suppress(OSError):
-            while (data := source.recv(65536)) and self.flows.wait() and not cut.is_set():
+            while data := source.recv(65536):
+                self.is_carrying = True
+                self.flows.wait()
+                if cut.is_set():
+                    break
                 target.sendall(data)
         for end in (source, target):
             with contextlib.suppress(OSError):

@@ -119,8 +119,14 @@ static void client_adopt(struct client *client, struct str line, struct str rest
     }
     adoption->framer = client->framer;
     framer_init(&client->framer, 0);
+    struct tls_tunnel_end far = {0};
+    if (client->veil != NULL) veil_hand_over(client->veil, &far);
     client_detach(client, CLOSE_ADOPTED);
-    adoption->fd = sock_detach(client->sock);
+    adoption->fd = far.fd = sock_detach(client->sock);
+    if (far.tls != NULL) {
+        adoption->fd = tls_tunnel_open(&shard->pipes, shard->loop, &far, NULL);
+        tls_tunnel_end_close(&far);
+    }
     adoption->mail.deliver = shard->hub->adopt; // it still counts as a connection from its address
     mailbox_post(shard->hub->core_mailbox, &adoption->mail);
     client_free(client);
@@ -162,7 +168,7 @@ static void client_linger(struct client *client) {
 }
 
 // The client sends no more, but may read on: what it asked is still answered, then we close.
-static void client_heard_all(struct client *client) {
+void client_heard_all(struct client *client) {
     client->eof = true;
     sock_want(client->sock, sock_wanted(client->sock) & ~SOCK_WANT_READ);
 }
@@ -189,20 +195,6 @@ static bool client_must_wait(const struct client *client) {
 
 static void client_invalid(struct client *client, const char *info) {
     if (client->phase == CLIENT_OPEN) session_invalid(&client->session, info);
-}
-
-// Whoever stands behind a proxy of this machine is as near as that.
-static bool client_is_near(const struct client *client) {
-    return client->shard->settings.proxy_from.count > 0 ? sock_is_near(sock_fd(client->sock))
-                                                        : address_is_loopback(&client->from);
-}
-
-// TLS where the passwords of strangers travel; servers find each other without it.
-static const char *client_fault(const struct client *client, const struct message *message) {
-    bool link = message->command == COMMAND_AUTHENTICATE;
-    if (client->veil != NULL) return link ? "server links do not support TLS; connect without TLS" : NULL;
-    if (link || client->shard->settings.plaintext || client_is_near(client)) return NULL;
-    return "this server requires TLS for remote clients; reconnect with TLS";
 }
 
 static bool is_request(const struct message *message) {
@@ -238,7 +230,7 @@ static bool client_line(struct client *client, struct str line) {
     if (message_parse(shard->parser, line, &message, &err) != 0) {
         taken = !client_awaits_results(client, true);
         if (taken) client_invalid(client, err.text);
-    } else if (!client->session.spoken && (fault = client_fault(client, &message)) != NULL) {
+    } else if (!client->session.spoken && (fault = client_transport_fault(client, &message)) != NULL) {
         client_invalid(client, fault);
     } else {
         taken = client_message(client, &message, line) != SESSION_AGAIN;
@@ -324,37 +316,13 @@ void client_retry(struct client *client) {
     client_resume(client);
 }
 
-// Whatever may be TLS: the first bytes tell. *input becomes what was said. False: nothing can be said any
-// more.
-static bool client_unveil(struct client *client, struct str *input) {
-    struct shard *shard = client->shard;
-    struct err err;
-    if (client->veil == NULL) {
-        client->in_clear = shard->settings.tls == NULL || !tls_is_hello(input->ptr, input->len);
-        if (client->in_clear) return true;
-        client->veil = veil_open(shard->settings.tls, &err);
-        if (client->veil == NULL) shard_doom(shard, client, CLOSE_MEMORY);
-        if (client->veil == NULL) return false;
-    }
-    int rc = veil_receive(client->veil, &shard->veil, *input, SHARD_INPUT, input, &err);
-    if (veil_holds(client->veil)) shard_touch(shard, client);
-    if (rc == 0 && veil_ended(client->veil)) client_heard_all(client);
-    if (rc == 0) return true;
-    char from[ADDRESS_TEXT_SIZE];
-    address_format(&client->from, from);
-    log_debug(L_MSG("client refused"), L_STR("why", err.text), L_STR("client", from));
-    client_finish(client, CLOSE_TLS);
-    reader_mute(&client->reader); // the alert is the last word
-    return false;
-}
-
 static void client_read(struct client *client) {
     struct shard *shard = client->shard;
     ssize_t got = recv(sock_fd(client->sock), shard->input, client_read_size(client), MSG_DONTWAIT);
     if (got > 0) {
         client->charge.received = true;
         struct str input = {.ptr = shard->input, .len = (size_t)got};
-        if (client->in_clear || client_unveil(client, &input)) client_take(client, input);
+        if (client->in_clear || client_decrypt(client, &input)) client_take(client, input);
         return;
     }
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;

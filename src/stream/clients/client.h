@@ -32,6 +32,14 @@ void client_flush(struct client *client, reel_pos head, reel_pos tail);
 void client_close(struct client *client, enum close_reason reason);
 struct buf *client_lane(struct client *client); // for a line to it alone, which goes out in this turn
 
+void client_heard_all(struct client *client); // The client sends no more, but may still read.
+
+// --- in client_tls.c
+// Detects TLS from the first bytes, and replaces *input with its plaintext. Returns false if the connection is ending.
+bool client_decrypt(struct client *client, struct str *input);
+// Returns why this connection must not carry its first message, or NULL.
+const char *client_transport_fault(const struct client *client, const struct message *message);
+
 // --- in client_publish.c
 extern const struct publisher_ops client_publisher_ops;
 // Takes a request for publish(), as session_ops.publish and session_ops.take_back. `context` is the client.

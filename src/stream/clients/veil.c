@@ -15,13 +15,13 @@ void veil_scratch_free(struct veil_scratch *scratch) {
     buf_wipe(&scratch->sealed);
 }
 
-struct veil *veil_open(struct tls_context *context, struct err *err) {
+struct veil *veil_open(struct tls_links *links, struct tls_context *context, struct err *err) {
     struct veil *veil = calloc(1, sizeof *veil);
     if (veil == NULL) {
         err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
-    veil->tls = tls_accept(context, "herald", err);
+    veil->tls = tls_link_accept(links, context, "herald", err);
     if (veil->tls != NULL) return veil;
     free(veil);
     return NULL;
@@ -32,6 +32,16 @@ void veil_close(struct veil *veil) {
     tls_close(veil->tls);
     buf_free(&veil->held);
     free(veil);
+}
+
+enum tls_link_state veil_link_state(const struct veil *veil) {
+    return tls_link_state(veil->tls);
+}
+
+void veil_hand_over(struct veil *veil, struct tls_tunnel_end *far) {
+    far->tls = veil->tls;
+    far->out = veil->held;
+    *veil = (struct veil){0};
 }
 
 int veil_receive(struct veil *veil, struct veil_scratch *scratch, struct str cipher, size_t most,

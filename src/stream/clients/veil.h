@@ -8,7 +8,8 @@
 // most VEIL_BATCH and what the records add. An idle veil holds nothing but what OpenSSL keeps.
 #pragma once
 
-#include "net/tls.h"
+#include "net/tls_link.h"
+#include "net/tls_tunnel.h"
 #include "stream/ring/reader.h"
 
 #define VEIL_BATCH (4u * TLS_RECORD_MAX) // bytes sealed for one send
@@ -21,8 +22,12 @@ struct veil_scratch {
 };
 void veil_scratch_free(struct veil_scratch *scratch); // wipes
 
-struct veil *veil_open(struct tls_context *context, struct err *err);
+// Accepts federation links, and also clients unless `context` is NULL.
+struct veil *veil_open(struct tls_links *links, struct tls_context *context, struct err *err);
 void veil_close(struct veil *veil); // NULL is fine
+enum tls_link_state veil_link_state(const struct veil *veil);
+// Moves the TLS connection and its unsent bytes to `far`. The veil can then only be closed.
+void veil_hand_over(struct veil *veil, struct tls_tunnel_end *far);
 
 // What came off the socket, at most `most` bytes ever; *plain, which lives until the next call with this
 // scratch, is what was said. -1: the connection is broken, `err` says why; veil_flush sends the alert.

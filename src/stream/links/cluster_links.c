@@ -9,17 +9,13 @@
 #include "stream/stream_private.h"
 
 #include <string.h>
-#include <unistd.h>
 
 int cluster_links_seal(struct stream *stream, int fd, const char *host, struct err *err) {
     struct tls_tunnel_end far = {.fd = fd};
     far.tls = tls_connect(stream->visitor, &(struct tls_wish){.host = host}, &far.out, err);
     int near = far.tls != NULL ? tls_tunnel_open(&stream->pipes, stream->loop, &far, err) : -1;
-    if (near >= 0) return near;
-    tls_close(far.tls);
-    buf_free(&far.out);
-    close(fd);
-    return -1;
+    tls_tunnel_end_close(&far);
+    return near;
 }
 
 // Packs an incoming server connection for the main thread. `words` holds the bytes read so far: the

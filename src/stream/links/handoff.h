@@ -7,7 +7,7 @@
 
 struct handoff {
     struct mail mail;
-    int fd;
+    int fd;      // -1 if the connection was lost on the way
     bool member; // its certificate identifies it as a node of this cluster
     struct address from;
     struct buf line;      // the AUTHENTICATE line; wiped before it is freed

@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "net/sock.h"
-#include "stream/links/cluster_links.h"
+#include "net/tls_link.h"
 #include "stream/links/handoff.h"
 #include "stream/links/server_id.h"
 #include "wire/activity.h"
@@ -19,8 +19,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define DIAL_TIMEOUT_MS 5000u
-#define TRUNK_INPUT     (256 * 1024)
+#define TRUNK_INPUT (256 * 1024)
 // One read can hold thousands of lock requests. The rest wait for the next turn, so that sign-ins are served in between.
 #define TURN_LOCKS_MAX 128u
 static_assert(NODE_OURS == REEL_LOCAL,
@@ -100,12 +99,6 @@ static void on_dialled(void *context, int fd, const struct address *to, const ch
     struct trunk *trunk = context;
     struct stream *stream = trunk->stream;
     trunk->dial = NULL;
-    struct err err;
-    if (fd >= 0 && trunk->target.member) {
-        // A node's certificate has the host of its option `cluster`, which can be a name.
-        fd = cluster_links_seal(stream, fd, trunk->target.host, &err);
-        why = err.text;
-    }
     if (fd < 0) {
         node_dial_failed(&stream->node, why, loop_now(stream->loop));
         return;
@@ -126,9 +119,31 @@ void trunk_dial(void *context, const struct settings_target *target) {
     struct trunk *trunk = stream->trunk;
     struct err err;
     trunk->target = *target;
-    trunk->dial =
-        dial_open(stream->loop, target->host, target->port, DIAL_TIMEOUT_MS, on_dialled, trunk, &err);
+    trunk->dial = link_dial_open(stream, target, on_dialled, trunk, &err);
     if (trunk->dial == NULL) node_dial_failed(&stream->node, err.text, loop_now(stream->loop));
+}
+
+static bool is_listed(const struct tree_settings *settings, const struct settings_target *target) {
+    for (size_t i = 0; i < settings->connect_count; i++)
+        if (settings_target_equal(&settings->connect[i], target)) return true;
+    return false;
+}
+
+void trunk_reload(struct trunk *trunk) {
+    struct stream *stream = trunk->stream;
+    bool has_new_secret = tls_links_set_secret(stream->hub.tls_links, stream->settings.tree.secret);
+    bool ends_plaintext = trunk->target.plaintext && !is_listed(&stream->settings.tree, &trunk->target);
+    // A handshake that began with the old key would send the new secret to whoever has the old secret.
+    if (trunk->dial != NULL && (has_new_secret || ends_plaintext)) {
+        link_dial_cancel(trunk->dial);
+        trunk->dial = NULL;
+        node_dial_failed(&stream->node, "the configuration changed", loop_now(stream->loop));
+    }
+    for (struct cable *cable = trunk->cables; ends_plaintext && cable != NULL; cable = cable->hh.next) {
+        if (cable->accepted || cable->way.member || cable->finishing) continue;
+        cable_lost(cable, "the option connect no longer allows this plaintext link");
+        break;
+    }
 }
 
 // --- what the node does ------------------------------------------------------------------------------------
@@ -387,7 +402,8 @@ void trunk_adopt(struct mail *mail, void *context) {
     struct message message;
     struct err err;
     struct cable *cable = NULL;
-    if (!stream->draining && message_parse(trunk->parser, buf_str(&adoption->line), &message, &err) == 0 &&
+    if (!stream->draining && adoption->fd >= 0 &&
+        message_parse(trunk->parser, buf_str(&adoption->line), &message, &err) == 0 &&
         is_welcome(stream, adoption, &message))
         cable = cable_open(trunk, adoption->fd, &adoption->from, adoption->member);
     if (cable == NULL) {
@@ -499,7 +515,7 @@ struct trunk *trunk_open(struct stream *stream, struct err *err) {
 }
 
 void trunk_finish(struct trunk *trunk) {
-    if (trunk->dial != NULL) dial_cancel(trunk->dial);
+    link_dial_cancel(trunk->dial);
     trunk->dial = NULL;
     struct stream *stream = trunk->stream;
     node_goodbye(&stream->node);
@@ -522,7 +538,7 @@ bool trunk_idle(const struct trunk *trunk) {
 
 void trunk_close(struct trunk *trunk) {
     if (trunk == NULL) return;
-    if (trunk->dial != NULL) dial_cancel(trunk->dial);
+    link_dial_cancel(trunk->dial);
     struct cable *cable, *next;
     HASH_ITER(hh, trunk->cables, cable, next) cable_close(cable);
     if (trunk->parser != NULL) parser_close(trunk->parser);

@@ -1,6 +1,6 @@
 // The trunk: the node's links on sockets. Puts tree/node.h to work on the core thread.
 //
-//   dialled:   tree_dial ──► trunk_dial ──► node_linked_out
+//   dialled:   tree_dial ──► trunk_dial ──► link_dial.h ──► node_linked_out
 //   accepted:  a client whose first message is AUTHENTICATE ──► client_adopt ──► trunk_adopt ──► node_linked_in
 //
 //   socket ──recv──► framer ──► parser ──► node_message ──► publish: the reel; send: the link's lane
@@ -27,6 +27,9 @@ void trunk_finish(struct trunk *trunk); // closes all links in good order
 uint64_t trunk_deadline(const struct trunk *trunk); // of the next turn that it needs; UINT64_MAX: none
 bool trunk_idle(const struct trunk *trunk);         // none is left
 void trunk_close(struct trunk *trunk);              // NULL is fine
+
+// Applies a reloaded server secret, and closes a plaintext link that the option `connect` no longer allows.
+void trunk_reload(struct trunk *trunk);
 
 void trunk_adopt(struct mail *mail, void *stream); // hub->adopt
 

@@ -1,6 +1,7 @@
 // Shared by trunk.c and trunk_flush.c.
 #pragma once
 
+#include "stream/links/link_dial.h"
 #include "stream/links/link_output.h"
 #include "stream/stream_private.h"
 
@@ -37,8 +38,8 @@ struct trunk {
     struct stream *stream;
     struct cable *cables;
     uint32_t last_id;
-    struct dial *dial;
-    struct settings_target target; // the server that `dial` connects to
+    struct link_dial *dial;
+    struct settings_target target; // the server that was dialled last
     struct parser *parser;
     struct buf frame;               // scratch: the frame being encoded
     struct link_batch batch, words; // scratch, for a pass: of the reel, of rooms

@@ -211,7 +211,7 @@ def test_options_come_from_the_environment_too(tmp_path):
     path = tmp_path / "herald.conf"
     path.write_text("max_depth = 10\nshards = 2\nlogin_failures = 3\n")
     found, done = printed("-c", path, "--max-depth", "30", HERALD_MAX_DEPTH="20", HERALD_SHARDS="4", HERALD_CONNECT="a:1,b:2",
-                          HERALD_SECRET="x", HERALD_NAME="")
+                          HERALD_SECRET="sixteen-letters!", HERALD_NAME="")
     assert done.returncode == 0 and not done.stderr, done.stderr
     assert (found["max_depth"], found["shards"], found["login_failures"], found["connect"]) == ("30", "4", "3", "b:2")
     assert found["name"]

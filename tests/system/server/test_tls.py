@@ -396,7 +396,7 @@ def from_outside(server):
 
 
 def test_a_client_of_another_machine_is_told_to_use_tls(start):
-    """With TLS on, a password from elsewhere is not taken in the clear; servers may come."""
+    """With TLS on, a password from elsewhere is not taken in the clear, and neither is the server secret."""
     outside()
     server = start(listen="0.0.0.0:0", tls="auto")
     client = Client(from_outside(server))
@@ -405,8 +405,7 @@ def test_a_client_of_another_machine_is_told_to_use_tls(start):
     Client(Veil(from_outside(server))).login().proves_to_stay()
     peer = Peer(from_outside(server))
     peer.send({"command": "AUTHENTICATE", "secret": server.secret})
-    server.wait_log(msg="link up")
-    peer.close()
+    assert "requires encrypted links" in peer.expect_refusal("INVALID_MESSAGE")["info"]
 
 
 def test_plaintext_says_that_it_is_fine(start):
@@ -417,11 +416,10 @@ def test_plaintext_says_that_it_is_fine(start):
     Client(Veil(from_outside(server))).login().proves_to_stay()
 
 
-def test_servers_connect_without_tls(secured):
-    """A link over TLS is refused with a reason, not left hanging."""
+def test_a_link_over_tls_with_a_certificate_is_refused(secured):
     client = veiled(secured)
     client.send({"command": "AUTHENTICATE", "secret": secured.secret})
-    assert "without TLS" in client.expect_refusal("INVALID_MESSAGE")["info"]
+    assert "not a certificate" in client.expect_refusal("INVALID_MESSAGE")["info"]
 
 
 def test_without_tls_a_hello_is_refused(start):

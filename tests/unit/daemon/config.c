@@ -8,7 +8,8 @@
 static void flags_win_over_the_file_and_the_file_over_defaults(void **state) {
     (void)state;
     struct told told;
-    write_file("herald.conf", "max_depth = 10\nhash_queue = 11\nconnect = a:1, b:2\nsecret = x\n", 0600);
+    write_file("herald.conf",
+               "max_depth = 10\nhash_queue = 11\nconnect = a:1, b:2\nsecret = sixteen-letters!\n", 0600);
     tell(&told, "--max-depth", "20", "-c", "herald.conf", "--connect", "c:3", NULL);
     assert_complaints(&told, "");
     assert_int_equal(told.config.stream.max_depth, 20);
@@ -63,7 +64,7 @@ static void everything_wrong_is_told_at_once_with_its_line(void **state) {
 static void a_list_in_the_file_may_be_repeated(void **state) {
     (void)state;
     struct told told;
-    write_file("herald.conf", "secret = x\nconnect = a:1\nconnect = b:2, c:3\n", 0600);
+    write_file("herald.conf", "secret = sixteen-letters!\nconnect = a:1\nconnect = b:2, c:3\n", 0600);
     tell(&told, "-c", "herald.conf", NULL);
     assert_complaints(&told, "");
     assert_prints(&told.config, OPTION_connect, "a:1, b:2, c:3");
@@ -176,7 +177,7 @@ static void the_course_flags_mean_what_they_meant(void **state) {
     assert_complaints(&told, "");
     assert_prints(&told.config, OPTION_listen, "10.1.2.3:4000");
     assert_prints(&told.config, OPTION_advertise, "10.1.2.3");
-    assert_prints(&told.config, OPTION_connect, "other.example:4001");
+    assert_prints(&told.config, OPTION_connect, "plaintext://other.example:4001");
     assert_prints(&told.config, OPTION_announce_interval, "2500ms");
     assert_string_equal(told.config.stream.tree.secret, "abc");
     told_free(&told);
@@ -487,16 +488,17 @@ static void the_printed_file_read_again_says_the_same(void **state) {
     struct told told, again;
     struct buf text = {0};
     tell(&told, "--data", "/srv/a b # \"c\" \\", "--name", "x ; y = z", "--secret-file", "", "-lp", "0",
-         "--listen", "[::1]:5", "--advertise", "::1", "-s", "hunter2", "--connect", "a:1,[::2]:2",
-         "--max-message", "1500", "--announce-interval", "90s", "--lock-allowed-server", "no", "--log-format",
-         "json", "--reel-segment-size", "5000", "--drain-timeout", "0", "--shards", "3", NULL);
+         "--listen", "[::1]:5", "--advertise", "::1", "-s", "hunter2-hunter2-hunter2", "--connect",
+         "a:1,plaintext://[::2]:2", "--max-message", "1500", "--announce-interval", "90s",
+         "--lock-allowed-server", "no", "--log-format", "json", "--reel-segment-size", "5000",
+         "--drain-timeout", "0", "--shards", "3", NULL);
     assert_complaints(&told, "");
     config_print(&told.config, &text);
     assert_null(strstr(words(&text), "hunter2"));
     assert_non_null(strstr(words(&text), "\n# secret = (set)\n"));
     assert_non_null(strstr(words(&text), "\nannounce_interval = 90s\n"));
     write_file("herald.conf", words(&text), 0600);
-    tell(&again, "-c", "herald.conf", "-s", "hunter2", NULL);
+    tell(&again, "-c", "herald.conf", "-s", "hunter2-hunter2-hunter2", NULL);
     assert_complaints(&again, "");
     for (unsigned i = 0; i < OPTION_COUNT; i++) {
         if (!option_same(&told.config, &again.config, (enum option_id)i))

@@ -25,7 +25,7 @@ static const struct {
     {"forwarded_from", "", "127.0.0.1", "2001:db8::/32", "10.0.0.1/8", "10.0.0.0/33", "proxy.example",
      "numeric addresses and networks, such as 10.1.2.3 or 10.1.0.0/16, at most 16 of them"},
     {"connect", "", "localhost:1", "[::1]:65535", "localhost:0", "localhost:65536", "localhost",
-     "HOST:PORT, at most 16 of them"},
+     "HOST:PORT or plaintext://HOST:PORT, at most 16 of them"},
     {"tls", "off", "off", "auto", "on", "OFF", "", "off, auto or file"},
     {"announce_interval", "5s", "100ms", "1h", "99ms", "61m", "soon", "100ms to 1h"},
     {"register_timeout", "10s", "100ms", "10m", "99ms", "601s", "10 x", "100ms to 10m"},
@@ -223,7 +223,7 @@ static void a_path_is_not_taken_for_what_a_shell_makes_of_it(void **state) {
 static void every_option_but_a_secret_is_shown_as_it_can_be_typed(void **state) {
     (void)state;
     struct told told;
-    tell(&told, "--connect", "a:1,b:2", "--secret", "x", NULL);
+    tell(&told, "--connect", "a:1,b:2", "--secret", "sixteen-letters!", NULL);
     for (unsigned i = 0; i < OPTION_COUNT; i++) {
         enum option_id id = (enum option_id)i;
         struct config copy;
@@ -269,11 +269,11 @@ static void flags_are_keys_with_dashes(void **state) {
 static void a_list_is_limited_and_may_be_repeated(void **state) {
     (void)state;
     struct told told;
-    tell(&told, "-s", "x", "--connect", "a:1, b:2 ,[::1]:3", "--connect=:4", NULL);
+    tell(&told, "-s", "sixteen-letters!", "--connect", "a:1, b:2 ,[::1]:3", "--connect=:4", NULL);
     assert_complaints(&told, "");
     assert_prints(&told.config, OPTION_connect, "a:1, b:2, [::1]:3, 127.0.0.1:4");
     told_free(&told);
-    tell(&told, "-s", "x", "--connect",
+    tell(&told, "-s", "sixteen-letters!", "--connect",
          "a:1,a:2,a:3,a:4,a:5,a:6,a:7,a:8,a:9,a:10,a:11,a:12,a:13,a:14,a:15,a:16", NULL);
     assert_complaints(&told, "");
     assert_int_equal(told.config.stream.tree.connect_count, SETTINGS_MAX_CONNECT);

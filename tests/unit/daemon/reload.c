@@ -45,7 +45,7 @@ static void nothing_changed_is_nothing_to_say(void **state) {
     struct told told;
     struct config fresh;
     struct changes changes;
-    write_file("herald.conf", "max_depth = 10\nconnect = a:1\n", 0600);
+    write_file("herald.conf", "max_depth = 10\nconnect = plaintext://a:1\n", 0600);
     tell(&told, "-c", "herald.conf", "-lp", "4000", "-lh", "localhost", "-s", "hunter2", "--shards", "3",
          NULL);
     assert_int_equal(hang_up(&told, &fresh, &changes), 0);
@@ -173,7 +173,7 @@ static void a_reload_updates_the_values_that_are_derived_from_options(void **sta
     write_file("password", "hunter2\n", 0600);
     tell(&told, "-c", "herald.conf", NULL);
     config_make_secret(&told.config, &settings);
-    reload_file(&told, "secret = given\nconnect = a:1,b:2\naddress = https://example.org\n"
+    reload_file(&told, "secret = sixteen-letters!\nconnect = a:1,b:2\naddress = https://example.org\n"
                        "smtp = smtps://ann@example.org\nsmtp_password_file = password\n"
                        "mail_from = ann@example.org\n");
     assert_false(config->secret_made);
@@ -226,7 +226,7 @@ static void what_is_given_is_not_decided_again(void **state) {
     struct told told;
     struct settings settings;
     tell(&told, "--shards", "3", "--hash-threads", "5", "--max-connections", "948", "--reel-segment-size",
-         "2MiB", "--verified-ttl", "7s", "-s", "x", "--connect", "a:1", NULL);
+         "2MiB", "--verified-ttl", "7s", "-s", "sixteen-letters!", "--connect", "a:1", NULL);
     assert_int_equal(config_settings(&told.config, &(struct machine){8, 1024}, &settings, &told.complaints),
                      0);
     assert_int_equal(settings.workers, 3);
@@ -235,7 +235,7 @@ static void what_is_given_is_not_decided_again(void **state) {
     assert_int_equal(settings.stream.reel_segment_size, 2 << 20);
     assert_int_equal(settings.desk.verified_ms, 7000);
     assert_string_equal(settings.stream.tree.connect[0].host, "a");
-    assert_string_equal(settings.stream.tree.secret, "x");
+    assert_string_equal(settings.stream.tree.secret, "sixteen-letters!");
     told_free(&told);
 }
 

@@ -65,7 +65,7 @@ static void ear_open(struct ear *ear, struct world *world) {
     ear->fd = fds[0];
     ear->far = fds[1];
     reader_init(&ear->reader);
-    ear->veil = veil_open(world->serving, &ear->client.err);
+    ear->veil = veil_open(NULL, world->serving, &ear->client.err);
     assert_non_null(ear->veil);
     ear->client.tls = tls_connect(world->asking, &wish, &ear->client.wire, &ear->client.err);
     assert_non_null(ear->client.tls);
