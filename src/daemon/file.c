@@ -143,10 +143,9 @@ static void read_value(struct file_reading *reading, enum option_id id, const ch
     str_copy(str_of(written), reading->value, sizeof reading->value);
     bool comment = config_unquote(reading->value);
     if (option_of(id)->type == TYPE_SECRET && comment)
-        buf_printf(
-            warnings,
-            "%s:%u: %s is cut off by a comment; if the comment is part of the value, quote the whole value\n",
-            reading->path, reading->line, option_of(id)->key);
+        complain_here(reading, reading->line,
+                      "a comment would cut off this secret; quote the whole value, or move the comment to "
+                      "its own line");
     if (option_of(id)->type != TYPE_PATH || strcmp(written, reading->value) == 0) return;
     if (access(written, F_OK) != 0) return;
     // Comments and quotes were parts of a path once: what lies there must be found again.

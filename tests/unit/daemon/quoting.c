@@ -35,7 +35,7 @@ static void a_comment_behind_a_value_is_no_part_of_it(void **state) {
     }
 }
 
-static void a_comment_behind_a_secret_is_told(void **state) {
+static void a_comment_after_an_unquoted_secret_is_an_error(void **state) {
     (void)state;
     struct told told;
     write_file("herald.conf", "secret = a#b;c\n", 0600);
@@ -45,12 +45,12 @@ static void a_comment_behind_a_secret_is_told(void **state) {
     told_free(&told);
     write_file("herald.conf", "secret = two words # three\n", 0600);
     tell(&told, "-c", "herald.conf", NULL);
-    assert_string_equal(told.config.stream.tree.secret, "two words");
-    assert_string_equal(words(&told.complaints.warnings),
-                        "herald.conf:1: secret is cut off by a comment; if the comment is part of the value, "
-                        "quote the whole value\n");
+    assert_string_equal(
+        words(&told.complaints.errors),
+        "herald.conf:1: a comment would cut off this secret; quote the whole value, or move the "
+        "comment to its own line\n");
     told_free(&told);
-    write_file("herald.conf", "secret = \"two words # three\"\n", 0600);
+    write_file("herald.conf", "secret = \"two words # three\" # four\n", 0600);
     tell(&told, "-c", "herald.conf", NULL);
     assert_string_equal(told.config.stream.tree.secret, "two words # three");
     assert_string_equal(words(&told.complaints.warnings), "");
@@ -80,7 +80,7 @@ static void a_folder_that_has_the_comment_in_its_name_is_used_on(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_comment_behind_a_value_is_no_part_of_it),
-        cmocka_unit_test(a_comment_behind_a_secret_is_told),
+        cmocka_unit_test(a_comment_after_an_unquoted_secret_is_an_error),
         cmocka_unit_test(a_folder_that_has_the_comment_in_its_name_is_used_on),
     };
     return cmocka_run_group_tests_name("comments and quotes", tests, own_folder, own_folder_gone);
