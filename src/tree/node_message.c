@@ -51,6 +51,16 @@ static void announce_check_way(struct node *node, const struct node_link *link, 
     peer->vague_way = way;
 }
 
+static void announce_check_host(struct peer *peer, struct str hostname) {
+    bool was_unusable = peer->is_unusable;
+    peer->is_unusable = !settings_host_is_usable(hostname);
+    if (!peer->is_unusable || was_unusable) return;
+    log_warn(
+        L_MSG("not redirecting clients to a server with an unusable address"), L_STR("id", peer->id),
+        L_STRN("hostname", hostname),
+        L_STR("cure", "make that server advertise a host name or numeric address that clients can reach"));
+}
+
 static enum node_result on_announce(struct node *node, struct node_link *link, const struct message *message,
                                     uint64_t now_ms) {
     if (message->id.len == 0 || message->id.len > PEER_ID_MAX || message->hostname.len > ADDRESS_HOST_MAX) {
@@ -79,6 +89,7 @@ static enum node_result on_announce(struct node *node, struct node_link *link, c
                  L_UINT("port", peer->port), L_UINT("load", peer->load));
     if (heard == PEERS_NEW && link->herald) node_must_speak(node, peer);
     if (heard == PEERS_NEW) node_is_back(node, peer);
+    if (heard != PEERS_SAME) announce_check_host(peer, message->hostname);
     peer->herald = link->herald;
     peer->port_is_text = message->port_is_text;
     announce_check_way(node, link, peer, message->resumes != 0);

@@ -27,6 +27,7 @@ struct peer {
     char hostname[ADDRESS_HOST_MAX + 1];
     uint16_t port;
     bool port_is_text; // The announcement had the port as a JSON string.
+    bool is_unusable;  // Clients cannot connect to `hostname`, so they are not redirected there.
     enum peer_answer answer;
     uint64_t load;
     uint32_t link;      // it was heard through

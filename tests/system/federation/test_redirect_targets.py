@@ -1,13 +1,15 @@
-"""A user is redirected only to a server that has the account."""
+"""A user is redirected only to a server that has the account and a usable address."""
 
 import shutil
 
 import pytest
 from herald_harness import Http, admin, eventually, new_name, new_secret
 from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.peer import PATIENT
 from herald_harness.registrations import add_clients, await_saved, join_idle, redirect_of, request_lock, uuid_of
 
 PORT = 4001  # The scripted servers announce this port. No client follows the redirect.
+UNUSABLE = "not redirecting clients to a server with an unusable address"
 
 
 def busy(server):
@@ -30,6 +32,21 @@ def linked_with_user(start, dial):
     user = request_lock(peer)
     assert redirect_of(server, user) == PORT
     return server, peer, user
+
+
+def test_a_server_with_an_unusable_address_stays_linked_but_gets_no_clients(start, dial):
+    server = busy(start(**PATIENT))
+    peer = dial(server)
+    hosts = "vm/127.0.0.1", "", "0.0.0.0", "::", "vm:80", "two words", "vm\0", "vm\n"
+    for load, host in enumerate(hosts):
+        peer.announce(load % 2, host, PORT)
+        peer.sync()
+        assert redirect_of(server, ("anonymous", None)) is None, host
+    assert server.count_log("hostname=vm/127.0.0.1 cure=", msg=UNUSABLE) == server.count_log(msg=UNUSABLE) == 1
+    for host, port in ("vm", PORT), ("vm/127.0.0.1", None):
+        peer.announce(0, host, PORT)
+        peer.sync()
+        assert redirect_of(server, ("anonymous", None)) == port
 
 
 @pytest.mark.parametrize("newcomer", ["joins", "returns"])
