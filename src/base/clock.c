@@ -2,6 +2,7 @@
 #include "base/clock.h"
 
 #include "base/quantity.h"
+#include "base/time_text.h"
 
 #include <assert.h>
 #include <stdatomic.h>
@@ -51,7 +52,6 @@ unsigned clock_backoff(unsigned ms, unsigned first_ms, unsigned most_ms) {
 // RFC 3339 has four digits for a year; what lies outside is shown as the nearest that has.
 #define YEAR_0000     INT64_C(-62167219200000)
 #define YEAR_9999_END INT64_C(253402300799999)
-#define DAY_MS        INT64_C(86400000)
 
 static void put_digits(char *text, int count, int number) {
     for (int i = count - 1; i >= 0; i--, number /= 10) text[i] = (char)('0' + number % 10);
@@ -79,9 +79,9 @@ void clock_rfc3339(int64_t wall_ms, char text[CLOCK_RFC3339_SIZE]) {
     // By hand, and the calendar is asked when the day is another: every account that is shown has two of these.
     static _Thread_local int64_t day = -1; // since the year 0
     static _Thread_local char date[CLOCK_RFC3339_SIZE] = "0000-00-00T00:00:00.000Z";
-    int ms = (int)((wall_ms - YEAR_0000) % DAY_MS);
-    if ((wall_ms - YEAR_0000) / DAY_MS != day) {
-        day = (wall_ms - YEAR_0000) / DAY_MS;
+    int ms = (int)((wall_ms - YEAR_0000) % TIME_DAY_MS);
+    if ((wall_ms - YEAR_0000) / TIME_DAY_MS != day) {
+        day = (wall_ms - YEAR_0000) / TIME_DAY_MS;
         put_date(date, (int)day);
     }
     memcpy(text, date, CLOCK_RFC3339_SIZE);
@@ -91,60 +91,30 @@ void clock_rfc3339(int64_t wall_ms, char text[CLOCK_RFC3339_SIZE]) {
     put_digits(text + 20, 3, ms % 1000);
 }
 
-static int take_digits(const char *text, int count) {
-    int number = 0;
-    for (int i = 0; i < count; i++)
-        number = number * 10 + (text[i] - '0'); // what are no digits is found out below
-    return number;
-}
-
 bool clock_parse(struct str text, int64_t *wall_ms) {
     char again[CLOCK_RFC3339_SIZE];
-    if (text.len != CLOCK_RFC3339_SIZE - 1) return false;
-    for (size_t i = 0; i < text.len; i++)
-        if (text.ptr[i] < '-' || text.ptr[i] > 'Z') return false;
-    struct tm tm = {.tm_year = take_digits(text.ptr, 4) - 1900,
-                    .tm_mon = take_digits(text.ptr + 5, 2) - 1,
-                    .tm_mday = take_digits(text.ptr + 8, 2),
-                    .tm_hour = take_digits(text.ptr + 11, 2),
-                    .tm_min = take_digits(text.ptr + 14, 2),
-                    .tm_sec = take_digits(text.ptr + 17, 2)};
-    *wall_ms = (int64_t)timegm(&tm) * 1000 + take_digits(text.ptr + 20, 3);
+    struct time_text time;
+    if (time_text_parse(text, &time, NULL) != 0) return false;
+    *wall_ms = time.utc_ms;
     clock_rfc3339(*wall_ms, again);
-    return memcmp(again, text.ptr, text.len) == 0;
-}
-
-// Removes the time zone from the end of an RFC 3339 time, and returns its offset. A "+" in a URL arrives as a space.
-static int64_t take_zone(struct str *text) {
-    char offset[] = "1970-01-01T00:00:00.000Z";
-    int64_t offset_ms;
-    if (text->len > 16 && text->ptr[text->len - 1] == 'Z') {
-        text->len--;
-        return 0;
-    }
-    if (text->len < 22) return 0;
-    char sign = text->ptr[text->len - 6];
-    memcpy(offset + 11, text->ptr + text->len - 5, 5);
-    if ((sign != '+' && sign != ' ' && sign != '-') || !clock_parse(str_of(offset), &offset_ms)) return 0;
-    text->len -= 6;
-    return sign == '-' ? -offset_ms : offset_ms;
+    return str_equal_text(text, again);
 }
 
 bool clock_parse_since(struct str text, int64_t now_ms, uint64_t *since_ms) {
-    char full[] = "1970-01-01T00:00:00.000Z";
+    char copy[TIME_TEXT_MAX + 1];
+    struct time_text time;
     uint64_t ago_ms;
-    int64_t wall_ms;
     if (text.len >= 13 && text_parse_u64(text, since_ms)) return true;
     if (quantity_parse_duration(text, &ago_ms)) {
         *since_ms = now_ms > 0 && ago_ms < (uint64_t)now_ms ? (uint64_t)now_ms - ago_ms : 0;
         return true;
     }
-    int64_t offset_ms = take_zone(&text);
-    while (text.len > 23 && text.ptr[text.len - 1] >= '0' && text.ptr[text.len - 1] <= '9') text.len--;
-    if (text.len != 10 && text.len != 16 && text.len != 19 && (text.len < 21 || text.len > 23)) return false;
-    memcpy(full, text.ptr, text.len);
-    if (!clock_parse((struct str){full, sizeof full - 1}, &wall_ms)) return false;
-    *since_ms = wall_ms > offset_ms ? (uint64_t)(wall_ms - offset_ms) : 0;
+    if (!str_copy(text, copy, sizeof copy)) return false;
+    // The "+" of an offset in a URL arrives as a space.
+    if (text.len >= strlen("2026-01-31T08:00+01:00") && copy[text.len - strlen("+01:00")] == ' ')
+        copy[text.len - strlen("+01:00")] = '+';
+    if (time_text_parse((struct str){copy, text.len}, &time, NULL) != 0 || !time.has_date) return false;
+    *since_ms = time.utc_ms > 0 ? (uint64_t)time.utc_ms : 0;
     return true;
 }
 

@@ -22,8 +22,8 @@ unsigned clock_backoff(unsigned ms, unsigned first_ms, unsigned most_ms);
 #define CLOCK_RFC3339_SIZE 25 // "2026-01-31T23:59:59.123Z" and the terminator
 void clock_rfc3339(int64_t wall_ms, char text[CLOCK_RFC3339_SIZE]);
 bool clock_parse(struct str text, int64_t *wall_ms); // only what clock_rfc3339 writes
-// Parses the start of a period into milliseconds since 1970. Accepts a duration before `now_ms` ("5m", "1d"), an RFC 3339 time whose
-// seconds, zone (default UTC) or whole time of day may be omitted, or a number of at least 13 digits, which is taken as it is.
+// Parses the start of a period into milliseconds since 1970. Accepts a duration before `now_ms` ("5m", "1d"), a date with an
+// optional time (base/time_text.h), whose default zone is UTC, or a number of at least 13 digits, which is taken as it is.
 bool clock_parse_since(struct str text, int64_t now_ms, uint64_t *since_ms);
 
 // The date and time of day where the reader is, by the time zone that this machine is in now: a laptop travels while a program runs.

@@ -5,23 +5,21 @@
 #pragma once
 
 #include "base/clock.h"
-#include "base/err.h"
+#include "base/time_text.h"
 
 #define EXPIRY_MIN_MS    INT64_C(946684800000)    // 2000; other programs write 1970 or 1601 for "never"
 #define EXPIRY_MAX_MS    INT64_C(253402300799999) // the end of the year 9999
 #define EXPIRY_TEXT_SIZE CLOCK_RFC3339_SIZE
 
-// Both parsers return 0, or -1 with the cause and the remedy in `err`, which does not quote `text`. They accept times
+// These functions return 0, or -1 with the cause and the remedy in `err`, which does not quote `text`. They accept times
 // in the past.
 
-// Accepts a date (2027-07-31) or an RFC 3339 time with a zone, whose seconds may be omitted.
+// For the HTTP API and for files. Accepts a date, or a date with a time and a zone (base/time_text.h).
 int expiry_parse_date(struct str text, int64_t *expires_ms, struct err *err);
-// Also accepts the dates of expiry_normalize_date, "never" in any case, and a duration after `now_ms` (base/quantity.h).
-// The result is rounded up to a whole second.
+int expiry_of_time(const struct time_text *time, int64_t *expires_ms, struct err *err); // the same, once parsed
+// For the command line. Also accepts a local time, "never" in any case, and a duration after `now_ms` (base/quantity.h),
+// whose end is rounded up to a whole second.
 int expiry_parse(struct str text, int64_t now_ms, int64_t *expires_ms, struct err *err);
-
-// Rewrites a date such as 2027/7/31 at the start of `text` as 2027-07-31. Returns its length in `text`, or 0 for no date.
-size_t expiry_normalize_date(struct str text, char date[EXPIRY_TEXT_SIZE]);
 
 // Writes the shortest of "never", a date and a time in UTC that expiry_parse reads as this time. Returns `text`.
 const char *expiry_format(int64_t expires_ms, char text[EXPIRY_TEXT_SIZE]);

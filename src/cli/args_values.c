@@ -1,15 +1,19 @@
 // Checks the value of each option, and stores it in struct args.
 #include "cli/args_walk.h"
 
+#include "base/base64.h"
 #include "base/boolean.h"
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/secret.h"
+#include "base/time_text.h"
 #include "wire/change.h"
 
 #include <assert.h>
 #include <string.h>
 #include <strings.h>
+
+#define CLOCK_SKEW_MS 60000 // The printed time of a message comes from the server's clock.
 
 static int keep(struct buf *to, struct str secret) {
     buf_wipe(to);
@@ -52,19 +56,43 @@ bool args_is_room_position(const char *text) {
     return text_parse_u64(str_of(text), &id) && id >= UINT64_C(1000000000000000) && id <= INT64_MAX;
 }
 
-// Checks the value of --since, which the server interprets. A cursor is recognized by its prefix.
+// Checks the outline of a cursor (stream/ring/cursor.h): the byte 1, entries of at least 6 bytes, and 2 more bytes.
+static bool is_cursor(const char *text) {
+    struct buf raw = {0};
+    bool fits = base64url_decode((struct str){text, strcspn(text, ".")}, &raw) == 0 &&
+                (raw.len == 3 || raw.len >= 9) && raw.data[0] == 1;
+    buf_free(&raw);
+    return fits;
+}
+
+// The server would read a time without a zone as UTC, so it gets the time with a zone.
+static int take_since_time(struct walk *walk, const char *value) {
+    static char utc[CLOCK_RFC3339_SIZE];
+    int64_t now_ms = clock_wall_ms(), since_ms;
+    struct time_text time;
+    struct err err;
+    if (time_text_parse(str_of(value), &time, &err) != 0 || time_text_local(&time, now_ms, &since_ms, &err) != 0)
+        return args_refuse(walk, "--since", "%s", err.text);
+    if (!time.has_date && since_ms > now_ms + CLOCK_SKEW_MS)
+        return args_refuse(walk, "--since", "this time is later today; add the date, as in '2027-07-31 17:00'");
+    clock_rfc3339(since_ms, utc);
+    walk->args->since = utc;
+    return 0;
+}
+
 static int take_since(struct walk *walk, const char *value) {
     static char spelling[QUANTITY_TEXT_SIZE];
-    uint64_t time;
+    uint64_t ago_ms;
     walk->args->since = value;
-    if (args_is_room_position(value) || value[0] == 'A') return 0;
-    if (quantity_parse_duration_within(str_of(value), 1, INT64_MAX, &time)) {
-        walk->args->since = quantity_spell_duration(time, spelling);
+    if (args_is_room_position(value) || is_cursor(value)) return 0;
+    if (time_text_is_meant(str_of(value))) return take_since_time(walk, value);
+    if (quantity_parse_duration_within(str_of(value), 1, INT64_MAX, &ago_ms)) {
+        walk->args->since = quantity_spell_duration(ago_ms, spelling);
         return 0;
     }
-    if (strchr(value, '-') != NULL && clock_parse_since(str_of(value), 0, &time)) return 0;
     return args_refuse(walk, "--since",
-                       "needs a duration, such as 30s, 5m or 2h, a date, a message ID, a cursor or start%s",
+                       "needs a duration, such as 30s, 5m or 2h, a date or time, such as 2027-07-31 or 17:00, a "
+                       "message ID, a cursor or start%s",
                        quantity_duration_hint(str_of(value)));
 }
 

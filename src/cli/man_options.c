@@ -50,8 +50,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
                                   "says otherwise. Applications receive only verified addresses.",
     [CLI_OPTION_disabled] = "A disabled user cannot log in, and the login stays taken.",
     [CLI_OPTION_expires] =
-        "The account is then disabled, or the token refused. A date means the end of that day in UTC. A time "
-        "needs a zone, as in 2027-07-31T17:00+02:00.",
+        "The account is then disabled, or the token refused. A date means the end of that day in UTC. A time, "
+        "such as '2027-07-31 17:00', is local unless it ends with `Z` or an offset.",
     [CLI_OPTION_full] = "The object gains `groups`, `has_password`, `second_factors`, `last_active`, `apps` "
                         "and `unix`. It is not meant as the input of an import.",
     [CLI_OPTION_avatar] = "It must be a PNG, JPEG, GIF or WebP image.",
@@ -224,9 +224,9 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "because the message may have been posted. The option cannot be combined with --key or --as.",
     [CLI_OPTION_since] =
         "The server must still retain the messages. TIME is a duration before now, such as 30s, 5m, 2h or "
-        "1d, a date or time in UTC, such as 2026-01-31 or 2026-01-31T08:00, the ID of the room message after "
-        "which to begin, `start` for all stored room messages, or a cursor from --cursor-file or herald(3). "
-        "An ID and `start` need a room.",
+        "1d, a date or time, such as 2026-01-31, '2026-01-31 08:00' or 08:00 for today, the ID of the room "
+        "message after which to begin, `start` for all stored room messages, or a cursor from --cursor-file or "
+        "herald(3). A date or time is local unless it ends with `Z` or an offset. An ID and `start` need a room.",
     [CLI_OPTION_cursor_file] =
         "The position follows the last printed message, and works at any of the servers. The file is written "
         "every second and at exit, so a command that was killed may repeat the last second of messages. If "

@@ -122,7 +122,7 @@
       "use only the direct conversation with this user")                                                     \
     X(count, "--count", "-n", "N", ONE, CLI_IN(follow), "exit after N messages")                             \
     X(since, "--since", NULL, "TIME", ONE, CLI_IN(follow) | CLI_IN(chat),                                    \
-      "first replay messages since a time ago (5m), a message ID, a cursor or start")                        \
+      "first replay since 5m ago, a date, a time, a message ID, a cursor or start")                        \
     X(cursor_file, "--cursor-file", NULL, "FILE", ONE, CLI_IN(follow) | CLI_IN(chat),                        \
       "save the position in FILE and resume from it on the next run")                                        \
     /* args.listed collects the options from `redirect` to `ttl`. */                                         \
@@ -228,7 +228,7 @@
       "new accounts join this group; repeatable")                                                            \
     X(signup_uses, "--uses", NULL, "N", ONE, CLI_IN(signup), "how many users can sign up (1)")               \
     X(signup_expires, "--expires", NULL, "TIME", ONE, CLI_IN(signup),                                        \
-      "the link's lifetime, at most 365d (7d)")                                                              \
+      "a duration, a date or a time, at most 365d ahead (7d)")                                                              \
     X(signup_approve, "--approve", NULL, "yes|no", ONE, CLI_IN(signup),                                      \
       "an admin approves each user (yes while an application exists)")                                       \
     X(unix_group, "--group", NULL, "NAME", ONE, CLI_IN(unix), "act on this group instead of a user")         \
@@ -237,7 +237,7 @@
     X(unix_home, "--home", NULL, "DIR", ONE, CLI_IN(unix), "the home directory (/home/NAME)")                \
     X(unix_shell, "--shell", NULL, "PATH", ONE, CLI_IN(unix), "the login shell (/bin/bash)")                 \
     X(expires, "--expires", NULL, "WHEN", ONE, CLI_IN(user) | CLI_IN(modify) | CLI_IN(admin),                \
-      "a date (2027-07-31), a duration (30d, 12h) or never")                                                 \
+      "a date (2027-07-31), a time, a duration (30d, 12h) or never")                                                 \
     X(user_group, "--group", NULL, "NAME", ONE, CLI_IN(user), "add the user to this group; repeatable")      \
     X(user_app, "--app", NULL, "NAME", ONE, CLI_IN(user), "only users who can open this application")        \
     X(full, "--full", NULL, NULL, NONE, CLI_IN(user), "with --json, add the details that only admins see")   \

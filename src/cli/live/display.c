@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/size_text.h"
+#include "base/time_text.h"
 #include "render/activity_text.h"
 #include "render/plain.h"
 
@@ -95,22 +96,11 @@ static int put_who(struct display *display, const struct value *activity, struct
 
 // --- rule 5: when ---------------------------------------------------------------------------------------
 
-// "2016-02-10T15:04:55Z" or with an offset, "+01:00"; seconds may be left out. False when it is something else.
+// A message comes from another machine, so a time without a zone is in UTC.
 static bool parse_time(struct str text, int64_t *seconds) {
-    char copy[40];
-    struct tm tm = {0};
-    if (!str_copy(text, copy, sizeof copy)) return false;
-    char *rest = strptime(copy, "%Y-%m-%dT%H:%M", &tm);
-    if (rest && *rest == ':') rest = strptime(rest, ":%S", &tm);
-    if (!rest || tm.tm_year < -900 || tm.tm_year > 8000) return false;
-    if (*rest == '.') rest += 1 + strspn(rest + 1, "0123456789");
-    int offset = 0;
-    unsigned hours, minutes;
-    if (*rest == '+' || *rest == '-') {
-        if (sscanf(rest + 1, "%2u:%2u", &hours, &minutes) != 2) return false;
-        offset = (*rest == '-' ? -60 : 60) * (int)(hours * 60 + minutes);
-    }
-    *seconds = (int64_t)timegm(&tm) - offset;
+    struct time_text time;
+    if (time_text_parse(text, &time, NULL) != 0 || !time.has_date || !time.has_time) return false;
+    *seconds = time.utc_ms / 1000;
     return true;
 }
 

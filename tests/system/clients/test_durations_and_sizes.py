@@ -3,6 +3,7 @@
 import json
 import os
 import subprocess
+from datetime import datetime, timedelta, timezone
 
 import pytest
 
@@ -34,6 +35,37 @@ def test_every_option_takes_the_units_of_the_settings(start, home, tmp_path):
     assert json.loads(token.stdout)["expires_in"] == 5400
     school.post("tina", "--to", "7b", "earlier")
     assert said(school.follow("carla", "--to", "7b", "--since", "1w", "-n", 1)) == ["tina: earlier"]
+
+
+def test_since_and_expires_read_a_time_without_a_zone_as_local(start, home):
+    school = School(start, home)
+    # The zone is chosen so that it is about noon there, and at least three hours east or west of UTC.
+    hours = 12 - datetime.now(timezone.utc).hour
+    hours += 6 if abs(hours) < 3 else 0
+    now = datetime.now(timezone(timedelta(hours=hours)))
+
+    def local(*words, status=DONE, token=school.token):
+        done = herald_run(home, *words, HERALD_SERVERS=school.servers(), HERALD_TOKEN=token, TZ=f"XXX{-hours}")
+        assert done.returncode == status, done.stderr
+        return done.stdout if status == DONE else done.stderr
+
+    follow = "follow", "--to", "7b", "-n", 1, "-u", "carla", "--password", school.secret, "--since"
+    school.post("tina", "--to", "7b", "rehearsal at six")
+    printed = local(*follow, (now - timedelta(minutes=10)).strftime("%Y-%m-%dT%H:%M"), token=None)
+    assert printed.endswith(" tina: rehearsal at six\n")
+    assert local(*follow, printed.split()[0], token=None) == printed
+    assert "later today" in local(*follow, (now + timedelta(hours=1)).strftime("%H:%M"), status=USAGE, token=None)
+
+    later = (now + timedelta(days=2)).replace(second=0, microsecond=0)
+    for typed in later.strftime("%Y-%m-%d %H:%M"), later.strftime("%Y/%m/%d %H:%M:%S"), later.isoformat():
+        user = json.loads(local("user", "modify", "otto", "--expires", typed, "--json"))
+        assert datetime.fromisoformat(user["expires_at"]) == later
+    user = json.loads(local("user", "modify", "otto", "--expires", "2097/7/31", "--json"))
+    assert user["expires_at"] == "2097-07-31T23:59:59.000Z"
+    link = json.loads(local("signup", "add", "--expires", later.strftime("%Y-%m-%d %H:%M"), "--json"))
+    assert later <= datetime.fromisoformat(link["expires_at"]) < later + timedelta(hours=1)
+    for typed in "2020-01-01", "2097-07-31":
+        assert "within the next 365 days" in local("signup", "add", "--expires", typed, status=USAGE)
 
 
 def test_messages_name_the_option_and_the_exact_limit(start, home, tmp_path):

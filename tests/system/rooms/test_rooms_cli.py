@@ -53,7 +53,7 @@ def test_a_room_is_followed_from_a_time_and_from_where_it_was_left(school, tmp_p
 
 
 def test_a_place_that_is_of_no_use_is_told_once(school):
-    follower = school.follow("carla", "--to", "7b", "--since", "Axx", "-n", 1)
+    follower = school.follow("carla", "--to", "7b", "--since", "AQxxxxxxxxxx", "-n", 1)
     follower.wait_err("may have been missed")
     school.post("tina", "--to", "7b", "page 12")
     assert said(follower) == ["tina: page 12"] and len(follower.err) == 2

@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -20,6 +21,9 @@ static void each_form_has_one_meaning(void **state) {
         {"2027-07-31T23:59:59.000Z", "2027-07-31"},
         {"2027-07-31 01:00+02:00", "2027-07-30T23:00:00Z"},
         {"2027-07-31t17:00:01.123456-03:30", "2027-07-31T20:30:01.123Z"},
+        {"2027-07-31 17:00", "2027-07-31T15:00:00Z"},
+        {"2027/7/31 0:00", "2027-07-30T22:00:00Z"},
+        {"17:00", "2026-03-02T16:00:00Z"},
         {"5s", "2026-03-02T12:00:05Z"},
         {"90min", "2026-03-02T13:30:00Z"},
         {"12h", "2026-03-03T00:00:00Z"},
@@ -47,7 +51,7 @@ static void a_refusal_names_its_cause(void **state) {
         {"2027-3-456", "YYYY-MM-DD"},
         {"2027-02-29", "does not exist"},
         {"2027-31-07", "does not exist"},
-        {"2027-07-31T17:00", "time zone"},
+        {"2027-03-28 02:30", "clocks go forward"},
         {"2027-07-31 17:00 CET", "time zone"},
         {"2027-07-31T17:00Zx", "time zone"},
         {"2027-07-31T24:00Z", "time of day"},
@@ -70,8 +74,18 @@ static void a_refusal_names_its_cause(void **state) {
     }
 }
 
+static void the_api_refuses_a_time_without_a_zone(void **state) {
+    struct err err;
+    (void)state;
+    assert_int_equal(expiry_parse_date(STR("17:00"), &(int64_t){0}, &err), -1);
+    assert_int_equal(expiry_parse_date(STR("2027-07-31T17:00"), &(int64_t){0}, &err), -1);
+    assert_non_null(strstr(err.text, "time zone"));
+}
+
 int main(void) {
+    setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_form_has_one_meaning),
-                                       cmocka_unit_test(a_refusal_names_its_cause)};
+                                       cmocka_unit_test(a_refusal_names_its_cause),
+ cmocka_unit_test(the_api_refuses_a_time_without_a_zone)};
     return cmocka_run_group_tests_name("expiry_date", tests, NULL, NULL);
 }

@@ -2,7 +2,7 @@
 fault_files = files('../fault.c')
 fault_link_args = ['-Wl,--wrap=malloc', '-Wl,--wrap=calloc', '-Wl,--wrap=realloc']
 
-foreach name : ['address', 'carried', 'expiry_date', 'glyph', 'log', 'login', 'password', 'problem_list', 'pulse', 'quantity', 'secret', 'small', 'text', 'timing', 'whole']
+foreach name : ['address', 'carried', 'expiry_date', 'glyph', 'log', 'login', 'password', 'problem_list', 'pulse', 'quantity', 'secret', 'small', 'text', 'time_text', 'timing', 'whole']
   test('base ' + name, executable('base_' + name, name + '.c', dependencies: [base, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 test('base emoji', executable('base_emoji', 'emoji.c', dependencies: [base, cmocka],

@@ -128,22 +128,25 @@ static void a_mistake_names_what_was_meant(void **state) {
     assert_wrong("herald login a --timeout soon",
                  "--timeout: needs a duration of at most 24d, such as 500ms, 30s or 5m");
     assert_wrong("herald follow --since 5",
-                 "--since: needs a duration, such as 30s, 5m or 2h, a date, a message ID, a "
-                 "cursor or start; the unit is missing: add ms, s, min, h or d");
+                 "--since: needs a duration, such as 30s, 5m or 2h, a date or time, such as 2027-07-31 or 17:00, "
+                 "a message ID, a cursor or start; the unit is missing: add ms, s, min, h or d");
     parse("herald follow --since 2h");
     assert_string_equal(args.since, "2h");
-    parse("herald chat --since AQ1zL0aJ");
+    parse("herald chat --since AQ1zL0aJx3Rw.5-1f");
     parse("herald follow --since 2026-01-31");
     parse("herald follow -u alice --to 7b --since start");
     assert_string_equal(args.since, "start");
-    static const char *const since[] = {"yesterday", "0", "0s", "07:15", "2026-02-30"};
+    static const char *const since[] = {"yesterday", "0", "0s", "April", "August", "Abril"};
     for (size_t i = 0; i < sizeof since / sizeof *since; i++) {
         char line[60];
         (void)snprintf(line, sizeof line, "herald follow --since %s", since[i]);
         assert_wrong(
             line,
-            "--since: needs a duration, such as 30s, 5m or 2h, a date, a message ID, a cursor or start");
+            "--since: needs a duration, such as 30s, 5m or 2h, a date or time, such as 2027-07-31 or 17:00, "
+            "a message ID, a cursor or start");
     }
+    assert_wrong("herald follow --since 2026-02-30",
+                 "--since: this date does not exist; check the month and the day in YYYY-MM-DD");
     assert_wrong("herald -rp 0", "-rp: needs a port number from 1 to 65535");
     assert_wrong("herald --server ,", "--server: needs a server address, such as 127.0.0.1:3780");
     assert_wrong("herald follow \033[2J", "\\u001b[2J: unexpected argument; use: herald follow");
