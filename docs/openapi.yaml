@@ -4044,6 +4044,10 @@ paths:
           in: query
           schema: {type: boolean}
           description: "Return only temporary rooms, or only other rooms."
+        - name: user
+          in: query
+          schema: {$ref: '#/components/schemas/Uuid'}
+          description: "Return only the rooms of this user. Admins get all of them, and other clients those that they share with the user. A page may be short or empty although it has `next`."
         - name: Herald-Clock
           in: header
           schema: {type: string}

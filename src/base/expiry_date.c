@@ -21,8 +21,9 @@ static int accept_in_range(int64_t time_ms, int64_t *expires_ms, struct err *err
 
 int expiry_of_time(const struct time_text *time, int64_t *expires_ms, struct err *err) {
     if (time->has_time && !time->has_zone)
-        return refuse(err, "the time needs a date and a time zone, as in 2027-07-31T17:00:00Z for UTC, or with "
-                           "an offset such as +02:00");
+        return refuse(err,
+                      "the time needs a date and a time zone, as in 2027-07-31T17:00:00Z for UTC, or with "
+                      "an offset such as +02:00");
     return accept_in_range(time->utc_ms + (time->has_time ? 0 : END_OF_DAY_MS), expires_ms, err);
 }
 
@@ -53,7 +54,8 @@ int expiry_parse(struct str text, int64_t now_ms, int64_t *expires_ms, struct er
     int64_t time_ms;
     if (time_text_parse(text, &time, err) != 0) return -1;
     if (!time.has_time) return expiry_of_time(&time, expires_ms, err);
-    return time_text_local(&time, now_ms, &time_ms, err) != 0 ? -1 : accept_in_range(time_ms, expires_ms, err);
+    return time_text_local(&time, now_ms, &time_ms, err) != 0 ? -1
+                                                              : accept_in_range(time_ms, expires_ms, err);
 }
 
 const char *expiry_format(int64_t expires_ms, char text[EXPIRY_TEXT_SIZE]) {

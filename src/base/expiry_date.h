@@ -16,7 +16,8 @@
 
 // For the HTTP API and for files. Accepts a date, or a date with a time and a zone (base/time_text.h).
 int expiry_parse_date(struct str text, int64_t *expires_ms, struct err *err);
-int expiry_of_time(const struct time_text *time, int64_t *expires_ms, struct err *err); // the same, once parsed
+int expiry_of_time(const struct time_text *time, int64_t *expires_ms,
+                   struct err *err); // the same, once parsed
 // For the command line. Also accepts a local time, "never" in any case, and a duration after `now_ms` (base/quantity.h),
 // whose end is rounded up to a whole second.
 int expiry_parse(struct str text, int64_t now_ms, int64_t *expires_ms, struct err *err);

@@ -114,8 +114,8 @@ static int64_t local_offset_ms(int64_t wall_ms) {
 }
 
 struct time_text time_text_today(int64_t now_ms, int days) {
-    return (struct time_text){.has_date = true,
-                              .utc_ms = ((now_ms + local_offset_ms(now_ms)) / TIME_DAY_MS + days) * TIME_DAY_MS};
+    return (struct time_text){
+        .has_date = true, .utc_ms = ((now_ms + local_offset_ms(now_ms)) / TIME_DAY_MS + days) * TIME_DAY_MS};
 }
 
 // mktime may return either of two equal local times, so this function tries the offsets of the days before and after.
@@ -123,7 +123,8 @@ int time_text_local(const struct time_text *time, int64_t now_ms, int64_t *wall_
     int64_t shown_ms = time->utc_ms + (time->has_date ? 0 : time_text_today(now_ms, 0).utc_ms);
     *wall_ms = shown_ms;
     if (time->has_zone) return 0;
-    const int64_t offsets_ms[] = {local_offset_ms(shown_ms - TIME_DAY_MS), local_offset_ms(shown_ms + TIME_DAY_MS)};
+    const int64_t offsets_ms[] = {local_offset_ms(shown_ms - TIME_DAY_MS),
+                                  local_offset_ms(shown_ms + TIME_DAY_MS)};
     for (size_t i = 0; i < 2; i++) {
         *wall_ms = shown_ms - offsets_ms[i];
         if (local_offset_ms(*wall_ms) == offsets_ms[i]) return 0;

@@ -12,12 +12,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TIME_DAY_MS INT64_C(86400000)
+#define TIME_DAY_MS   INT64_C(86400000)
 #define TIME_TEXT_MAX 63 // bytes, which leaves space for a long fraction of a second
 
 struct time_text {
     bool has_date, has_time, has_zone;
-    int64_t utc_ms; // since 1970, if a missing date is 1970-01-01, a missing time is midnight, and a missing zone is UTC
+    int64_t
+        utc_ms; // since 1970, if a missing date is 1970-01-01, a missing time is midnight, and a missing zone is UTC
 };
 
 // Returns 0, or -1 with the cause and the remedy in `err`, which may be NULL and does not quote `text`.

@@ -71,10 +71,12 @@ static int take_since_time(struct walk *walk, const char *value) {
     int64_t now_ms = clock_wall_ms(), since_ms;
     struct time_text time;
     struct err err;
-    if (time_text_parse(str_of(value), &time, &err) != 0 || time_text_local(&time, now_ms, &since_ms, &err) != 0)
+    if (time_text_parse(str_of(value), &time, &err) != 0 ||
+        time_text_local(&time, now_ms, &since_ms, &err) != 0)
         return args_refuse(walk, "--since", "%s", err.text);
     if (!time.has_date && since_ms > now_ms + CLOCK_SKEW_MS)
-        return args_refuse(walk, "--since", "this time is later today; add the date, as in '2027-07-31 17:00'");
+        return args_refuse(walk, "--since",
+                           "this time is later today; add the date, as in '2027-07-31 17:00'");
     clock_rfc3339(since_ms, utc);
     walk->args->since = utc;
     return 0;
@@ -90,10 +92,11 @@ static int take_since(struct walk *walk, const char *value) {
         walk->args->since = quantity_spell_duration(ago_ms, spelling);
         return 0;
     }
-    return args_refuse(walk, "--since",
-                       "needs a duration, such as 30s, 5m or 2h, a date or time, such as 2027-07-31 or 17:00, a "
-                       "message ID, a cursor or start%s",
-                       quantity_duration_hint(str_of(value)));
+    return args_refuse(
+        walk, "--since",
+        "needs a duration, such as 30s, 5m or 2h, a date or time, such as 2027-07-31 or 17:00, a "
+        "message ID, a cursor or start%s",
+        quantity_duration_hint(str_of(value)));
 }
 
 // Parses the value of --to. `follow` and `chat` do not accept a UUID, because they filter messages by the
@@ -101,7 +104,6 @@ static int take_since(struct walk *walk, const char *value) {
 static int take_room(struct walk *walk, const char *value) {
     struct login name;
     struct uuid uuid;
-    if (walk->args->to) say("--to is given more than once; only the last room is used");
     walk->args->to = value;
     if (strcmp(value, GENERAL_ALIAS) == 0) return 0;
     if ((walk->args->command == CLI_follow || walk->args->command == CLI_chat) &&
@@ -347,7 +349,6 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     case CLI_OPTION_stored_to:
     case CLI_OPTION_to: return take_room(walk, value);
     case CLI_OPTION_with:
-        if (args->with) say("--with is given more than once; only the last user is used");
         args->with = value;
         return value[0] ? 0 : args_refuse(walk, name, "needs a user's login");
     case CLI_OPTION_since: return take_since(walk, value);
@@ -359,7 +360,42 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     }
 }
 
+bool args_takes_room(enum cli_option option) {
+    return option == CLI_OPTION_to || option == CLI_OPTION_stored_to || option == CLI_OPTION_webhook_to ||
+           option == CLI_OPTION_app_room;
+}
+
+// These options choose a destination, or whom a command affects, so a later value must not replace an earlier one.
+static bool is_single(enum cli_option option) {
+    switch (option) {
+    case CLI_OPTION_to:
+    case CLI_OPTION_stored_to:
+    case CLI_OPTION_with:
+    case CLI_OPTION_thread:
+    case CLI_OPTION_as:
+    case CLI_OPTION_by:
+    case CLI_OPTION_search:
+    case CLI_OPTION_webhook_to:
+    case CLI_OPTION_webhook_as:
+    case CLI_OPTION_webhook_url:
+    case CLI_OPTION_unix_group:
+    case CLI_OPTION_remote_host:
+    case CLI_OPTION_remote_port:
+    case CLI_OPTION_numport:
+    case CLI_OPTION_stream_port:
+    case CLI_OPTION_data:
+    case CLI_OPTION_expires:
+    case CLI_OPTION_signup_expires: return true;
+    default: return false;
+    }
+}
+
 int args_take_value(struct walk *walk, enum cli_option option, const char *name, char *value) {
+    if (walk->taken[option] && is_single(option))
+        return args_refuse(walk, name, "can be given only once; choose one of the values");
+    walk->taken[option] = true;
+    // The chat shows the user room @NAME as #NAME.
+    if (args_takes_room(option) && value[0] == '#') value[0] = '@';
     if ((option >= CLI_OPTION_redirect && option <= CLI_OPTION_ttl) || option == CLI_OPTION_first_name ||
         option == CLI_OPTION_last_name)
         return take_listed(walk, option, name, value);

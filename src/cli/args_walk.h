@@ -14,6 +14,7 @@ struct walk {
     bool only_words;   // after `--`
     char **suspect;    // the argument after a password; never printed, as it may be part of the password
     const char *host, *port, *numport;
+    bool taken[CLI_OPTION_COUNT];
 };
 
 // Sets the error to "WHAT: message", with control characters in WHAT escaped, and returns -1.
@@ -21,3 +22,6 @@ int args_refuse(struct walk *walk, const char *what, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 // Checks and stores the value of an option, which is NULL if it has none. A password is wiped from argv.
 int args_take_value(struct walk *walk, enum cli_option option, const char *name, char *value);
+bool args_takes_room(enum cli_option option);
+// Ends an error about a missing room, because a shell drops an unquoted #lunch and the rest of the line.
+#define ARGS_QUOTE_ROOM "; a name that starts with # needs quotes, as in '#lunch'"

@@ -49,11 +49,12 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_email_verified] = "In an import, `yes` marks the addresses as verified unless their line "
                                   "says otherwise. Applications receive only verified addresses.",
     [CLI_OPTION_disabled] = "A disabled user cannot log in, and the login stays taken.",
-    [CLI_OPTION_expires] =
-        "The account is then disabled, or the token refused. A date means the end of that day in UTC. A time, "
-        "such as '2027-07-31 17:00', is local unless it ends with `Z` or an offset.",
-    [CLI_OPTION_full] = "The object gains `groups`, `has_password`, `second_factors`, `last_active`, `apps` "
-                        "and `unix`. It is not meant as the input of an import.",
+    [CLI_OPTION_expires] = "The account is then disabled, or the token refused. A date means the end of that "
+                           "day in UTC. A time, "
+                           "such as '2027-07-31 17:00', is local unless it ends with `Z` or an offset.",
+    [CLI_OPTION_full] =
+        "The object gains `groups`, `has_password`, `second_factors`, `last_active`, `rooms`, `apps` "
+        "and `unix`. It is not meant as the input of an import.",
     [CLI_OPTION_avatar] = "It must be a PNG, JPEG, GIF or WebP image.",
     [CLI_OPTION_new_password] = "The prompt asks twice.",
     [CLI_OPTION_token_file] = "Without this option, the token comes from `HERALD_TOKEN` or "
@@ -163,7 +164,12 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "always excluded. The option implies the scope `act-as`, and --scope adds other rights.",
     [CLI_OPTION_act_for_everyone] = "It is otherwise like --act-for.",
     [CLI_OPTION_search] = "Case and accents are ignored. Words in double quotes must occur as a phrase. The "
-                          "limit is 256 bytes.",
+                          "limit is 256 bytes. "
+                          "The filters are `from:LOGIN`, `from:me`, `in:ROOM` with the room's whole name, "
+                          "`in:@LOGIN` for a direct "
+                          "conversation, `in:me`, `has:file`, `before:DATE` and `after:DATE`. These two "
+                          "exclude the local day that "
+                          "they name, and also take `today`, `yesterday` or a time.",
     [CLI_OPTION_limit] = "They are the latest messages or, when reading forwards, the first.",
     [CLI_OPTION_by] = "Name a deleted account by its UUID.",
     [CLI_OPTION_private_room] = "The room can never become open.",
@@ -188,21 +194,23 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_all_rooms] =
         "This includes direct conversations, besides public messages. Each room message names its room. With "
         "--json, it implies --ids.",
-    [CLI_OPTION_to] = "Posted messages reach only the group's members, and only the room's messages are "
-                      "shown. USER must be a member. GROUP is the group's name, ignoring case; `post` also "
-                      "accepts its UUID. Servers that do not support rooms are skipped. After the first "
-                      "connection, servers with a different database are also skipped. A line that is too "
-                      "long for the server may end the command, and later lines are then not posted.\n\n"
-                      "`follow` and `chat` use the HTTP API to check the user's groups. If the user is not "
-                      "in the group, they report it and wait until the user is added. If the group is "
-                      "renamed, they report it and continue under the new name. If the new name belonged to "
-                      "another of the user's groups, up to a minute of messages may be missed.\n\n"
-                      "The API's address is unknown if the servers come from --discover, or from a --server "
-                      "or `HERALD_SERVERS` without a URL. In that case the commands print a notice. They "
-                      "also name each of the user's other rooms once, when a message arrives there, because "
-                      "that room may be the intended one or the same room under a new name.\n\n"
-                      "`@general` is the room of all users. A user room, such as `@lunch`, is treated like a "
-                      "group. If the option is repeated, the last room is used and a warning is printed.",
+    [CLI_OPTION_to] =
+        "Posted messages reach only the group's members, and only the room's messages are "
+        "shown. USER must be a member. GROUP is the group's name, ignoring case; `post` also "
+        "accepts its UUID. A user room is @NAME, or '#NAME' as in the chat. The quotes keep a shell "
+        "from reading # as a comment. Servers that do not support rooms are skipped. After the first "
+        "connection, servers with a different database are also skipped. A line that is too "
+        "long for the server may end the command, and later lines are then not posted.\n\n"
+        "`follow` and `chat` use the HTTP API to check the user's groups. If the user is not "
+        "in the group, they report it and wait until the user is added. If the group is "
+        "renamed, they report it and continue under the new name. If the new name belonged to "
+        "another of the user's groups, up to a minute of messages may be missed.\n\n"
+        "The API's address is unknown if the servers come from --discover, or from a --server "
+        "or `HERALD_SERVERS` without a URL. In that case the commands print a notice. They "
+        "also name each of the user's other rooms once, when a message arrives there, because "
+        "that room may be the intended one or the same room under a new name.\n\n"
+        "`@general` is the room of all users. A user room, such as `@lunch`, is treated like a "
+        "group. If the option is repeated, the last room is used and a warning is printed.",
     [CLI_OPTION_key] =
         "This works for one room message. Repeating the command with the same key and content prints the "
         "same ID and posts nothing. A key has 1 to 255 printable ASCII characters, without spaces or quotes.",
@@ -225,8 +233,10 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_since] =
         "The server must still retain the messages. TIME is a duration before now, such as 30s, 5m, 2h or "
         "1d, a date or time, such as 2026-01-31, '2026-01-31 08:00' or 08:00 for today, the ID of the room "
-        "message after which to begin, `start` for all stored room messages, or a cursor from --cursor-file or "
-        "herald(3). A date or time is local unless it ends with `Z` or an offset. An ID and `start` need a room.",
+        "message after which to begin, `start` for all stored room messages, or a cursor from --cursor-file "
+        "or "
+        "herald(3). A date or time is local unless it ends with `Z` or an offset. An ID and `start` need a "
+        "room.",
     [CLI_OPTION_cursor_file] =
         "The position follows the last printed message, and works at any of the servers. The file is written "
         "every second and at exit, so a command that was killed may repeat the last second of messages. If "

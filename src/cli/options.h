@@ -115,14 +115,14 @@
     X(raw, "--raw", NULL, NULL, NONE, CLI_IN(post),                                                          \
       "accept only JSON objects; stop at the first other line")                                              \
     X(to, "--to", NULL, "GROUP", ONE, CLI_IN(post) | CLI_IN(follow) | CLI_IN(chat),                          \
-      "use only this room: a group's, a user room (@NAME) or @general")                                      \
+      "only this room: a group's, @general, or a user room (@NAME, '#NAME')")                                \
     X(stored_to, "--to", NULL, "GROUP", ONE, CLI_IN(rooms) | CLI_IN(history) | CLI_IN(message),              \
-      "this room: a group's, a user room (@NAME) or @general")                                               \
+      "this room: a group's, @general, or a user room (@NAME, '#NAME')")                                     \
     X(with, "--with", NULL, "LOGIN", ONE, CLI_IN(post) | CLI_IN(follow) | CLI_IN(chat) | CLI_IN(history),    \
       "use only the direct conversation with this user")                                                     \
     X(count, "--count", "-n", "N", ONE, CLI_IN(follow), "exit after N messages")                             \
     X(since, "--since", NULL, "TIME", ONE, CLI_IN(follow) | CLI_IN(chat),                                    \
-      "first replay since 5m ago, a date, a time, a message ID, a cursor or start")                        \
+      "first replay since 5m ago, a date, a time, a message ID, a cursor or start")                          \
     X(cursor_file, "--cursor-file", NULL, "FILE", ONE, CLI_IN(follow) | CLI_IN(chat),                        \
       "save the position in FILE and resume from it on the next run")                                        \
     /* args.listed collects the options from `redirect` to `ttl`. */                                         \
@@ -193,7 +193,7 @@
     X(thread, "--thread", NULL, "ID", ONE, CLI_IN(post) | CLI_IN(history), "use the thread of this message") \
     X(in_room, "--in-room", NULL, NULL, NONE, CLI_IN(post), "also send the reply to the room")               \
     X(search, "--search", NULL, "WORDS", ONE, CLI_IN(history),                                               \
-      "only messages that contain all of these words")                                                       \
+      "only messages that match all of these words and filters")                                             \
     X(before, "--before", NULL, "ID", ONE, CLI_IN(history), "only messages older than this one")             \
     X(after, "--after", NULL, "ID", ONE, CLI_IN(history),                                                    \
       "read forwards from this message; 0 is the beginning")                                                 \
@@ -218,7 +218,8 @@
     X(notify, "--notify", NULL, "all|mentions|none", ONE, CLI_IN(group), "the default notification level")   \
     X(mail, "--mail", NULL, NULL, NONE, CLI_IN(link), "send the link to the user's e-mail address")          \
     X(unsent, "--unsent", NULL, NULL, NONE, CLI_IN(mail), "skip members who have a valid invitation")        \
-    X(webhook_to, "--to", NULL, "ROOM", ONE, CLI_IN(webhook), "a group, @general, or @NAME for a user room") \
+    X(webhook_to, "--to", NULL, "ROOM", ONE, CLI_IN(webhook),                                                \
+      "a group, @general, or a user room (@NAME, '#NAME')")                                                  \
     X(webhook_as, "--as", NULL, "LOGIN", ONE, CLI_IN(webhook),                                               \
       "post as this bot, which is created if necessary")                                                     \
     X(webhook_url, "--url", NULL, "URL", ONE, CLI_IN(webhook), "send events to this URL")                    \
@@ -228,7 +229,7 @@
       "new accounts join this group; repeatable")                                                            \
     X(signup_uses, "--uses", NULL, "N", ONE, CLI_IN(signup), "how many users can sign up (1)")               \
     X(signup_expires, "--expires", NULL, "TIME", ONE, CLI_IN(signup),                                        \
-      "a duration, a date or a time, at most 365d ahead (7d)")                                                              \
+      "a duration, a date or a time, at most 365d ahead (7d)")                                               \
     X(signup_approve, "--approve", NULL, "yes|no", ONE, CLI_IN(signup),                                      \
       "an admin approves each user (yes while an application exists)")                                       \
     X(unix_group, "--group", NULL, "NAME", ONE, CLI_IN(unix), "act on this group instead of a user")         \
@@ -237,7 +238,7 @@
     X(unix_home, "--home", NULL, "DIR", ONE, CLI_IN(unix), "the home directory (/home/NAME)")                \
     X(unix_shell, "--shell", NULL, "PATH", ONE, CLI_IN(unix), "the login shell (/bin/bash)")                 \
     X(expires, "--expires", NULL, "WHEN", ONE, CLI_IN(user) | CLI_IN(modify) | CLI_IN(admin),                \
-      "a date (2027-07-31), a time, a duration (30d, 12h) or never")                                                 \
+      "a date (2027-07-31), a time, a duration (30d, 12h) or never")                                         \
     X(user_group, "--group", NULL, "NAME", ONE, CLI_IN(user), "add the user to this group; repeatable")      \
     X(user_app, "--app", NULL, "NAME", ONE, CLI_IN(user), "only users who can open this application")        \
     X(full, "--full", NULL, NULL, NONE, CLI_IN(user), "with --json, add the details that only admins see")   \

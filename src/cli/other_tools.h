@@ -7,7 +7,8 @@
 // Words, and the line to be typed, or two.
 #define HABITS(X)                                                                                            \
     X("add adduser useradd new make", "herald user add LOGIN")                                               \
-    X("show find search whois finger getent describe", "herald user show LOGIN")                             \
+    X("search grep", "herald history --search WORDS, or herald user list WORD")                              \
+    X("show find whois finger getent describe", "herald user show LOGIN")                                    \
     X("passwd password chpasswd", "herald user modify LOGIN --new-password")                                 \
     X("rename mv usermod update", "herald user modify LOGIN --login NEW")                                    \
     X("remove rm del deluser userdel unregister", "herald user delete LOGIN")                                \
@@ -63,7 +64,8 @@
     X(group, "show get members", "herald group list GROUP")                                                  \
     X(group, "rm", "herald help group")                                                                      \
     X(room, "invite", "herald room add NAME LOGIN")                                                          \
-    X(room, "remove rm kick", "herald help room")                                                            \
+    X(room, "kick", "herald room remove NAME LOGIN")                                                         \
+    X(room, "rm", "herald room remove NAME LOGIN, or herald room delete NAME")                               \
     X(settings, "add create put", "herald settings set KEY VALUE")                                           \
     X(settings, "unset reset", "herald settings delete KEY")                                                 \
     X(admin, "delete remove rm", "herald admin token revoke ID")                                             \

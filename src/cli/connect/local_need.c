@@ -66,7 +66,7 @@ static unsigned need_of_command(const struct args *args) {
     case CLI_webhook: return LOCAL_ADMIN;
     case CLI_mail: return is_among(args, "verify") ? 0 : LOCAL_ADMIN;
     case CLI_credential: return is_among(args, "list remove reset") ? LOCAL_ADMIN : 0;
-    case CLI_room: return is_among(args, "list add joins delete") ? LOCAL_ADMIN : 0;
+    case CLI_room: return is_among(args, "list add remove members joins delete") ? LOCAL_ADMIN : 0;
     case CLI_message: return is_among(args, "delete purge") ? LOCAL_ADMIN : 0;
     case CLI_file: return is_among(args, "usage purge logo") ? LOCAL_ADMIN : 0;
     default: return 0;

@@ -9,9 +9,7 @@ bool expires_read(const struct args *args, int64_t *expires_ms) {
     struct err err;
     *expires_ms = 0;
     if (text == NULL) return true;
-    if (args_count(args, CLI_OPTION_expires) > 1)
-        say("--expires can be given only once");
-    else if (expiry_parse(str_of(text), now_ms, expires_ms, &err) != 0)
+    if (expiry_parse(str_of(text), now_ms, expires_ms, &err) != 0)
         say("--expires: %s", err.text);
     else if (expiry_has_passed(*expires_ms, now_ms))
         say("--expires: %s is in the past; give a later date%s", text,

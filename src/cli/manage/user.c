@@ -31,7 +31,9 @@ static const struct cli_row subcommands[] = {
      .example = "--without second_factor"},
     {"show", "LOGIN | UUID", 1, 1, "show a user", .run = user_show_run, .options = "--full",
      .more = "Admins also see whether there is a password, and the second factors, last activity, groups, "
-             "applications and Unix account. --json has these details only with --full.",
+             "user rooms, applications and Unix account. Other users see the rooms that they share with the "
+             "user. "
+             "--json has these details only with --full.",
      .manual = "An argument in the form of a UUID is never taken for a login.", .example = "alice"},
     {"history", "LOGIN | UUID", 1, 1, "show an account's sign-ins and changes, newest first",
      .run = user_history_run,

@@ -169,6 +169,8 @@ struct room_page {
     struct store *store;
     struct err err;
     bool with_creator, failed;
+    struct uuid user; // If it is not nil, the page has only the rooms of this user.
+    bool is_admin, shows_private;
 };
 
 static bool add_room(const struct user_room *room, const struct room_member *member, void *context) {
@@ -179,6 +181,33 @@ static bool add_room(const struct user_room *room, const struct room_member *mem
     json_end_object(&rooms->page.json);
     rooms->page.last = room->created;
     return !rooms->failed;
+}
+
+// Only the members of a room and admins may learn who is in it.
+static bool add_room_of_user(const struct user_room *room, const struct room_member *own, void *context) {
+    struct room_page *rooms = context;
+    struct room_member member;
+    rooms->page.last = room->created;
+    if (own->joined == 0 && !rooms->is_admin) return true;
+    rooms->failed = store_room_member(rooms->store, &room->uuid, &rooms->user, &member, &rooms->err) != 0;
+    if (rooms->failed || member.joined == 0) return !rooms->failed;
+    rooms->shows_private |= room->private_since != 0 && own->joined == 0;
+    return add_room(room, own, context);
+}
+
+// Returns false after it has sent an error response.
+static bool read_user(struct call *call, const struct room_match *match, struct uuid *user) {
+    struct str text;
+    bool found;
+    if (!call_parameter(call, "user", &found, &text)) return false;
+    if (!found) return true;
+    if (!uuid_parse(text, user) || uuid_is_nil(user) || match->count > 0)
+        return call_refuse(call, PROBLEM_PARAMETER,
+                           "user must be a UUID, and cannot be combined with members", "user");
+    return sees_directory(call) || uuid_equal(user, &call->account.uuid) ||
+           call_refuse(call, PROBLEM_FORBIDDEN,
+                       "only admins can list the rooms of another user on this server (option directory)",
+                       "user");
 }
 
 // Reads `q` into part->fold. Text that cannot occur in any name is replaced by a character that no name has.
@@ -225,7 +254,8 @@ void user_rooms_list(struct call *call) {
     struct user_room_query query = {
         .account = call->account.uuid, .own_private = covers_private_rooms(call), .part = part.fold};
     if (!call_switch(call, "all", &query.all) || !read_creator_switch(call, &rooms.with_creator) ||
-        !read_search(call, &part) || !read_temporary(call, &query) || !read_members(call, &query, &match))
+        !read_search(call, &part) || !read_temporary(call, &query) || !read_members(call, &query, &match) ||
+        !read_user(call, &match, &rooms.user))
         return;
     if (query.all && !call_is_admins(call)) {
         call_problem(call, PROBLEM_FORBIDDEN,
@@ -233,7 +263,10 @@ void user_rooms_list(struct call *call) {
         return;
     }
     if (!list_page_begin(call, "rooms", &rooms.page)) return;
-    if (query.all) call_audit(call, AUDIT_rooms_viewed, (struct audit){.details = {L_STR("room", "all")}});
+    bool of_user = !uuid_is_nil(&rooms.user);
+    rooms.is_admin = call_is_admins(call);
+    rooms.shows_private = query.all;
+    query.all |= of_user && rooms.is_admin;
     rooms.store = call->worker->store;
     query.after = rooms.page.last;
     query.limit = rooms.page.limit;
@@ -242,8 +275,12 @@ void user_rooms_list(struct call *call) {
                        ? room_match_free_name(rooms.store, &match, &free_name, &rooms.err)
                        : 0;
     int count = may_create < 0 || has_name < 0 ? -1
-                : match.count > 0 ? room_match_list(rooms.store, &match, &query, add_room, &rooms, &rooms.err)
-                                  : store_user_rooms(rooms.store, &query, add_room, &rooms, &rooms.err);
+                : match.count > 0
+                    ? room_match_list(rooms.store, &match, &query, add_room, &rooms, &rooms.err)
+                    : store_user_rooms(rooms.store, &query, of_user ? add_room_of_user : add_room, &rooms,
+                                       &rooms.err);
+    if (rooms.shows_private)
+        call_audit(call, AUDIT_rooms_viewed, (struct audit){.details = {L_STR("room", "all")}});
     if (count < 0 || rooms.failed) {
         call_broken(call, &rooms.err);
         return;

@@ -8,7 +8,7 @@
 
 static const struct route routes[] = {
     {METHOD_GET, ROOMS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_list, .limited = true,
-     .query = "q all creator limit after members temporary", .operation = "listRooms", .tag = "rooms",
+     .query = "q all creator limit after members temporary user", .operation = "listRooms", .tag = "rooms",
      .summary = "List user rooms",
      .about = "Returns a page of the open rooms and the user's private rooms, in order of creation.",
      .gives = "200 RoomPage"},
@@ -79,6 +79,10 @@ static const struct openapi_parameter parameters[] = {
      "Up to 100 UUIDs, separated by spaces. Return only the private rooms of exactly these users and the "
      "client's user, except for archived rooms. Temporary rooms match only with `temporary=true`."},
     {"temporary", "query", "{type: boolean}", "Return only temporary rooms, or only other rooms."},
+    {"user", "query", "{$ref: '#/components/schemas/Uuid'}",
+     "Return only the rooms of this user. Admins get all of them, and other clients those that they share "
+     "with the "
+     "user. A page may be short or empty although it has `next`."},
     {0},
 };
 

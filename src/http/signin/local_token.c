@@ -54,9 +54,24 @@ static bool record_addition(struct call *call, struct change *change) {
     return true;
 }
 
+// A merge may ban any user from a private room. An admin can remove only its members.
+static bool prepare_removal(struct call *call, struct change *change) {
+    struct store *store = worker_store(call->worker);
+    struct user_room room;
+    struct room_member member = {0};
+    struct err err;
+    int found = store_user_room(store, &change->uuid, &room, &err);
+    if (found < 0 || store_room_member(store, &change->uuid, &change->member, &member, &err) < 0)
+        return call_fail(call, &err);
+    change->moderation.locks = LOCK_REMOVED;
+    if (found == 0 || member.joined != 0 || (room.private_since == 0 && !member.removed)) return true;
+    return call_refuse(call, PROBLEM_NO_IDENTITY, "the user is not a member of this room", NULL);
+}
+
 bool local_token_prepare_write(struct call *call) {
     struct change *change = &call->edit->proposal.change;
     if (only_adds_room_member(change)) return record_addition(call, change);
+    if (change->kind == CHANGE_ROOM_MEMBER_REMOVE) return prepare_removal(call, change);
     // This kind skips only the check for an archived room, where no message can notify anybody.
     if (change->kind == CHANGE_ROOM_NOTIFY_PUT) return true;
     if (change->kind == CHANGE_USER_ROOM_DELETE) return true; // It skips no check that applies to an admin.

@@ -115,7 +115,7 @@ def test_the_json_of_a_user_has_the_access_only_on_request(shared, home):
     plain = json.loads(herald_run(home, "user", "show", login, "--json", "-s", url(shared), HERALD_TOKEN=admin(shared)).stdout)
     full = json.loads(herald_run(home, "user", "show", login, "--json", "--full", HERALD_DATA=str(shared.directory)).stdout)
     assert plain.items() <= full.items()
-    assert full.keys() - plain.keys() == {"groups", "has_password", "second_factors", "last_active", "apps", "unix"}
+    assert full.keys() - plain.keys() == {"groups", "has_password", "second_factors", "last_active", "rooms", "apps", "unix"}
     assert (full["groups"], [app["name"] for app in full["apps"]], full["unix"]) == (["choir"], ["wiki"], [])
     done = herald_run(home, "user", "show", login, "--json", "--full", "-s", url(shared), "-u", login, "-p", password)
     assert (done.returncode, done.stdout) == (REFUSED, "") and "only admins can use --full" in done.stderr

@@ -1,9 +1,12 @@
 """`herald room`, and user rooms in the other messaging commands."""
 
 import json
+import re
+from datetime import datetime, timezone
 
 import pytest
-from herald import Herald
+from herald import Herald, Refused
+from herald_harness import eventually
 from herald_harness.command import DONE, REFUSED, USAGE, herald, herald_run, url
 from herald_harness.openid import Provider
 from herald_harness.room_commands import School, said
@@ -15,10 +18,10 @@ def school(start, home):
     return School(start, home)
 
 
-def run(school, user, *words, status=DONE, token=None):
+def run(school, user, *words, status=DONE, token=None, **environment):
     """Returns the standard output of a command that succeeds, and otherwise its standard error."""
     credentials = ("-u", user, "--password", school.secret) if user else ()
-    done = herald_run(school.home, *words, *credentials, HERALD_SERVERS=school.servers(), HERALD_TOKEN=token)
+    done = herald_run(school.home, *words, *credentials, HERALD_SERVERS=school.servers(), HERALD_TOKEN=token, **environment)
     assert done.returncode == status, done.stderr
     return done.stdout if status == DONE else done.stderr
 
@@ -201,3 +204,100 @@ def test_a_user_who_tries_to_manage_a_group_is_pointed_to_user_rooms(school):
     for words in (["add", "lunch"], ["remove", "8a", "otto"]):
         refusal = run(school, "otto", "group", *words, status=REFUSED)
         assert "user rooms" in refusal and "herald room --help" in refusal and "token" not in refusal
+
+
+def test_a_user_room_can_be_named_as_in_the_chat(school):
+    assert run(school, "tina", "room", "create", "#lunch") == "@lunch: created\n"
+    run(school, "tina", "post", "--to", "#lunch", "Pizza?")
+    run(school, "tina", "post", "--to=#general", "Hello")
+    assert run(school, "tina", "history", "--to", "#lunch").endswith(" tina: Pizza?\n")
+    assert run(school, "tina", "history", "--to", "@general").endswith(" tina: Hello\n")
+    assert said(school.follow("tina", "--to", "#Lunch", "--since", "start", "-n", 1)) == ["tina: Pizza?"]
+    hook = run(school, None, "webhook", "add", "menu", "--to", "#lunch", "--as", "cook", "--json", token=school.token)
+    assert json.loads(hook)["to"] == "@lunch"
+    for line in "post --to", "history --to", "webhook add menu --to", "room join":  # A shell has dropped #lunch.
+        assert "needs quotes, as in '#lunch'" in run(school, None, *line.split(), status=USAGE)
+    chat = school.chat("tina", "--to", "7b")
+    chat.line("/to #lunch")
+    chat.wait("this is the room @lunch")
+
+
+def test_a_second_destination_is_refused(school):
+    for line in ("post hello --to 7b --to 8a", "post hello --with otto --with carla", "follow --to 7b --to=7b",
+                 "post hello --to 7b --thread 1 --thread 2", "history --to 7b --to 8a", "message purge --yes --by otto --by carla",
+                 "webhook add x --as bot --to 7b --to 8a"):
+        assert "can be given only once" in run(school, "tina", *line.split(), status=USAGE), line
+    assert run(school, "tina", "history") == ""
+
+
+def test_members_are_listed_and_a_moderator_or_an_admin_removes_them(school):
+    run(school, "tina", "room", "create", "secret", "--private")
+    run(school, "tina", "room", "add", "secret", "otto", "carla")
+    assert run(school, "otto", "room", "members", "#secret") == "tina (moderator)\notto\ncarla\n"
+    assert "moderator" in run(school, "otto", "room", "remove", "secret", "carla", status=REFUSED)
+    assert run(school, "tina", "room", "remove", "secret", "otto") == "@secret: otto is no longer a member\n"
+    assert "or it is private" in run(school, "otto", "room", "members", "secret", status=REFUSED)
+    error = run(school, None, "room", "remove", "secret", "otto", "carla", "--data", school.server.directory, status=REFUSED)
+    assert "otto is not a member" in error and "otto was not removed" in error
+    members = run(school, None, "room", "members", "secret", "--json", "--data", school.server.directory)
+    assert json.loads(members)["login"] == "tina"
+    assert "an admin has removed" in run(school, "tina", "room", "add", "secret", "carla", status=REFUSED)
+
+
+def test_user_show_lists_only_the_rooms_whose_members_the_client_may_see(school):
+    for name, *options in ("shared",), ("open",), ("secret", "--private"):
+        run(school, "tina", "room", "create", name, *options)
+    run(school, "otto", "room", "join", "shared")
+    run(school, "otto", "room", "create", "other")
+    assert "\nrooms     @shared\n" in run(school, "otto", "user", "show", "tina")
+    assert "rooms" not in run(school, "carla", "user", "show", "tina")
+    assert "\nrooms     @shared, @open, @secret\n" in run(school, "tina", "user", "show", "tina")
+    assert "rooms_viewed" not in school.server.log_text()
+    assert "\nrooms     @shared, @open, @secret\n" in run(school, None, "user", "show", "tina", token=school.token)
+    eventually(lambda: "rooms_viewed" in school.server.log_text(), "the audit log records that an admin saw a private room")
+    tina = json.loads(run(school, None, "user", "show", "tina", "--json", "--full", token=school.token))
+    assert tina["rooms"] == ["@shared", "@open", "@secret"]
+    otto = Herald(url(school.server), "otto", school.secret)
+    for query in "user=tina", f"user={tina['uuid']}&members={tina['uuid']}":
+        with pytest.raises(Refused, match="must be a UUID"):
+            otto.request("GET", f"/v1/rooms?{query}")
+
+
+def test_a_private_directory_hides_the_rooms_of_other_users(start, home):
+    school = School(lambda **options: start("--directory", "admin", **options), home)
+    run(school, None, "room", "create", "lunch", token=school.token)
+    run(school, None, "room", "add", "lunch", "tina", "otto", token=school.token)
+    tina = json.loads(run(school, None, "user", "show", "tina", "--json", token=school.token))["uuid"]
+    with pytest.raises(Refused, match="only admins"):
+        Herald(url(school.server), "otto", school.secret).request("GET", f"/v1/rooms?user={tina}")
+    assert len(Herald(url(school.server), "tina", school.secret).request("GET", f"/v1/rooms?user={tina}")["rooms"]) == 1
+
+
+def test_a_search_applies_the_filters_of_the_chat_or_refuses_them(school, tmp_path):
+    (tmp_path / "plan.txt").write_text("a plan")
+    for name in "lunch club", "8a":
+        run(school, "tina", "room", "create", name)
+    run(school, "carla", "post", "--to", "7b", "plan one, in:box")
+    run(school, "tina", "post", "--to", "7b", "--attach", tmp_path / "plan.txt", "plan two")
+    for where, text in ("--to=#lunch club", "three"), ("--with=otto", "four"), ("--with=tina", "five"), ("--to=#8a", "six"):
+        run(school, "tina", "post", where, f"plan {text}")
+    zone = f"XXX{datetime.now(timezone.utc).hour - 12}"  # It is about noon there, so the day cannot change.
+
+    def found(text, *options):
+        lines = run(school, "tina", "history", "--search", text, *options, TZ=zone).splitlines()
+        return " ".join(re.search(r"plan (\w+)", line)[1] for line in lines)
+
+    everything = "one two three four five six"
+    for text, expected in {
+            "from:carla plan": "one", "FROM:@carla": "one", "from:me in:7B": "two", "in:#7b": "one two", "has:file": "two",
+            'in:"lunch club" plan': "three", "in:@otto": "four", "in:otto": "four", "in:me": "five", "in:#8a": "six",
+            '"in:box"': "one", "From: carla": "", "after:yesterday before:9999-01-01": everything, "after:today": "",
+            "before:today": "", "after:9999-01-01": "", "after:00:00 from:carla": "one"}.items():
+        assert found(text) == expected, text
+    assert found("after:today", "--after", "0") == "" and found("after:yesterday", "--limit", "1") == "six"
+    for text, cause in {"has:link": "use has:file", "before:April": "YYYY-MM-DD", "from: carla": "without a space",
+                        "-from:carla": "negated", "from:a from:b": "one author", 'from:"Carla Lee"': "login"}.items():
+        assert cause in run(school, "tina", "history", f"--search={text}", status=USAGE), text
+    assert "one room" in run(school, "tina", "history", "--search", "in:7b", "--to", "8a", status=USAGE)
+    for text, cause in {"in:nowhere": "none of your rooms", "in:8a": "several", "from:zelda": "no user has this login"}.items():
+        assert cause in run(school, "tina", "history", "--search", text, status=REFUSED), text

@@ -173,9 +173,9 @@ def test_follow_prints_the_ids_and_rooms_that_edits_and_deletions_refer_to(schoo
     text.wait_out(r"^\d+ \[with otto\] \S+ otto: hi$")
 
 
-def test_whole_input_is_one_message_and_a_repeated_room_gets_a_warning(school):
+def test_whole_input_is_one_message(school):
     log = '{"step": 1}\n\n  failed\n'
-    assert "--to is given more than once" in school.post("carla", "--to", "8a", "--to", "7b", "--whole", "-", input=log)
+    school.post("carla", "--to", "7b", "--whole", "-", input=log)
     school.run("post", "--to", "7b", "--whole", "--raw", "--key", "k", "-", input='{"object":\n{"content": "raw"}}\n')
     school.run("post", "--to", "7b", "--whole", "-u", "carla", "--password", "-", "-", input=f"{school.secret}\na\nb\n")
     assert "empty" in school.run("post", "--to", "7b", "--whole", "-", input=" \n", status=REFUSED).stderr

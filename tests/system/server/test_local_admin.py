@@ -103,7 +103,8 @@ def administer(shell, site):
             webhook add alerts --to staff --as robot; webhook list; webhook resume alerts; webhook delete alerts
             backup /mnt/all.backup; user export-data ann /mnt/ann; mirror /mnt/mirror --once --both-ways
             message delete {stored["id"]}; message purge --by ann --yes; file usage; file logo /mnt/logo.png; file purge ann -y
-            room list; room add lunch cleo; room joins lunch; room delete lunch -y
+            room list; room add lunch cleo; room joins lunch; room members lunch; room remove lunch cleo
+            room delete lunch -y
             user delete dora; user erase bob --yes""".replace("\n", ";").split(";"):
         shell(line)
     cleo = site.manage("GET", "/v1/identities?login=cleo")

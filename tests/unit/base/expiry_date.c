@@ -86,6 +86,6 @@ int main(void) {
     setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_form_has_one_meaning),
                                        cmocka_unit_test(a_refusal_names_its_cause),
- cmocka_unit_test(the_api_refuses_a_time_without_a_zone)};
+                                       cmocka_unit_test(the_api_refuses_a_time_without_a_zone)};
     return cmocka_run_group_tests_name("expiry_date", tests, NULL, NULL);
 }

@@ -127,9 +127,10 @@ static void a_mistake_names_what_was_meant(void **state) {
     assert_wrong("herald login a b", "b: unexpected argument; use: herald login [USER]");
     assert_wrong("herald login a --timeout soon",
                  "--timeout: needs a duration of at most 24d, such as 500ms, 30s or 5m");
-    assert_wrong("herald follow --since 5",
-                 "--since: needs a duration, such as 30s, 5m or 2h, a date or time, such as 2027-07-31 or 17:00, "
-                 "a message ID, a cursor or start; the unit is missing: add ms, s, min, h or d");
+    assert_wrong(
+        "herald follow --since 5",
+        "--since: needs a duration, such as 30s, 5m or 2h, a date or time, such as 2027-07-31 or 17:00, "
+        "a message ID, a cursor or start; the unit is missing: add ms, s, min, h or d");
     parse("herald follow --since 2h");
     assert_string_equal(args.since, "2h");
     parse("herald chat --since AQ1zL0aJx3Rw.5-1f");
