@@ -42,8 +42,7 @@ static int choose_token(struct args *args, const struct args_addresses *given,
     bool tcp = names_tcp_port(args, given);
     args->with_token = token == GIVEN_ACCESS_TOKEN || (token == SAVED_ACCESS_TOKEN && !tcp);
     if (!args->with_token) args->unused_token = token;
-    // The other commands refuse an access token themselves.
-    if (!args->with_token || !tcp || !(CLI_IN(post) | CLI_IN(follow))) return 0;
+    if (!args->with_token || !tcp) return 0;
     return err_set(err, ERR_INVALID,
                    "an access token works only with the HTTP API, but the address is that of a TCP port; use "
                    "--server URL, such as https://HOST:3781, or -u USER");

@@ -10,7 +10,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "If the server is offline or does not report the port, `herald` assumes 3780 for a URL with port "
         "3781 or without a port, and skips other URLs. Use HOST:PORT if the stream is reachable only at "
         "another host or through a forwarded port. If the port lacks TLS or cannot be reached, `post`, "
-        "`follow` and `login` use HTTP.",
+        "`follow`, `chat` and `login` use HTTP.",
     [CLI_OPTION_url] =
         "A URL looks like `https://herald.example:3781`. Behind a reverse proxy the URL can have a path, "
         "such as `https://example.org/herald`. Without a scheme, `herald` uses HTTP for this machine and "
@@ -57,9 +57,10 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "and `unix`. It is not meant as the input of an import.",
     [CLI_OPTION_avatar] = "It must be a PNG, JPEG, GIF or WebP image.",
     [CLI_OPTION_new_password] = "The prompt asks twice.",
-    [CLI_OPTION_token_file] = "Without this option, the token comes from `HERALD_TOKEN` or "
-                              "`~/.config/herald/token`. A password takes precedence over a token. `post` "
-                              "and `follow` need an access token, and `post --as` needs an admin token.",
+    [CLI_OPTION_token_file] =
+        "Without this option, the token comes from `HERALD_TOKEN` or "
+        "`~/.config/herald/token`. A password takes precedence over a token. `post`, "
+        "`follow` and `chat` need an access token, and `post --as` needs an admin token.",
     [CLI_OPTION_data] =
         "The default is the same as for heraldd(8), but `data` in the installed herald.conf(5) replaces "
         "root's `/var/lib/herald`. For `restore`, it is the directory to create. Whoever can open "

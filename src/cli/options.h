@@ -55,7 +55,8 @@
       "the new password; omit the value or use -, as with --password")                                       \
     X(new_password_file, "--new-password-file", NULL, "FILE", ONE, CLI_IN(user) | CLI_IN(modify),            \
       "read the new password from FILE, which must have mode 0600")                                          \
-    X(token_file, "--token-file", NULL, "FILE", ONE, CLI_IN_HTTP | CLI_IN(post) | CLI_IN(follow),            \
+    X(token_file, "--token-file", NULL, "FILE", ONE,                                                         \
+      CLI_IN_HTTP | CLI_IN(post) | CLI_IN(follow) | CLI_IN(chat),                                            \
       "read an admin or access token from FILE, which must have mode 0600")                                  \
     X(data, "--data", NULL, "DIR", ONE, CLI_IN_ALL, "the server's data directory")                           \
     X(yes, "--yes", "-y", NULL, NONE, CLI_IN_ALL & ~CLI_IN(import),                                          \

@@ -1,11 +1,17 @@
 """A server with groups, and the `herald` commands that its users run."""
 
+import pytest
+
 from .command import DONE, Command, herald, herald_run, url
 from .http import admin
 from .library import Library
 from .names import new_secret
 from .server import reserve_port
+from .unreliable_proxy import UnreliableProxy
 from .window import Window
+
+# For a test that passes `transport` to School.use.
+both_transports = pytest.mark.parametrize("transport", ["TCP", pytest.param("HTTP", marks=pytest.mark.long)])
 
 
 class School:
@@ -14,7 +20,7 @@ class School:
     def __init__(self, start, home, **options):
         self.start, self.home, self.secret = start, home, new_secret()
         self.server = start(listen=f"127.0.0.1:{reserve_port()}", **options)
-        self.token = admin(self.server)
+        self.token, self.proxy = admin(self.server), None
         for name in ("tina", "carla", "otto"):
             self.server.register(name=name, secret=self.secret)
         for words in (("7b", "tina", "carla"), ("8a", "tina", "otto"), ("teachers", "tina")):
@@ -22,6 +28,15 @@ class School:
 
     def servers(self):
         return f"{self.server.address},{url(self.server)}"
+
+    def use(self, transport):
+        """With "HTTP", chats reach the server only through self.proxy."""
+        if transport == "HTTP":
+            self.proxy = self.start.keep(UnreliableProxy(self.server.http_port, host="127.0.0.2"))
+        return self
+
+    def chat_servers(self):
+        return self.proxy.address if self.proxy else self.servers()
 
     def group(self, *words, status=DONE):
         done = herald_run(self.home, "group", *words, HERALD_SERVERS=self.servers(), HERALD_TOKEN=self.token)
@@ -39,7 +54,7 @@ class School:
 
     def chat(self, who, *words):
         line = " ".join([str(herald()), "chat", "-u", who, f"--secret={self.secret}", *words])
-        window = self.start.keep(Window(self.home, line, columns=160, HERALD_SERVERS=self.servers()))
+        window = self.start.keep(Window(self.home, line, columns=160, HERALD_SERVERS=self.chat_servers()))
         window.wait("0 reconnects")
         return window
 

@@ -59,15 +59,16 @@ class _Exchange:
 
 
 class UnreliableProxy:
-    def __init__(self, upstream_port, stall_seconds=None):
-        """After `stall_seconds`, the proxy closes a stalled connection, as a real proxy's timeout does."""
+    def __init__(self, upstream_port, stall_seconds=None, host="127.0.0.1"):
+        """After `stall_seconds`, the proxy closes a stalled connection, as a real proxy's timeout does. At another loopback
+        `host`, clients find the server's stream port closed."""
         self.upstream_port, self.stall_seconds, self.rule = upstream_port, stall_seconds, lambda request: "pass"
         self.port_for = lambda request: self.upstream_port
         self.log = []  # (request, fault)
         self.body_max = None  # A request with a larger body gets status 413.
         self._exchanges = set()
-        self._listener = socket.create_server(("127.0.0.1", 0))
-        self.address = f"http://127.0.0.1:{self._listener.getsockname()[1]}"
+        self._listener = socket.create_server((host, 0))
+        self.address = f"http://{host}:{self._listener.getsockname()[1]}"
         threading.Thread(target=self._accept, daemon=True).start()
 
     def fail_once(self, prefix, *faults):

@@ -3,11 +3,11 @@
 
 #include "base/clock.h"
 #include "base/secret.h"
-#include "cli/local/known.h"
-#include "cli/local/password.h"
 #include "cli/connect/known_nodes.h"
 #include "cli/connect/server_version.h"
 #include "cli/connect/sign_in.h"
+#include "cli/local/known.h"
+#include "cli/local/password.h"
 #include "cli/signals.h"
 #include "net/tls.h"
 #include "render/plain.h"
@@ -96,8 +96,8 @@ static bool supports(void *context, const char *url, struct str about) {
 
 static bool start(struct api *api, struct err *err) {
     struct args *args = api->args;
-    // These commands run unattended, and have no --forget. The others must not act on outdated accounts.
-    bool continues = args->command == CLI_post || args->command == CLI_follow;
+    // These commands run for a long time or unattended, and have no --forget. The others must not act on outdated accounts.
+    bool continues = cli_in_stream(args->command) && args->command != CLI_login;
     const struct servers_options options = {.urls = api->urls,
                                             .count = args->server_count,
                                             .ca = args->ca,

@@ -144,7 +144,7 @@ static enum exits ask_all(struct lookup *lookup) {
     return outcome;
 }
 
-#define CAN_USE_HTTP (CLI_IN(post) | CLI_IN(follow) | CLI_IN(login) | CLI_IN(logout))
+#define CAN_USE_HTTP (CLI_IN(post) | CLI_IN(follow) | CLI_IN(login) | CLI_IN(logout) | CLI_IN(chat))
 
 // The password must not travel over plain HTTP if the stream would have had TLS.
 static bool can_use_http(const struct args *args) {

@@ -39,6 +39,7 @@ struct live_call {
     bool logged_in;                   // at some time
     bool advised;                     // call_advice has returned its text.
     bool leaving;                     // call_leave
+    uint64_t patience_ms;             // of call_leave
     uint64_t leave_by_ms;             // clock_monotonic_ms; 0: when the server lets us
     char server[ARGS_SERVER_MAX + 8]; // that it is, or was last, logged in at
     uint32_t latency_ms;
@@ -65,6 +66,9 @@ struct call_plan {
 // The secret of the arguments is asked for, made (to register) or looked up among the saved ones if it is needed.
 // False: it was said what is wrong; *outcome.
 bool call_open(struct live_call *call, struct args *args, const struct call_plan *plan, enum exits *outcome);
+// Opens a second session of `herald chat` for the room of `args`, with the transport and the credentials of `other`.
+// It never prompts. Returns false after it has printed the cause.
+bool call_open_beside(struct live_call *call, struct args *args, const struct live_call *other);
 void call_close(struct live_call *call);
 // Gets the user's password ahead of call_open. Prints the cause unless it returns EXIT_DONE.
 enum exits call_find_password(struct args *args);
@@ -72,6 +76,12 @@ enum exits call_find_password(struct args *args);
 // Publishes a JSON object to the room of the arguments, or publicly. Returns -1 with the cause in call->refusal, and
 // -2 if the caller should wait and try again.
 int call_publish(struct live_call *call, struct str activity);
+// Replaces one of the user's messages, or deletes it if `activity` is empty. HERALD_EDITED, HERALD_GONE or HERALD_KEPT
+// follows. Returns nonzero with the cause in call->refusal.
+int call_change(struct live_call *call, const char *origin, uint64_t number, struct str activity);
+// Moves the read marker of the session's room, which has this UUID. Returns nonzero if the caller should try again.
+int call_mark_read(struct live_call *call, const char *room_uuid, uint64_t id);
+struct room_api *call_api_open(const struct live_call *call, unsigned limit_ms); // See room_api_open.
 struct str call_reply_fields(const struct live_call *call); // for note_add_fields; empty without --thread
 size_t call_unsent(const struct live_call *call);           // in bytes
 

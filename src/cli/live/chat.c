@@ -65,11 +65,11 @@ static void take_event(struct chat *chat, const struct herald_event *event) {
             chat_print_about(chat, event->server, " is a new server; its key is ", event->text);
         break;
     case HERALD_LOST:
-        if (chat->connected) chat_print_about(chat, event->server, ": ", event->text);
+        if (chat->connected) chat_print_about(chat, event->server, event->server[0] ? ": " : "", event->text);
         const char *advice = call_advice(chat->call, event);
         if (advice) chat_print_own(chat, advice);
         if (chat->connected) chat->losses++;
-        if (herald_unsent(chat->call->session) == 0) chat->owed = 0; // what is in doubt was told
+        if (call_unsent(chat->call) == 0) chat->owed = 0; // what is in doubt was told
         for (size_t i = 0; i < RECENT_KEPT; i++) chat->said.of[i].asked = false;
         chat->connected = false;
         break;
@@ -260,8 +260,8 @@ static void undo(struct chat *chat) {
     else if (at == RECENT_KEPT)
         chat_print_own(chat,
                        "you have no message to delete here; herald chat --since 1h loads earlier messages");
-    else if (herald_take_back(chat->call->session, chat->said.of[at].origin, chat->said.of[at].number))
-        chat_print_about(chat, "not deleted: ", herald_error(chat->call->session), "");
+    else if (call_change(chat->call, chat->said.of[at].origin, chat->said.of[at].number, STR("")))
+        chat_print_about(chat, "not deleted: ", chat->call->refusal.text, "");
     else
         chat->said.of[at].asked = true;
 }
@@ -277,9 +277,9 @@ static void edit(struct chat *chat, struct str text) {
         chat_print_own(chat,
                        "you have no message to edit here; herald chat --since 1h loads earlier messages");
     else if (note_write(&chat->scratch, text, chat->args->user, chat->said.of[at].said_ms) ||
-             herald_edit(chat->call->session, chat->said.of[at].origin, chat->said.of[at].number,
-                         chat->scratch.data, chat->scratch.len))
-        chat_print_about(chat, "not edited: ", herald_error(chat->call->session), "");
+             call_change(chat->call, chat->said.of[at].origin, chat->said.of[at].number,
+                         buf_str(&chat->scratch)))
+        chat_print_about(chat, "not edited: ", chat->call->refusal.text, "");
 }
 
 static void keep(struct chat *chat, struct str line) {
@@ -487,17 +487,8 @@ static enum exits start(struct args *args, bool registers) {
     return outcome;
 }
 
-// Ignoring the token would post the user's messages as anonymous.
-static enum exits refuse_token(const char *command) {
-    say("%s uses the TCP protocol, which does not accept the access token in HERALD_TOKEN or "
-        "~/.config/herald/token",
-        command);
-    say("log in with -u USER or -u anonymous, or use the token with herald post and herald follow");
-    return EXIT_USAGE;
-}
-
 static enum exits chat_run(struct args *args) {
-    return args->with_token ? refuse_token("chat") : start(args, false);
+    return start(args, false);
 }
 
 const struct cli_row chat_command = {
@@ -524,7 +515,6 @@ const struct cli_row chat_command = {
 };
 
 static enum exits chat_course(struct args *args) {
-    if (args->with_token) return refuse_token("herald without a command");
     if (isatty(STDERR_FILENO))
         say("each line of input is posted to the public stream; herald help lists the commands");
     args_warn_unused_token(args);

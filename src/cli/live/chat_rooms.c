@@ -60,7 +60,7 @@ void chat_load_recent(struct chat *chat) {
     unsigned status = 0;
     chat->wants_recent = false;
     if (chat->call->room.absent) return;
-    struct room_api *http = room_api_open(chat->args, REQUEST_MS);
+    struct room_api *http = call_api_open(chat->call, REQUEST_MS);
     const struct value *page = http != NULL ? fetch_recent(&http->api, chat->args, true, &status) : NULL;
     bool may_lag = http != NULL && page == NULL && !http->api.interrupted && (status == 0 || status == 503);
     if (may_lag) page = fetch_recent(&http->api, chat->args, false, &status);
@@ -126,7 +126,7 @@ static void print_skipped(struct chat *chat, unsigned count) {
     if (!buf_printf(&line,
                     "%u%s earlier unread message%s; the room stays unread until you run: herald history",
                     count, count == COUNT_MAX ? "+" : "", count == 1 ? "" : "s") &&
-        !add_option(&line, "-u", args->user) &&
+        (!args->has_secret || !add_option(&line, "-u", args->user)) &&
         !add_option(&line, args->to ? "--to" : "--with", args->to ? args->to : args->with) &&
         !buf_printf(&line, " --unread --mark-read --limit %u%c", COUNT_MAX, 0))
         chat_print_own(chat, line.data);
@@ -135,7 +135,7 @@ static void print_skipped(struct chat *chat, unsigned count) {
 
 // A marker never moves back, so it also stays if the check fails.
 static void check_marker(struct chat *chat) {
-    struct room_api *http = room_api_open(chat->args, REQUEST_MS);
+    struct room_api *http = call_api_open(chat->call, REQUEST_MS);
     int skipped = http != NULL ? count_skipped(chat, &http->api) : -1;
     chat->marker = skipped == 0 ? MARKER_MOVES : MARKER_STAYS;
     if (skipped > 0) print_skipped(chat, (unsigned)skipped);
@@ -151,11 +151,9 @@ void chat_note_shown(struct chat *chat, const struct herald_event *message) {
 }
 
 void chat_mark_read(struct chat *chat) {
-    const char *uuid = chat->room_uuid, *with = chat->args->with;
     if (chat->read_id == 0 || chat->ended || chat->call->leaving) return;
     if (chat->marker == MARKER_UNCHECKED) check_marker(chat);
-    if (chat->marker == MARKER_MOVES &&
-        herald_mark_read(chat->call->session, with ? NULL : uuid, with ? uuid : NULL, chat->read_id) == 0)
+    if (chat->marker == MARKER_MOVES && call_mark_read(chat->call, chat->room_uuid, chat->read_id) == 0)
         chat->read_id = 0;
 }
 
@@ -192,7 +190,7 @@ void chat_list_rooms(struct chat *chat) {
     const struct value *rooms = NULL, *room;
     struct ask ask;
     if (!has_user(chat)) return;
-    struct room_api *http = room_api_open(chat->args, REQUEST_MS);
+    struct room_api *http = call_api_open(chat->call, REQUEST_MS);
     if (http != NULL) {
         api_fill(&http->api, &ask, "GET", "/v1/read", STR(""));
         rooms = value_member(room_api_fetch(&http->api, &ask), "rooms");
@@ -237,22 +235,19 @@ static const char *log_in(struct chat *chat, struct live_call *call) {
 }
 
 struct chat_room *chat_room_open(struct chat *chat, struct str name, bool direct) {
-    const struct call_plan plan = {.terminal = true, .hears = true};
     const char *failure = "out of memory";
-    enum exits outcome;
     if (name.len > 0 && !has_user(chat)) return NULL;
     struct chat_room *room = calloc(1, sizeof *room);
     if (room != NULL) {
         room->call.signals = -1;
         room->args = *chat->args;
-        room->args.secret_is_saved = false; // The chat's screen has no place for a prompt.
         room->args.to = name.len > 0 && !direct ? room->name.name : NULL;
         room->args.with = direct ? room->name.name : NULL;
         // A position belongs to the room that the command line has named.
         room->args.since = room->args.cursor_file = NULL;
         if (name.len > 0 && !read_name(name, direct, &room->name))
             failure = "the name is not valid";
-        else if (call_open(&room->call, &room->args, &plan, &outcome))
+        else if (call_open_beside(&room->call, &room->args, chat->call))
             failure = log_in(chat, &room->call);
         else
             failure = "cannot open another connection";

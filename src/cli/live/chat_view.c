@@ -91,7 +91,7 @@ void chat_show_status(struct chat *chat) {
     const char *room = chat->args->to ? chat->args->to : chat->args->with;
     const char *word = chat->args->to ? " in " : room ? " with " : " ";
     const char *state = chat->quits ? "leaving" : "not connected";
-    size_t unsent = herald_unsent(chat->call->session);
+    size_t unsent = call_unsent(chat->call);
     chat->scratch.len = chat->plain.len = 0;
     int status = buf_printf(&chat->scratch, "%s | %s%s%s", chat->call->server, user, word,
                             room ? room : "(public stream)") ||

@@ -65,7 +65,7 @@ static bool find_roll(const struct args *args, struct args *asker) {
 }
 
 struct room_api *room_api_open(const struct args *args, unsigned limit_ms) {
-    struct room_api *http = strchr(args->user, ':') ? NULL : malloc(sizeof *http);
+    struct room_api *http = strchr(args->user, ':') ? NULL : calloc(1, sizeof *http);
     enum exits outcome;
     if (!http) return NULL;
     http->args = (struct args){.command = CLI_group,
@@ -84,12 +84,42 @@ struct room_api *room_api_open(const struct args *args, unsigned limit_ms) {
     return NULL;
 }
 
+bool room_api_share(struct api *api, struct args *args, const struct api *signed_in) {
+    enum exits outcome;
+    if (!api_open(api, args, &outcome)) return false;
+    if (buf_append_str(&api->authorization, buf_str(&signed_in->authorization)) != 0) {
+        say("out of memory");
+        api_close(api);
+        return false;
+    }
+    api->is_token = signed_in->is_token;
+    api->is_access_token = signed_in->is_access_token;
+    api->has_saved_password = signed_in->has_saved_password;
+    api->has_session = signed_in->has_session;
+    return true;
+}
+
+struct room_api *room_api_for(const struct args *args, const struct api *signed_in, unsigned limit_ms) {
+    if (signed_in == NULL) return room_api_open(args, limit_ms);
+    struct room_api *http = malloc(sizeof *http);
+    if (http == NULL) return NULL;
+    http->is_shared = true;
+    http->args = *args;
+    if (args->timeout_ms == 0) http->args.timeout_ms = limit_ms;
+    if (room_api_share(&http->api, &http->args, signed_in)) return http;
+    free(http);
+    return NULL;
+}
+
 void room_api_close(struct room_api *http) {
     if (!http) return;
     bool interrupted = http->api.interrupted;
+    http->api.has_session &= !http->is_shared;
+    http->api.interrupted |=
+        http->is_shared; // As in http_session_close, the cluster's nodes are not requested.
     api_close(&http->api);
     if (interrupted) (void)raise(SIGINT); // pass the interrupt on to the command
-    args_fini(&http->args);
+    if (!http->is_shared) args_fini(&http->args);
     free(http);
 }
 
@@ -167,7 +197,7 @@ static void take_groups(struct room_watch *room, const struct value *groups) {
 
 // Refreshes the user's groups. Returns false if the HTTP API cannot be used for that.
 static bool look(struct room_watch *room) {
-    struct room_api *http = room_api_open(room->args, ASK_MS);
+    struct room_api *http = room_api_for(room->args, room->signed_in, ASK_MS);
     const struct value *groups = !http ? NULL
                                  : room->all_rooms
                                      ? value_member(get(&http->api, "/v1/read", STR("")), "rooms")

@@ -13,12 +13,13 @@
 // the room's group. So the user's groups are looked up over HTTP, if possible: at the first login, and when
 // an unknown room name arrives that may be this room's new name. If the lookup cannot decide, the user is
 // notified of that name.
-struct room_watch {            // initialize to zero, except for args and all_rooms
-    struct args *args;         // args->to is updated when the group is renamed
-    bool all_rooms;            // The session has all rooms, because "@NAME" can be a user room.
-    struct login name;         // the new name after a rename
-    char uuid[UUID_TEXT_SIZE]; // the group's UUID; empty until it is looked up
-    bool absent;               // the lookup found that the user is not a member
+struct room_watch {              // initialize to zero, except for the first three fields
+    struct args *args;           // args->to is updated when the group is renamed
+    const struct api *signed_in; // for room_api_for
+    bool all_rooms;              // The session has all rooms, because "@NAME" can be a user room.
+    struct login name;           // the new name after a rename
+    char uuid[UUID_TEXT_SIZE];   // the group's UUID; empty until it is looked up
+    bool absent;                 // the lookup found that the user is not a member
     struct buf others,
         told;          // NUL-separated names: the user's other groups; names already reported
     uint64_t stale_ms; // when the lookup expires; 0 before the first lookup
@@ -35,14 +36,20 @@ const char *room_absence(const struct room_watch *room); // Returns the words fo
 
 bool room_is_origin(const char *origin); // Returns true if the origin in a message's ID is that of rooms.
 
-// The HTTP API, for a command that has logged in over TCP with a password. Requests block the command.
+// The HTTP API, for the requests that a session does not cover. Requests block the command.
 struct room_api {
     struct api api;
     struct args args;
+    bool is_shared; // `args` and the credentials belong to an HTTP session.
 };
 // `limit_ms` is the time limit of a request unless --timeout is given. Returns NULL if the API's address is unknown
 // or unsafe for the password, or if the API cannot be opened.
 struct room_api *room_api_open(const struct args *args, unsigned limit_ms);
+// Does the same if `signed_in` is NULL. Otherwise it uses the servers and the credentials of that API.
+struct room_api *room_api_for(const struct args *args, const struct api *signed_in, unsigned limit_ms);
+// Opens an API with the credentials of `signed_in`, without a prompt or a request. If they are a session cookie,
+// clear `has_session` before closing all but the last API. Prints the cause and returns false on failure.
+bool room_api_share(struct api *api, struct args *args, const struct api *signed_in);
 void room_api_close(struct room_api *http); // accepts NULL
 // Sends a request that api_fill has prepared, without retries, and frees it. The result lives until the next
 // request. It is NULL on failure, and ask->status then tells whether a server has responded.

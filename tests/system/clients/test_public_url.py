@@ -2,17 +2,19 @@
 
 import json
 import re
+import shlex
 import socket
 import subprocess
 
 import pytest
 from herald_harness import eventually, needs
-from herald_harness.command import DONE, REFUSED, UNREACHABLE, Command, herald_run
+from herald_harness.command import DONE, REFUSED, UNREACHABLE, Command, herald, herald_run
 from herald_harness.factors import Site
 from herald_harness.network import HOME, network
 from herald_harness.production import page_sections
 from herald_harness.prompts import at_a_terminal
 from herald_harness.veil import make_certificate
+from herald_harness.window import Window
 
 URL, PASSWORD = f"https://{HOME}", "a long password"
 
@@ -45,8 +47,12 @@ class Laptop:
         file = self.home.parent / "Caddyfile"
         file.write_text(f"{{\nadmin off\nauto_https off\ndefault_sni {HOME}\n}}\n"
                         f"{URL} {{\ntls {self.certificate} {self.key}\n{site}}}\n")
-        return subprocess.Popen([needs.program("caddy"), "run", "--adapter", "caddyfile", "--config", file],
-                                env={"HOME": str(self.home.parent)}, stderr=subprocess.DEVNULL)
+        self.caddy = subprocess.Popen([needs.program("caddy"), "run", "--adapter", "caddyfile", "--config", file],
+                                      env={"HOME": str(self.home.parent)}, stderr=subprocess.DEVNULL)
+
+    def stop_caddy(self):
+        self.caddy.kill()
+        self.caddy.wait()
 
     def __call__(self, *words, status=DONE, **more):
         done = herald_run(self.home, *words, under=self.machine.under, **self.variables | more)
@@ -55,6 +61,10 @@ class Laptop:
 
     def background(self, *words):
         return self.start.keep(Command(self.home, *words, under=self.machine.under, **self.variables))
+
+    def chat(self, *words):
+        line = shlex.join(map(str, [*self.machine.under, herald(), "chat", *words]))
+        return self.start.keep(Window(self.home, f"{line}; echo status $?; cat", columns=160, **self.variables))
 
     def on_terminal(self, *words, answers=()):
         return at_a_terminal(self.home, words, answers, under=self.machine.under, **self.variables)
@@ -68,13 +78,12 @@ def laptop(start, home):
 
     with network(1) as (machine,):
         laptop = Laptop(start, home, machine)
-        caddy = laptop.start_caddy()
+        laptop.start_caddy()
         try:
             eventually(listens, "Caddy listens")
             yield laptop
         finally:
-            caddy.kill()
-            caddy.wait()
+            laptop.stop_caddy()
 
 
 def test_a_user_logs_in_posts_and_follows_through_a_restart_and_an_admin_manages_users(laptop):
@@ -119,14 +128,60 @@ def test_a_stopped_server_behind_the_proxy_gives_status_3_or_is_awaited(laptop):
     assert laptop("history", *ida, "--to", "team").stdout.endswith(" ida: kept\n")
 
 
-def test_chat_says_how_to_open_the_stream_port(laptop):
+@pytest.mark.long
+@pytest.mark.parametrize("options", [{}, {"tls": "auto"}], ids=["port without TLS", "closed port"])
+def test_a_chat_continues_through_restarts_of_the_server_and_the_proxy(laptop, options):
+    laptop.set_up(**options)
+    laptop("login", "ida", "--password", PASSWORD, "--save")
+    boss = "post", "-u", "boss", "--password", PASSWORD, "--to", "team"
+    laptop.on_server(*boss, "n0")
+    chat = laptop.chat("-u", "ida", "--to", "team")
+    chat.wait("boss: n0$")
+    laptop.server.kill()
+    chat.wait(r"\| not connected \|")
+    chat.line("n1")
+    chat.wait("bytes unsent")
+    laptop.server = laptop.start.restart(laptop.server, **laptop.options)
+    chat.wait("ida: n1$", seconds=30)
+    laptop.stop_caddy()
+    chat.wait(r"\| not connected \| 2 reconnects")
+    laptop.on_server(*boss, "n2")
+    chat.line("n3")
+    laptop.start_caddy()
+    chat.wait("ida: n3$", seconds=30)
+    assert re.findall(r": n(\d)", "\n".join(chat.rows())) == list("0123") and chat.seen(f"^-- reconnected to {URL}") == 2
+
+
+@pytest.mark.long
+def test_a_chat_asks_for_the_second_factor_once_and_signs_out_at_the_end(laptop):
+    laptop.set_up()
+    site = Site(laptop.server)
+    user = site.add_user("tom")
+    cookie = site.sign_in(user)
+    app = site.enrol(user, cookie)
+    laptop.on_server("post", "-u", "ida", "--password", PASSWORD, "--with", "tom", "are you there?")
+
+    def sessions():
+        return site.send(cookie, "GET", f"/v1/identities/{user.uuid}/sessions").json["sessions"]
+
+    before = len(sessions())
+    chat = laptop.chat("-u", "tom", "--to", "@general")
+    for shown, line in (("password for tom:", user.password), ("authenticator app:", app.next_code()),
+                        ("0 reconnects", "/with ida"), (r"ida: are you there\?$", "/rooms"),
+                        ("/with ida: you are here", "yes"), ("tom: yes$", "/quit")):
+        chat.wait(shown)
+        chat.line(line)
+    chat.wait("^status 0")
+    assert len(sessions()) == before
+
+
+def test_register_says_how_to_open_the_stream_port(laptop):
     laptop.set_up()
     for status, options in (REFUSED, {}), (UNREACHABLE, {"tls": "auto"}):
         laptop.server.stop()
         laptop.server = laptop.start.restart(laptop.server, **laptop.options | options)
-        ended, seen = at_a_terminal(laptop.home, ["chat", "-u", "ida", "--password", PASSWORD], under=laptop.machine.under,
-                                    TERM="xterm", **laptop.variables)
-        assert ended == status and "chat needs the server's stream port" in seen and "tls = auto" in seen, seen
+        said = laptop("register", "kim", status=status).stderr
+        assert "register needs the server's stream port" in said and "tls = auto" in said
 
 
 def test_a_url_leads_to_a_stream_port_with_tls_and_to_http_while_that_port_is_closed(laptop):

@@ -5,7 +5,7 @@ import re
 import pytest
 from herald_harness import eventually
 from herald_harness.command import DONE, Command, herald, herald_run
-from herald_harness.room_commands import School
+from herald_harness.room_commands import School, both_transports
 from herald_harness.window import Window
 
 pytestmark = pytest.mark.open
@@ -24,11 +24,13 @@ def run(school, who, *words):
 
 def open_chat(school, *words, **more):
     line = " ".join([str(herald()), "chat", "--timeout", "1m", *words])
-    return school.start.keep(Window(school.home, line, columns=160, **{"HERALD_SERVERS": school.servers()} | more))
+    return school.start.keep(Window(school.home, line, columns=160, **{"HERALD_SERVERS": school.chat_servers()} | more))
 
 
 @pytest.mark.long
-def test_recent_messages_join_the_live_ones_without_a_gap_or_duplicate(school):
+@both_transports
+def test_recent_messages_join_the_live_ones_without_a_gap_or_duplicate(school, transport):
+    school.use(transport)
     sender = school.start.keep(Command(school.home, "post", "-u", "tina", "-s", school.secret, "--to", "7b", "-",
                                        HERALD_SERVERS=school.servers()))
     follower = school.follow("tina", "--to", "7b")
@@ -49,7 +51,9 @@ def test_recent_messages_join_the_live_ones_without_a_gap_or_duplicate(school):
     assert shown == list(range(shown[0], sent[0] + 2)) and len(shown) > 50 and shown[0] >= 10
 
 
-def test_a_user_lists_rooms_and_changes_between_them(school):
+@both_transports
+def test_a_user_lists_rooms_and_changes_between_them(school, transport):
+    school.use(transport)
     edited = run(school, "otto", "post", "--to", "8a", "--key", "k", "page 3").strip()
     run(school, "otto", "message", "edit", edited, "page 30")
     school.post("carla", "--with", "tina", "are you there?")
@@ -108,7 +112,9 @@ def test_unread_messages_that_were_not_shown_stay_unread(school, case):
 
 
 @pytest.mark.long
-def test_a_page_that_reaches_the_marker_marks_the_room_as_read(school):
+@both_transports
+def test_a_page_that_reaches_the_marker_marks_the_room_as_read(school, transport):
+    school.use(transport)
     school.post("tina", "--to", "7b", "read")
     run(school, "carla", "history", "--to", "7b", "--mark-read")
     school.post("carla", "--to", "7b", "own")

@@ -4,7 +4,7 @@ import socket
 
 import pytest
 from herald_harness.command import DONE, herald, herald_run
-from herald_harness.room_commands import School
+from herald_harness.room_commands import School, both_transports
 from herald_harness.window import Window
 
 pytestmark = pytest.mark.open
@@ -15,7 +15,9 @@ def school(start, home):
     return School(start, home)
 
 
-def test_the_status_line_counts_what_is_unread_outside_the_current_room(school):
+@both_transports
+def test_the_status_line_counts_what_is_unread_outside_the_current_room(school, transport):
+    school.use(transport)
     school.post("otto", "--to", "8a", "-", input="page 3\n@tina is that right?\n")
     school.post("carla", "--to", "7b", "hello @tina")
     school.post("carla", "--with", "tina", "are you there?")

@@ -6,7 +6,7 @@ import signal
 import pytest
 from herald_harness import Fake, eventually, reserve_port
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, herald_run, url
-from herald_harness.room_commands import School, said
+from herald_harness.room_commands import School, both_transports, said
 
 pytestmark = pytest.mark.open
 
@@ -158,7 +158,9 @@ def test_who_may_not_speak_to_everybody_is_shown_the_rooms(start, home):
 # --- chat -------------------------------------------------------------------------------------------------------
 
 
-def test_a_class_talks_by_itself(school):
+@both_transports
+def test_a_class_talks_by_itself(school, transport):
+    school.use(transport)
     tina, carla = school.chat("tina", "--to", "7b"), school.chat("carla", "--to", "7b")
     program = school.follow("carla", "--to", "7b", "--json")
     carla.wait(r"\| carla in 7b \|")
@@ -179,7 +181,9 @@ def test_a_class_talks_by_itself(school):
     assert not tina.seen("which page") and carla.seen("0 reconnects")
 
 
-def test_a_chat_goes_on_when_its_room_is_renamed(school):
+@both_transports
+def test_a_chat_goes_on_when_its_room_is_renamed(school, transport):
+    school.use(transport)
     carla = school.chat("carla", "--to", "7b", "--timeout", "1m")
     school.group("rename", "7b", "8b")
     carla.line("too late")
@@ -190,7 +194,9 @@ def test_a_chat_goes_on_when_its_room_is_renamed(school):
     carla.wait(r"\| carla in 8b \|")
 
 
-def test_a_chat_in_no_room_of_ones_own_says_so(school):
+@both_transports
+def test_a_chat_in_no_room_of_ones_own_says_so(school, transport):
+    school.use(transport)
     school.chat("carla", "--to", "7c", "--timeout", "1m").wait("^-- you are not a member of a group with that name")
 
 

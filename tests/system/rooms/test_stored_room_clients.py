@@ -10,7 +10,7 @@ import pytest
 from herald_harness import Fake, Library, eventually
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run, url
 from herald_harness.http import control
-from herald_harness.room_commands import School, said
+from herald_harness.room_commands import School, both_transports, said
 
 UNKNOWN = 4
 
@@ -134,7 +134,9 @@ def test_wrong_options_are_refused_before_anything_is_sent(start, home, line):
     assert herald_run(home, *line.split(), HERALD_SERVERS=start.keep(Fake()).address).returncode == USAGE
 
 
-def test_direct_chat_shows_edits_and_deletions_and_general_is_separate(rooms):
+@both_transports
+def test_direct_chat_shows_edits_and_deletions_and_general_is_separate(rooms, transport):
+    rooms.use(transport)
     general, carla = rooms.follow("otto", "--to", "@general", "-n", 1), rooms.chat("carla", "--with", "otto", "--timeout", "1m")
     direct = rooms.follow("otto", "--with", "carla", "-n", 2)
     rooms.post("tina", "--with", "carla", "elsewhere")

@@ -1,4 +1,4 @@
-"""`herald post` and `follow` with an access token, and their options for IDs, all rooms and whole input."""
+"""`herald post`, `follow` and `chat` with an access token, and their options for IDs, all rooms and whole input."""
 
 import http.client
 import http.server
@@ -7,10 +7,12 @@ import socket
 import threading
 
 import pytest
-from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Command, herald_run, url
+from herald_harness.command import DONE, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Command, herald, herald_run, url
 from herald_harness.http import control
+from herald_harness.openid import Provider
 from herald_harness.room_commands import School, said
 from herald_harness.server import reserve_port
+from herald_harness.window import Window
 
 
 class Tokens(School):
@@ -112,16 +114,48 @@ def test_a_token_posts_and_follows_as_its_user(school, home):
 
 
 @pytest.mark.long
+def test_a_chat_acts_as_the_user_of_the_token(school, start, home):
+    school.post("tina", "--to", "7b", "earlier")
+    line = f"{herald()} chat --to 7b --token-file {school.save_token(school.access)}"
+    chat = start.keep(Window(home, line, columns=160, HERALD_SERVERS=url(school.server)))
+    chat.wait("tina: earlier$")
+    chat.wait(r"\| carla in 7b \|")
+    for line, shown in (("helo", "carla: helo$"), ("/edit hello", r"carla: hello \(edited\)$"),
+                        ("/to @general", "carla in @general"), ("hi", "carla: hi$"), ("/undo", r"carla: \[deleted\]$")):
+        chat.line(line)
+        chat.wait(shown)
+    assert school.texts() == ["earlier", "hello"]
+
+
+@pytest.mark.long
+def test_a_token_that_is_limited_to_a_room_can_chat_there(school, start, home):
+    provider = Provider(school.server)
+    app = provider.add_app(stream=True, account="tina", rooms=["7b"])
+    token = provider.post("/oauth/token", app, grant_type="client_credentials").json["access_token"]
+    school.post("carla", "--to", "7b", "earlier")
+    chat = start.keep(Window(home, f"{herald()} chat --to 7b", columns=160, **school.environment | {"HERALD_TOKEN": token}))
+    chat.wait("carla: earlier$")
+    for line, shown in (("/to 8a", "^-- room not changed: "), ("hello", "tina: hello$")):
+        chat.line(line)
+        chat.wait(shown)
+
+
+@pytest.mark.long
+def test_herald_without_a_command_posts_with_the_token_and_prints_its_own_lines(school):
+    printed = school.run(input="".join(f"n{number}\n" for number in range(50))).stdout
+    assert [line.split(" ", 1)[1] for line in printed.splitlines()] == [f"carla: n{number}" for number in range(50)]
+
+
+@pytest.mark.long
 def test_a_token_that_cannot_be_used_is_never_ignored(school, home):
     public = school.subscribe("-n", 1)
     for token in (school.access[:-8], f"Bearer {school.access}", "herald_rt_abc"):
         school.run("post", "wrong", HERALD_SERVERS=school.servers(), HERALD_TOKEN=token, status=REFUSED)
-    for words in (("follow",), ("post", "-"), ("history",)):
+    for words in (("follow",), ("post", "-"), ("history",), ()):
         expired = school.run(*words, input="a\nb\n", HERALD_TOKEN=school.access[:-8], status=REFUSED).stderr
         assert "get a new token" in expired and "admin" not in expired
-    for words in (("chat",), ()):
-        assert "does not accept the access token" in school.run(*words, input="wrong\n", status=USAGE).stderr
-    assert "--server" in school.run("post", "-rh", "127.0.0.1", "wrong", status=USAGE).stderr
+    for words in (("post", "wrong"), ("chat",), ()):
+        assert "--server" in school.run(*words, "-rh", "127.0.0.1", input="wrong\n", status=USAGE).stderr
     school.run("post", "--token-file", home / "token", "-u", "carla", "wrong", status=USAGE)
     assert "HTTP API" in school.run("post", "--server", f"http://127.0.0.1:{reserve_port()}", "wrong", status=UNREACHABLE).stderr
     school.run("post", "right")
