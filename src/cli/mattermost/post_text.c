@@ -2,11 +2,8 @@
 #include "cli/mattermost/post_text.h"
 
 #include "base/glyph.h"
-#include "cli/mattermost/emoji_codes.h"
+#include "render/emoji_codes.h"
 
-#include <stdlib.h>
-
-#define CODE_MAX  100 // bytes of an emoji's code
 #define FENCE_MIN 3   // A code block has at least this many backticks or tildes.
 
 int text_append_line(struct buf *out, struct str text, size_t most) {
@@ -37,25 +34,11 @@ static bool is_one_of(char byte, const char *bytes) {
     return byte != '\0' && strchr(bytes, byte) != NULL;
 }
 
-static int compare_code(const void *code, const void *offset) {
-    return strcmp(code, (const char *)emoji_texts + *(const uint32_t *)offset);
-}
-
-const char *emoji_of_code(struct str code) {
-    char key[CODE_MAX + 1];
-    if (!str_copy(code, key, sizeof key) || strlen(key) != code.len) return NULL;
-    // Slack writes man-shrugging for man_shrugging, but the sign of -1 stays.
-    for (size_t i = 1; i < code.len; i++)
-        if (key[i] == '-') key[i] = '_';
-    const uint32_t *offset = bsearch(key, emoji_offsets, emoji_count, sizeof *emoji_offsets, compare_code);
-    return offset != NULL ? (const char *)emoji_texts + *offset + code.len + 1 : NULL;
-}
-
 // Returns the end of a code that starts with the colon at `at`, or 0.
 static size_t end_of_code(struct str text, size_t at) {
     size_t end = at + 1;
     if (at >= text.len || text.ptr[at] != ':') return 0;
-    while (end < text.len && end - at <= CODE_MAX &&
+    while (end < text.len && end - at <= EMOJI_CODE_MAX &&
            (is_alphanumeric(text.ptr[end]) || is_one_of(text.ptr[end], "_+-")))
         end++;
     return end > at + 1 && end < text.len && text.ptr[end] == ':' ? end + 1 : 0;

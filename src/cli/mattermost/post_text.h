@@ -10,6 +10,3 @@ int text_append_line(struct buf *out, struct str text, size_t most);
 // Appends a message's text without its NUL bytes. Codes such as :tada: become emoji, except in code and in links.
 // Returns -1 if out of memory.
 int text_append_message(struct buf *out, struct str text);
-
-// Returns the emoji that the chat has for a code without its colons, or NULL.
-const char *emoji_of_code(struct str code);

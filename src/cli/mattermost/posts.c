@@ -2,6 +2,7 @@
 #include "cli/mattermost/posts.h"
 
 #include "cli/mattermost/post_text.h"
+#include "render/emoji_codes.h"
 #include "wire/json_writer.h"
 #include "wire/message_change.h"
 

@@ -4,7 +4,7 @@
 #include "base/glyph.h"
 #include "base/scan.h"
 #include "base/script.h"
-#include "http/webhooks/slack_emoji.h"
+#include "render/emoji_codes.h"
 #include "render/mention.h"
 
 #include <string.h>
@@ -100,13 +100,13 @@ static char take_unescaped(struct str *rest) {
     return byte;
 }
 
-// Converts an emoji at the start of `rest`. Code, and colons within a word such as root:x:0, stay as they are.
+// Converts an emoji at the start of `rest`. Code, and colons within a word such as root:x:0 or list[:-1:], stay as they are.
 static bool take_emoji(struct slack_text *text, struct str *rest) {
     if (*rest->ptr != ':' || text->in_code) return false;
     uint32_t before = last_character(text->out);
-    if ((before < 0x80 && is_word_character(before)) || character_is_in(before, ":/=")) return false;
+    if ((before < 0x80 && is_word_character(before)) || character_is_in(before, ":/=[")) return false;
     const char *name = rest->ptr + 1, *end = memchr(name, ':', rest->len - 1);
-    const char *emoji = end != NULL ? slack_emoji((struct str){name, (size_t)(end - name)}) : NULL;
+    const char *emoji = end != NULL ? emoji_of_code((struct str){name, (size_t)(end - name)}) : NULL;
     if (emoji == NULL) return false;
     slack_put(text, str_of(emoji));
     *rest = str_skip(*rest, (size_t)(end - rest->ptr) + 1);
@@ -125,7 +125,7 @@ static void put_words(struct slack_text *text, struct str rest) {
 }
 
 void slack_put_emoji(struct slack_text *text, struct str name) {
-    const char *emoji = slack_emoji(name);
+    const char *emoji = emoji_of_code(name);
     if (emoji != NULL) {
         slack_put(text, str_of(emoji));
         return;

@@ -1,5 +1,6 @@
 // The texts of a bulk export: lines, and emoji codes in messages.
 #include "cli/mattermost/post_text.h"
+#include "render/emoji_codes.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -119,6 +119,8 @@ static void common_emoji_are_converted_outside_of_code_and_words(void **state) {
           "✅👍 *❌Down* 🔥 (http://a/-:x:) :our_logo: :x");
     check("{'text':'root:x:0 a::lock::b http://a/:key: `:x:` ```\\n:x:\\n``` :x:'}",
           "root:x:0 a::lock::b http://a/:key: `:x:` ```\n:x:\n``` ❌");
+    check("{'text':':ship: :large_green_circle::octagonal_sign: :man-shrugging: list[:1:2]'}",
+          "🚢 🟢🛑 🤷‍♂️ list[:1:2]");
     check(":x: plain", ":x: plain");
 }
 
