@@ -301,3 +301,17 @@ def test_a_search_applies_the_filters_of_the_chat_or_refuses_them(school, tmp_pa
     assert "one room" in run(school, "tina", "history", "--search", "in:7b", "--to", "8a", status=USAGE)
     for text, cause in {"in:nowhere": "none of your rooms", "in:8a": "several", "from:zelda": "no user has this login"}.items():
         assert cause in run(school, "tina", "history", "--search", text, status=REFUSED), text
+
+
+def test_an_admin_adds_a_bot_that_can_post(school):
+    run(school, None, "user", "add", "spam", "--bot", status=REFUSED)
+    run(school, None, "user", "add", "pingbot", "--bot", "--group", "7b", "--password", school.secret, token=school.token)
+    run(school, "pingbot", "post", "--to", "7b", "pong")
+    page = Herald(url(school.server), "tina", school.secret).request("GET", "/v1/messages?to=7b")
+    assert [author["bot"] for author in page["authors"].values()] == [True]
+
+
+def test_user_token_asks_for_an_admin_token_and_not_for_a_user(school):
+    for user in None, "tina":
+        error = run(school, user, "user", "token", "otto", status=USAGE)
+        assert "--act-for GROUP" in error and "--user" not in error
