@@ -239,6 +239,7 @@ static void ask_next(struct ask *ask) {
 // --- result of an attempt --------------------------------------------------------------------------------
 
 static void add_why(struct ask *ask, const char *words) {
+    if (ask->why.len == 0) ask->was_cut = ask->request.end == HTTP_LOST && ask->request.taken > 0;
     if (str_starts_with(str_of(words), "cannot connect: "))
         words += strlen("cannot connect: "); // The caller says that.
     (void)buf_printf(&ask->why, "%s%s: %s", ask->why.len ? "; " : "", ask->servers->list[ask->server].url,

@@ -221,7 +221,7 @@ enum exits refusal_say(const struct api *api, const struct ask *ask) {
         say("interrupted");
         return EXIT_REFUSED;
     }
-    say("cannot connect to %s%s", why[0] ? why : api->urls[0], why[0] ? "" : ": timed out");
+    say("%s %s%s", why[0] && ask->was_cut ? "lost the connection to" : "cannot connect to", why[0] ? why : api->urls[0], why[0] ? "" : ": timed out");
     if (ask->held) say_held(ask);
     if (api->local.unreachable == 0) local_admin_explain(&api->local, api->args);
     if (api->args->short_port && api->args->command != CLI_history)

@@ -161,7 +161,7 @@ static void left_out(struct post *post, const struct herald_event *event) {
     post->refused = !post->by_lines;
     if (post->by_lines)
         feed_left_out(&post->feed, event);
-    else if (event->with[0] || event->room[0] || !post->args->with_token)
+    else if (event->with[0] || event->room[0])
         say("not posted to %s: %s", event->with[0] ? event->with : event->room, event->text);
     else
         say("not posted: %s", event->text);

@@ -22,6 +22,19 @@ static enum exits request_token(struct api *api, const char *uuid, uint64_t ttl_
     return outcome == EXIT_DONE ? output_field(api->args, api->parser, token, "", "access_token") : outcome;
 }
 
+// The server accepts no user's password for this request, not even an admin's.
+static bool identify(struct api *api) {
+    bool has_password = args_has_password(&api->args->password);
+    if (!has_password && !api_identify_token(api)) return false;
+    if (api->is_token) {
+        api_warn_plain(api);
+        return true;
+    }
+    say("this command needs an admin token in --token-file or HERALD_TOKEN, and takes no password; create one on "
+        "the server with herald admin token add LABEL --act-for GROUP");
+    return false;
+}
+
 enum exits user_token_run(struct args *args) {
     const char *ttl = args_listed(args, CLI_OPTION_ttl);
     char uuid[UUID_TEXT_SIZE];
@@ -33,7 +46,7 @@ enum exits user_token_run(struct args *args) {
         return EXIT_USAGE;
     }
     if (!api_open(&api, args, &outcome)) return outcome;
-    outcome = api_identify(&api, args->user, false) ? api_find_uuid(&api, args->words[0], uuid) : EXIT_USAGE;
+    outcome = identify(&api) ? api_find_uuid(&api, args->words[0], uuid) : EXIT_USAGE;
     if (outcome == EXIT_DONE) outcome = request_token(&api, uuid, ttl_ms);
     api_close(&api);
     return outcome;

@@ -114,6 +114,7 @@ def test_settings_are_watched_through_a_restart(start, home):
     change("delete", "a/1")
     watch.wait_out(count=2)
     server.kill()
+    watch.wait_err(f"lost the connection to http://127.0.0.1:{port}: ")
     watch.wait_err("retrying until a server responds")
     server = start.restart(server, http=f"127.0.0.1:{port}")
     change("set", "a/2", "x")

@@ -114,6 +114,7 @@ def test_the_message_commands_are_listed_under_messaging(home):
     ("admin lint", "admin: unknown subcommand; use one of link, list, add, remove, private, token add, token list, token revoke, "
                    "health; see herald admin --help"),
     ("group rm ops", "group: unknown subcommand; try: herald help group"),
+    ("search plan", "search: unknown command; try: herald history --search WORDS, or herald user list WORD"),
     ("room rm ops", "room: unknown subcommand; try: herald room remove NAME LOGIN, or herald room delete NAME"),
     ("file show 1 a", "file: unknown subcommand; use one of get, list, delete, usage, purge, logo; see herald file --help"),
     ("settings xyzzy", "settings: unknown subcommand; use one of get, set, delete, list, watch; see herald settings --help"),

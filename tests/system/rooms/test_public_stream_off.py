@@ -92,7 +92,7 @@ def test_the_commands_report_the_cause_and_end(start, home):
     herald_run(home, "settings", "set", KEY, "off", HERALD_SERVERS=url(school.server), HERALD_TOKEN=school.token)
     for words in (("hello",), ("-",)):
         error = school.post("carla", *words, input="hello\n", status=REFUSED)
-        assert CAUSE in error and "--to GROUP" in error and "unmute" not in error
+        assert CAUSE in error and "--to GROUP" in error and "unmute" not in error and "posted to :" not in error
     chat.line("hello")
     chat.wait(f"status {REFUSED}")
     assert chat.seen(CAUSE) and not chat.seen("unmute")

@@ -384,7 +384,7 @@ def test_a_command_stays_with_its_own_node(shell, start, tmp_path):
     eventually(lambda: shell("settings set motto hello") and watch.out, "the watch prints a change")
     cluster.kill(1)
     events.wait_err("no node is responding")
-    assert url(first) not in watch.wait_err("cannot connect to")
+    assert url(first) not in watch.wait_err("lost the connection to")
     assert first.count_log("token_refused") == 1
 
 
