@@ -133,10 +133,10 @@ class Proxy:
         return [needs.program("apache2"), "-d", f"{self.folder}/apache2", "-C", f"ServerName {HOST}", "-DFOREGROUND"]
 
     def _haproxy(self) -> list[str]:
-        """The package's `global` section is left out, because it needs root and system folders."""
+        """The package's `global` section is replaced, because it needs root and system folders."""
         package = Path("/etc/haproxy/haproxy.cfg").read_text()
         (self.folder / "herald.pem").symlink_to(self.certificate)
         (self.folder / "herald.pem.key").symlink_to(self.key)
         site = replaced(self._block("haproxy"), {"/etc/haproxy/": f"{self.folder}/"})
-        main = package[package.index("\ndefaults\n"):] + site
+        main = "global\n    log stdout format raw local0\n" + package[package.index("\ndefaults\n"):] + site
         return [needs.program("haproxy"), "-db", "-n", "200", "-f", self._write("haproxy.cfg", main)]

@@ -8,7 +8,7 @@ from http.client import HTTPConnection, HTTPSConnection
 from urllib.parse import quote
 
 import pytest
-from herald_harness import Deadline, Server, control, fingerprint, new_name, new_secret, reserve_port
+from herald_harness import Deadline, Server, control, eventually, fingerprint, new_name, new_secret, reserve_port
 from herald_harness.browser import Driver
 from herald_harness.command import DONE, Command, herald_run
 from herald_harness.files import PUT_MAX, contents
@@ -257,3 +257,32 @@ def test_an_incoming_webhook_takes_its_largest_body_at_the_url_that_the_server_r
     assert url.startswith(f"{site.url}/hooks/")
     response = site.request("POST", url.removeprefix(site.url), b"x" * 256 * 1024)
     assert (response.status, response.body) == (200, b"ok")
+
+
+def logs_of(proxy):
+    return "".join(path.read_text() for path in [proxy.folder / "output", *proxy.folder.glob("*.log")])
+
+
+def test_the_url_of_a_webhook_is_not_logged(site):
+    site.school.ask("POST", "/v1/identities", {"login": "builder", "bot": True})
+    hook = site.school.ask("POST", "/v1/webhooks", {"name": "builds", "to": "orders", "as": "builder"})
+    secret = hook["url"].rsplit("/", 1)[1]
+    assert site.request("POST", f"/hooks/{secret}", {"text": "passed"}).status == 200
+    marker = new_name("marker")
+    assert site.request("GET", f"/{marker}").status == 404
+    if site.proxy.name != "caddy":  # It has no access log.
+        eventually(lambda: marker in logs_of(site.proxy), "the proxy logs other requests")
+    assert secret not in logs_of(site.proxy)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", ["nginx", "apache", "haproxy"])
+def test_the_url_of_a_webhook_is_not_logged_while_herald_is_down(name, tmp_path):
+    with closing(Proxy(name, "", reserve_port(), tmp_path)) as proxy:
+        for path in "/hooks/the-secret", "/the-marker":
+            with closing(HTTPSConnection(HOST, proxy.port, timeout=Deadline().seconds,
+                                         context=ssl.create_default_context(cafile=proxy.certificate))) as connection:
+                connection.request("POST", path, "text")
+                assert connection.getresponse().status in (502, 503)
+        eventually(lambda: "the-marker" in logs_of(proxy), "the proxy logs other requests")
+        assert "the-secret" not in logs_of(proxy)
