@@ -71,7 +71,7 @@ struct ask {
     char etag[32];
     size_t server;  // index of the server that responded
     struct buf why; // "URL: reason" per failed server; NUL-terminated; the caller frees it
-    bool was_cut; // The first server in `why` had begun to respond.
+    bool was_cut;   // The first server in `why` had begun to respond.
     bool strange;   // a server's certificate is untrusted, or its key has changed
     bool misnamed;  // a server's certificate is trusted but is for another name
     bool silent;    // a silent stream was retried and has sent nothing since (rule 9)

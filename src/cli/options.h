@@ -240,7 +240,7 @@
     X(unix_shell, "--shell", NULL, "PATH", ONE, CLI_IN(unix), "the login shell (/bin/bash)")                 \
     X(expires, "--expires", NULL, "WHEN", ONE, CLI_IN(user) | CLI_IN(modify) | CLI_IN(admin),                \
       "a date (2027-07-31), a time, a duration (30d, 12h) or never")                                         \
-    X(bot, "--bot", NULL, NULL, NONE, CLI_IN(user), "the account is a program, and the chat labels it so") \
+    X(bot, "--bot", NULL, NULL, NONE, CLI_IN(user), "the account is a program, and the chat labels it so")   \
     X(user_group, "--group", NULL, "NAME", ONE, CLI_IN(user), "add the user to this group; repeatable")      \
     X(user_app, "--app", NULL, "NAME", ONE, CLI_IN(user), "only users who can open this application")        \
     X(full, "--full", NULL, NULL, NONE, CLI_IN(user), "with --json, add the details that only admins see")   \

@@ -20,6 +20,7 @@ const char *emoji_of_code(struct str code) {
     // Slack writes man-shrugging for man_shrugging, but the sign of -1 stays.
     for (size_t i = 1; i < code.len; i++)
         if (key[i] == '-') key[i] = '_';
-    const uint32_t *offset = bsearch(key, emoji_offsets, sizeof emoji_offsets / sizeof *emoji_offsets, sizeof *emoji_offsets, compare_code);
+    const uint32_t *offset = bsearch(key, emoji_offsets, sizeof emoji_offsets / sizeof *emoji_offsets,
+                                     sizeof *emoji_offsets, compare_code);
     return offset != NULL ? (const char *)emoji_texts + *offset + code.len + 1 : NULL;
 }

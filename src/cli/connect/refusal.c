@@ -1,11 +1,11 @@
 // Explains why a request has failed, and what to do next. api.h declares these functions.
 #include "cli/connect/api.h"
 
+#include "cli/connect/control.h"
+#include "cli/connect/lookup.h"
 #include "cli/local/known.h"
 #include "cli/local/place.h"
 #include "cli/local/saved.h"
-#include "cli/connect/control.h"
-#include "cli/connect/lookup.h"
 
 #include <string.h>
 
@@ -221,7 +221,8 @@ enum exits refusal_say(const struct api *api, const struct ask *ask) {
         say("interrupted");
         return EXIT_REFUSED;
     }
-    say("%s %s%s", why[0] && ask->was_cut ? "lost the connection to" : "cannot connect to", why[0] ? why : api->urls[0], why[0] ? "" : ": timed out");
+    say("%s %s%s", why[0] && ask->was_cut ? "lost the connection to" : "cannot connect to",
+        why[0] ? why : api->urls[0], why[0] ? "" : ": timed out");
     if (ask->held) say_held(ask);
     if (api->local.unreachable == 0) local_admin_explain(&api->local, api->args);
     if (api->args->short_port && api->args->command != CLI_history)

@@ -15,9 +15,10 @@ static const struct cli_row subcommands[] = {
              "--new-password sets the new user's password. Without --user, --password does the same. With "
              "--user, --password is the admin's password.\n"
              "If the new user gets no password, the command shows how to create a link for choosing one.",
-     .manual = "The full name defaults to the first and last name, or is empty. Only an admin can change or "
-               "delete an account that has no password. The command fails if the login is taken, whereas "
-               "`user import` skips existing users. --group and --bot need an admin, and the group must exist.",
+     .manual =
+         "The full name defaults to the first and last name, or is empty. Only an admin can change or "
+         "delete an account that has no password. The command fails if the login is taken, whereas "
+         "`user import` skips existing users. --group and --bot need an admin, and the group must exist.",
      .example = "carol 'Carol Reed' --email carol@example.org --group staff"},
     {"list", "[WORD...]", 0, -1, "list users, or find who has access or is inactive", .run = user_list_run,
      .options = "--app --status --inactive --without",

@@ -30,7 +30,8 @@ static bool identify(struct api *api) {
         api_warn_plain(api);
         return true;
     }
-    say("this command needs an admin token in --token-file or HERALD_TOKEN, and takes no password; create one on "
+    say("this command needs an admin token in --token-file or HERALD_TOKEN, and takes no password; create "
+        "one on "
         "the server with herald admin token add LABEL --act-for GROUP");
     return false;
 }

@@ -4,7 +4,7 @@
 #include "base/glyph.h"
 #include "render/emoji_codes.h"
 
-#define FENCE_MIN 3   // A code block has at least this many backticks or tildes.
+#define FENCE_MIN 3 // A code block has at least this many backticks or tildes.
 
 int text_append_line(struct buf *out, struct str text, size_t most) {
     bool has_gap = true;
