@@ -282,7 +282,7 @@ def test_reply_answers_where_the_message_was_sent(setup):
         await ann.subscribe({ rooms: "all", message: answer, room: answer }).ready;
         await bob.subscribe({ rooms: "all", message: take, room: take }).ready;
         for (const [text, room] of [["public"], ["group", "7b"], ["general", "@general"], ["direct", { with: "ann" }]]) {
-          const { id } = await bob.publish(text, room);
+          const { id } = await (room ? bob.publish(text, room) : bob.publish(text));
           await until(() => seen.length > 0);
           const reply = seen.pop();
           assert.deepEqual([textOf(reply), reply.to ?? reply.with], [`re: ${text}`, room?.with ?? room]);

@@ -68,6 +68,25 @@ def test_a_redirect_from_loopback_to_another_machine_uses_tls(start, isolated):
         near.accept().lets_in()
 
 
+@pytest.mark.parametrize("line", ["REDIRECT", "HERALD"])
+def test_a_server_that_a_local_one_names_is_trusted_on_first_use(start, isolated, line):
+    """The local server has shown no key, so its cluster's other nodes cannot be held to one."""
+    @isolated
+    def _():
+        near, far = start.keep(Fake()), start(listen="0.0.0.0:0", tls="auto")
+        address = f"{REMOTE}:{far.port}"
+        session = start.keep(Library(near, tls=REMOTE_FIRST_USE))
+        fields = {"REDIRECT": {"hostname": REMOTE, "port": far.port},
+                  "HERALD": {"version": 1, "id": "near", "next": 1, "others": address}}
+        visitor = near.accept().lets_in()
+        visitor.say(line, **fields[line])
+        visitor.broadcast({"n": 1})
+        session.expect("ACTIVITY" if line == "HERALD" else "REDIRECTED", skip=True)
+        near.close()
+        session.expect("MET", skip=True, server=address)
+        session.logged_in(server=address)
+
+
 def test_the_default_verifies_a_remote_server(start, isolated, tmp_path):
     @isolated
     def _():

@@ -95,9 +95,9 @@ def test_subscriptions_continue_after_a_rollback(start, websocket):
     setup.node("""
         const ann = client({ login: "ann", password: passwords.ann }), seen = [], take = (one) => seen.push(textOf(one));
         await ann.subscribe({ websocket, message: take, room: take }).ready;
-        for (const to of [undefined, undefined, "7b"]) await ann.publish("lost", to);
+        for (const to of [{ public: true }, { public: true }, "7b"]) await ann.publish("lost", to);
         await act("roll_back");
-        for (const to of [undefined, "7b"]) await ann.publish("new", to);
+        for (const to of [{ public: true }, "7b"]) await ann.publish("new", to);
         await until(() => seen.join() === "lost,lost,lost,new,new");""", roll_back=roll_back, websocket=websocket)
     for events in subscriptions:
         assert "new" in map(text_of, events)

@@ -99,9 +99,9 @@ def test_python_replies_in_a_thread(site, connect):
         site.expect_reply("still", ["@cem", "@dan"], question["id"])
         with pytest.raises(Refused, match="another message"):
             ann.reply(question, "other", key="r")
-        for room, thread in (None, first), ("7b", 0), ("7b", "1"):
+        for room, thread in ([], first), (["7b"], 0), (["7b"], "1"):
             with pytest.raises(ValueError, match="needs a room"):
-                ann.publish("lost", room, thread=thread)
+                ann.publish("lost", *room, thread=thread)
 
 
 @pytest.mark.parametrize("websocket", [False, True])
@@ -133,7 +133,7 @@ def test_javascript_replies_in_a_thread(site, websocket):
         await act("expect_reply", "still", ["@cem"], asked);
         await assert.rejects(reply("other"), { code: "idempotency_key_reused" });
         await assert.rejects(ann.publish("lost", "7b", { thread }), { code: "activity_absent" });
-        await assert.rejects(ann.publish("lost", undefined, { thread }), /needs a room/);
+        await assert.rejects(ann.publish("lost", { public: true, thread }), /needs a room/);
         await assert.rejects(ann.publish("lost", "7b", { thread: 0 }), /needs a room/);
         await client({ token: backend }).publish("for dan", { to: "7b", as: "dan", thread: id });
         await act("expect_reply", "for dan", [], id);
