@@ -96,6 +96,7 @@ bool room_api_share(struct api *api, struct args *args, const struct api *signed
     api->is_access_token = signed_in->is_access_token;
     api->has_saved_password = signed_in->has_saved_password;
     api->has_session = signed_in->has_session;
+    api->servers.clock = signed_in->servers.clock; // The saved revision is too high after a rollback.
     return true;
 }
 

@@ -139,6 +139,8 @@ def test_the_end_waits_for_posts_and_the_read_marker(school, key):
     carla.wait("tina: n1$")
     carla.paste("".join(f"n{number}\n" for number in range(2, 100)))
     carla.wait("press y to post them")
+    # With this latency, the whole queue takes longer than the chat waits for one response.
+    school.proxy.rule = lambda request: threading.Event().wait(0.04) or "pass"
     carla.text("y")
     carla.wait("carla: n")
     carla.keys(key)
@@ -165,6 +167,17 @@ def test_a_changed_password_ends_the_chat(school):
     run(school, None, "user", "modify", "carla", "--new-password", "another long password")
     carla.wait("refused: .*wrong password")
     expect_status(carla, 1)
+
+
+@pytest.mark.long
+def test_a_chat_continues_at_a_server_that_was_rolled_back(school):
+    school.post("tina", "--to", "7b", "earlier")
+    herald_run(school.home, "rooms", "-u", "carla", "--password", school.secret, HERALD_SERVERS=school.proxy.address)
+    memory = school.home / ".local/state/herald/servers"
+    memory.write_text(re.sub(r"(?<=\s)(\d+)\.\d+(?=\s)", r"\1.9999", memory.read_text()))
+    carla = school.chat("carla", "--to", "7b")
+    carla.wait("tina: earlier$")
+    assert carla.seen("server has gone back from revision", history=True) == 1 and not carla.seen("may have been missed")
 
 
 @pytest.mark.long
