@@ -8105,6 +8105,7 @@ components:
         name: {type: string, description: "The full name. May be empty."}
         first_name: {type: string, description: "The first name. Absent if none was given."}
         last_name: {type: string, description: "The last name. Absent if none was given."}
+        job_title: {type: string, description: "The job title. Absent if none was given."}
         created_at: {$ref: '#/components/schemas/Time'}
         modified_at: {$ref: '#/components/schemas/Time'}
         created_from: {type: string, description: "The IP address of the client that created the account."}
@@ -8152,6 +8153,7 @@ components:
         name: {type: [string, 'null'], description: "At most 256 bytes, no control characters."}
         first_name: {type: [string, 'null'], description: "The first name, with the limits of `name`, or null for none. Only admins can change it on an existing account."}
         last_name: {type: [string, 'null'], description: "The last name, with the limits of `name`, or null for none. Only admins can change it on an existing account."}
+        job_title: {type: [string, 'null'], description: "The job title, with the limits of `name`, or null for none. Only admins can change it on an existing account."}
         password:
           type: [string, 'null']
           description: 1 to 1024 bytes, or null for no password.
@@ -8226,6 +8228,7 @@ components:
         name: {type: string}
         first_name: {type: string, description: "The first name. Absent if none was given."}
         last_name: {type: string, description: "The last name. Absent if none was given."}
+        job_title: {type: string, description: "The job title. Absent if none was given."}
         email: {type: string}
         groups: {type: array, items: {type: string}}
         password: {type: boolean, description: "Whether the file has a password for the user."}
@@ -8245,6 +8248,7 @@ components:
         name: {type: [string, 'null'], description: "A new full name removes `first_name` and `last_name`, unless the request has one of them."}
         first_name: {type: [string, 'null'], description: "The first name, with the limits of `name`, or null for none. Only admins can change it on an existing account."}
         last_name: {type: [string, 'null'], description: "The last name, with the limits of `name`, or null for none. Only admins can change it on an existing account."}
+        job_title: {type: [string, 'null'], description: "The job title, with the limits of `name`, or null for none. Only admins can change it on an existing account."}
         password:
           type: [string, 'null']
           description: Null removes the password.
@@ -8521,7 +8525,7 @@ components:
         member: {$ref: '#/components/schemas/Uuid'}
         sets:
           type: array
-          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, admin, expires_at, first_name, last_name]}
+          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, admin, expires_at, first_name, last_name, job_title]}
     ChangeEvents:
       description: The data of the events in the change feed. An event is named after its `kind`.
       type: object

@@ -241,6 +241,8 @@
     X(expires, "--expires", NULL, "WHEN", ONE, CLI_IN(user) | CLI_IN(modify) | CLI_IN(admin),                \
       "a date (2027-07-31), a time, a duration (30d, 12h) or never")                                         \
     X(bot, "--bot", NULL, NULL, NONE, CLI_IN(user), "the account is a program, and the chat labels it so")   \
+    X(job_title, "--job-title", NULL, "TEXT", ONE, CLI_IN(user) | CLI_IN(modify),                            \
+      "the job title that the chat shows; '' for none")                                                      \
     X(user_group, "--group", NULL, "NAME", ONE, CLI_IN(user), "add the user to this group; repeatable")      \
     X(user_app, "--app", NULL, "NAME", ONE, CLI_IN(user), "only users who can open this application")        \
     X(full, "--full", NULL, NULL, NONE, CLI_IN(user), "with --json, add the details that only admins see")   \

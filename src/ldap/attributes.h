@@ -32,6 +32,7 @@ enum attribute_usage { USAGE_USER, USAGE_ENTRY, USAGE_SERVER };
     X(displayName, NULL, "2.16.840.1.113730.3.1.241", STRING, USER)                                          \
     X(givenName, "gn", "2.5.4.42", STRING, USER)                                                             \
     X(sn, "surname", "2.5.4.4", STRING, USER)                                                                \
+    X(title, NULL, "2.5.4.12", STRING, USER)                                                                 \
     X(mail, "rfc822Mailbox", "0.9.2342.19200300.100.1.3", STRING, USER)                                      \
     X(memberOf, NULL, "1.2.840.113556.1.2.102", DN, USER)                                                    \
     X(member, NULL, "2.5.4.31", DN, USER)                                                                    \

@@ -9,7 +9,6 @@
     X(l, "localityName", "2.5.4.7", STRING, USER)                                                            \
     X(st, "stateOrProvinceName", "2.5.4.8", STRING, USER)                                                    \
     X(street, "streetAddress", "2.5.4.9", STRING, USER)                                                      \
-    X(title, NULL, "2.5.4.12", STRING, USER)                                                                 \
     X(description, NULL, "2.5.4.13", STRING, USER)                                                           \
     X(searchGuide, NULL, "2.5.4.14", STRING, USER)                                                           \
     X(businessCategory, NULL, "2.5.4.15", STRING, USER)                                                      \

@@ -56,6 +56,7 @@ static const struct {
                        "Klasse, groupes, groupe, classe, grupos, grupo, clase"},
     [COLUMN_EXPIRES] = {"account_expires_at", "account_expires_at"},
     [COLUMN_ADMIN] = {"admin", "admin"},
+    [COLUMN_TITLE] = {"job_title", "job_title"},
     [COLUMN_BOT] = {"bot", "bot"},
     [COLUMN_UUID] = {"uuid", "uuid"},
     [COLUMN_CREATED] = {"created_at", "created_at"},

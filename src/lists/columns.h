@@ -27,6 +27,7 @@ enum column {
     COLUMN_GROUPS,  // a file may have several of these
     COLUMN_EXPIRES, // has only one heading, because a column "expires" may be about a membership or a card
     COLUMN_ADMIN, // used only in Herald's exports or with --columns, so that no admin is created by accident
+    COLUMN_TITLE, // used under the same conditions, because only admins can set a job title
     COLUMN_BOT,   // used under the same conditions
     COLUMN_UUID,  // this and the following columns let an exported user be recreated exactly
     COLUMN_CREATED,

@@ -25,7 +25,8 @@ static void put_attributes(struct json_writer *json, const struct oauth_user *us
     const struct user_names names = {user->login, user->name, user->attributes};
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
         struct str value = user_attribute_for_apps(&names, each);
-        if (value.len > 0) json_put_str(json, user_attributes[each].claim, value);
+        if (value.len > 0 && user_attributes[each].claim[0] != '\0')
+            json_put_str(json, user_attributes[each].claim, value);
     }
 }
 

@@ -16,6 +16,8 @@
 #define BATCH_FOLLOWING     26 // The authors in existing threads follow them.
 #define BATCH_KEEPS_HISTORY 31 // The history has no size limit unless an admin sets one.
 
+#define BATCH_JOB_TITLE 31 // From this level on, a change can have the user attribute job_title.
+
 // Sets the flags that select today's rules. A change from an old log lacks them, and keeps its earlier effect.
 void batch_choose_rules(struct change *change, bool in_cluster);
 // Sets the flags of the rules above BATCH_FLOOR, as far as `level` has them, so that the change works during an upgrade.

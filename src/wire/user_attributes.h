@@ -11,15 +11,16 @@
 
 #include "base/buf.h"
 
-// Whoever creates an account may give it any attribute. This says who may change the attribute afterwards.
+// This says who may set an attribute. Whoever creates an account may also give it the parts of its name.
 enum user_writer { USER_WRITER_ADMINS, USER_WRITER_OWNER_OR_ADMINS };
 
 // The columns are the JSON field, which also names the value in the database; the label for messages; the LDAP
-// attribute; the claim of the scope `profile`; the permitted writers; and whether it is a part of the full name. Add new
+// attribute; the claim of the scope `profile`, or ""; the permitted writers; and whether it is a part of the full name. Add new
 // rows at the end, with a new batch level (batch_level_for).
 #define USER_ATTRIBUTES(X)                                                                                   \
     X(first_name, "first name", givenName, "given_name", USER_WRITER_ADMINS, true)                           \
-    X(last_name, "last name", sn, "family_name", USER_WRITER_ADMINS, true)
+    X(last_name, "last name", sn, "family_name", USER_WRITER_ADMINS, true)                                   \
+    X(job_title, "job title", title, "", USER_WRITER_ADMINS, false)
 
 #define USER_CLAIM_WORD(field, label, ldap, claim, ...) " " claim
 #define USER_CLAIMS                                     USER_ATTRIBUTES(USER_CLAIM_WORD) // all claims, each after a space

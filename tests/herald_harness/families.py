@@ -208,6 +208,10 @@ def write_other_passwords(site: WritingSite) -> None:
     assert site.server.lets_in(user.login, short["password"]) and let_in(site.server, (login, PASSWORD))
 
 
+def write_job_title(site: WritingSite) -> None:
+    site.change_user(site.add_user(job_title="Engineer"), job_title="Head of support")
+
+
 def write_names(site: WritingSite) -> None:
     file, logins = site.services.home / "users.csv", [new_name() for _ in range(3)]
     rows = [f"{login},Nora,van der Veen,{login}@example.org\n" for login in logins]
@@ -498,6 +502,7 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     23: [write_logouts, write_ends_of_access, write_notification_choices, write_thread],
     27: [write_follows, write_program_rooms],
     29: [write_habits, write_revoked_secrets],
+    31: [write_job_title],
 }
 
 

@@ -25,7 +25,7 @@ static unsigned need_to_import(const struct args *args) {
 static unsigned need_to_change(const struct args *args) {
     bool is_for_admins = args->noun == CLI_user || args->data || args->disabled || args->is_admin ||
                          args->email_verified || args_listed(args, CLI_OPTION_first_name) ||
-                         args_listed(args, CLI_OPTION_last_name);
+                         args_listed(args, CLI_OPTION_last_name) || args_listed(args, CLI_OPTION_job_title);
     return is_for_admins ? LOCAL_ADMIN : 0;
 }
 

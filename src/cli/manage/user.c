@@ -10,15 +10,15 @@ static void append_columns(struct buf *out) {
 static const struct cli_row subcommands[] = {
     {"add", "LOGIN [FULL NAME]", 1, -1, "create a user account", .run = account_add,
      .options = "--name --group --email --email-verified --first-name --last-name --new-password "
-                "--new-password-file --expires --bot",
+                "--new-password-file --expires --bot --job-title",
      .more = "Run it on the server, or use an admin token or an admin's --user, unless the server is open.\n"
              "--new-password sets the new user's password. Without --user, --password does the same. With "
              "--user, --password is the admin's password.\n"
              "If the new user gets no password, the command shows how to create a link for choosing one.",
-     .manual =
-         "The full name defaults to the first and last name, or is empty. Only an admin can change or "
-         "delete an account that has no password. The command fails if the login is taken, whereas "
-         "`user import` skips existing users. --group and --bot need an admin, and the group must exist.",
+     .manual = "The full name defaults to the first and last name, or is empty. Only an admin can change or "
+               "delete an account that has no password. The command fails if the login is taken, whereas "
+               "`user import` skips existing users. --group, --bot and --job-title need an admin, and the "
+               "group must exist.",
      .example = "carol 'Carol Reed' --email carol@example.org --group staff"},
     {"list", "[WORD...]", 0, -1, "list users, or find who has access or is inactive", .run = user_list_run,
      .options = "--app --status --inactive --without",
@@ -49,7 +49,8 @@ static const struct cli_row subcommands[] = {
          "password (it prompts if none is "
          "given), an admin token, or an admin's --user and --password. A new password or "
          "--disabled yes signs the user out of Herald. Setting a password, even the same one, also removes "
-         "other credentials, which the command lists. Only admins can change the first and last name.\n"
+         "other credentials, which the command lists. Only admins can change the first and last name and the "
+         "job title.\n"
          "The short form herald modify needs credentials on the server too, unless it has --data or makes a "
          "change that only admins can make.",
      .manual =
@@ -120,7 +121,8 @@ static const struct cli_row subcommands[] = {
          "admin token recreates the same users. Password hashes are included only with --with-secrets.",
      .manual =
          "The imported users keep their UUIDs, timestamps and order. CSV has the columns `email, "
-         "email_verified, disabled, groups, account_expires_at, first_name` and `last_name` if an account "
+         "email_verified, disabled, groups, account_expires_at, first_name, last_name` and `job_title` if an "
+         "account "
          "has a value for them. "
          "For admins, --columns can also name `last_active`, `has_password` and `second_factors`, which an "
          "import skips. "

@@ -80,7 +80,8 @@ static bool take_attributes(struct call *call, const struct field *fields, unsig
             return call_refuse(call, PROBLEM_FIELD,
                                "the value must be at most 256 bytes of UTF-8 without control characters",
                                fields[each].name);
-        if (!creates && user_attributes[each].writer == USER_WRITER_ADMINS)
+        if (!(creates && user_attributes[each].part_of_name) &&
+            user_attributes[each].writer == USER_WRITER_ADMINS)
             edit->of_admins = fields[each].name;
         user_list_add(edit->attributes, each, value);
         edit->proposal.change.attributes = str_of(edit->attributes);

@@ -5,6 +5,7 @@ interface Person {
   email_verified?: true;
   has_password?: boolean;
   moderator?: true;
+  job_title?: string;
   first_name?: string;
   last_name?: string;
   last_active?: string | null;

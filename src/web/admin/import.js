@@ -17,6 +17,7 @@ const COLUMNS = {
   name: "Full name",
   first_name: "First name",
   last_name: "Last name",
+  job_title: "Job title",
   password: "Password",
   email: "E-mail",
   groups: "Groups",

@@ -196,6 +196,7 @@ const FIELDS = {
   name: "full name",
   first_name: "first name",
   last_name: "last name",
+  job_title: "job title",
   email: "e-mail address",
   email_verified: "verification of the e-mail address",
 };
@@ -314,6 +315,7 @@ export async function person({ herald, about }, uuid, groups, on) {
     { name: "login", label: "Username" },
     { name: "name", label: "Full name", required: false, autocapitalize: "words" },
     ...NAME_PARTS,
+    { name: "job_title", label: "Job title", required: false },
     { name: "email", label: "E-mail", required: false, inputMode: "email" },
   ].map((field) => ({ ...field, value: entry.now[field.name] || "" }));
   // "Verified" is preselected for an address that the admin enters, but not for one that the user has entered.

@@ -6,6 +6,7 @@ import struct
 
 import pytest
 from herald_harness import Http, eventually
+from herald_harness.admin_page import check_screen
 from herald_harness.browser import Driver
 from herald_harness.chat_page import FIELD, HOLD_TIMERS, RECORD_NOTIFICATIONS, ROW, Chat, Team
 from herald_harness.snapshot import Snapshot
@@ -154,6 +155,17 @@ def test_typing_after_a_click_on_a_message_goes_to_the_field_and_deletes_nothing
     ann.wait("!document.querySelector('dialog')")
     ann.keys("Tab", ", see you", "Enter")  # Tab reaches a button of the message, which a space would press.
     ann.shows("The contract", "thanks Bob, see you")
+
+
+@pytest.mark.long
+def test_a_profile_shows_the_job_title_and_only_admins_see_the_address(team, browse):
+    team.ask("PATCH", f"/v1/identities/{team['bob'].uuid}", {"job_title": "Head of support", "email": "bob@example.org"})
+    for viewer, shown in ("ann", ["Head of support"]), ("root", ["Head of support", "bob@example.org"]):
+        window = browse(team).visit(viewer, "7b")
+        window.click("[data-control='user bob']")
+        window.reads("Head of support")
+        assert window.run("return [...document.querySelectorAll('.profile-account p')].map((one) => one.textContent)") == shown
+        check_screen(window, f"profile-for-{viewer}")
 
 
 @pytest.mark.long

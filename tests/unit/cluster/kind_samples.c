@@ -52,6 +52,11 @@ const struct kind_sample kind_samples[] = {
       .attributes = BYTES("first_name=F\nlast_name=\n")},
      "0302200100000000000000002100000000000000000000000000000000000000000000008018000000"
      "66697273745f6e616d653d460a6c6173745f6e616d653d0a"},
+    {31, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_EVERYONE,
+     {.kind = CHANGE_MODIFY, .at_ms = 1, .uuid = {{0x21}}, .sets = CHANGE_SETS_ATTRIBUTES,
+      .attributes = BYTES("job_title=\n")},
+     "030220010000000000000000210000000000000000000000000000000000000000000000800b000000"
+     "6a6f625f7469746c653d0a"},
     {5, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_EVERYONE,
      {.kind = CHANGE_DELETE, .at_ms = 1, .expects = true, .expected = 0x33, .strict = true, .uuid = {{0x21}},
       .credential = 0x13},
