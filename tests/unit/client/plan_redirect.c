@@ -157,18 +157,20 @@ static void once_tries_the_list_once_more_after_a_dead_target(void **state) {
     world_end(&w);
 }
 
-static void a_redirect_to_nowhere_is_a_wrong_message(void **state) {
+static void an_invalid_target_keeps_its_name_but_has_no_host(void **state) {
     struct world w;
     static const char *const nowhere[] = {"", "a b", "-x", "1:2:3", "x/y", "[::1", "a;b"};
     (void)state;
-    world_begin(&w, "a", (struct setting){0});
-    lets_in(&w, "a");
     for (size_t i = 0; i < sizeof nowhere / sizeof *nowhere; i++) {
+        world_begin(&w, "a", (struct setting){0});
+        lets_in(&w, "a");
         struct message message = {.command = COMMAND_REDIRECT, .hostname = str_of(nowhere[i]), .port = 1};
-        if (plan_message(&w.plan, plan_home(&w.plan), &message, w.now))
-            fail_msg("followed to `%s`", nowhere[i]);
+        assert_true(plan_message(&w.plan, plan_home(&w.plan), &message, w.now));
+        const struct where *target = &w.plan.servers[w.plan.count].where;
+        assert_string_equal(target->host, "");
+        assert_true(str_starts_with(str_of(target->text), nowhere[i]));
+        world_end(&w);
     }
-    world_end(&w);
 }
 
 // --- rule 9: told of others ----------------------------------------------------------------------------------
@@ -228,7 +230,7 @@ int main(void) {
         cmocka_unit_test(a_dead_target_leads_back_to_the_list_with_the_redirector_last),
         cmocka_unit_test(a_target_that_takes_us_and_dies_is_no_circle),
         cmocka_unit_test(once_tries_the_list_once_more_after_a_dead_target),
-        cmocka_unit_test(a_redirect_to_nowhere_is_a_wrong_message),
+        cmocka_unit_test(an_invalid_target_keeps_its_name_but_has_no_host),
         cmocka_unit_test(who_was_told_of_is_dialled_when_the_listed_ones_are_gone),
         cmocka_unit_test(the_target_of_a_redirect_may_tell_of_others),
     };
