@@ -187,9 +187,8 @@ HERALD_API size_t herald_unsent(const herald *session); // bytes
 // Which publication was left out last: 1 is the first that herald_publish or herald_publish_to took; 0: none.
 HERALD_API uint64_t herald_left_out(const herald *session);
 
-// Ends in good order: what is unsent is sent, LOGOUT follows, and when the server has closed its side
-// HERALD_ENDED comes with HERALD_DONE. Without a login, and with nothing to send or to register, it ends at
-// once.
+// Sends the unsent messages and LOGOUT. HERALD_ENDED follows with HERALD_DONE when the server has closed its side.
+// Without a login, and with nothing to send or to register, the session ends at once.
 HERALD_API void herald_logout(herald *session);
 
 HERALD_API const char *herald_error(const herald *session); // of the last call that failed; never NULL

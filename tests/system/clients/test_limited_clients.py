@@ -91,7 +91,8 @@ def test_javascript_sends_only_permitted_requests(setup, websocket):
 
         await assert.rejects(herald.edit(id, "no room"), /pass the whole message/);
         await assert.rejects(herald.edit({ id, to: "@game" }, "wrong room"), /not in the room @game/);
-        for (const to of ["8a", { with: "bob" }, { public: true }]) await assert.rejects(herald.publish("no", to), { status: 403 });
+        for (const to of ["8a", { with: "bob" }, { public: true }])
+          await assert.rejects(herald.publish("no", to), { status: 403 });
         await assert.rejects(herald.upload(new Uint8Array(1), { name: "no" }), { status: 403 });
         const other = herald.subscribe({ to: "8a", websocket, room() {} });
         await assert.rejects(other.ready, { status: 403 });

@@ -1,4 +1,4 @@
-"""The Python and JavaScript clients send nothing in plaintext, and nothing to the public stream, unless the caller chooses that."""
+"""The Python and JavaScript clients use plaintext and the public stream only if the caller chooses them."""
 
 import contextlib
 import http.server
@@ -17,7 +17,8 @@ from herald_harness.server import ROOT
 
 REMOTE = "10.9.8.7"  # exists only in the test's own network namespace
 LOCAL_HOSTS = ["localhost", "LOCALHOST", "127.0.0.1", "127.8.9.10", "[::1]", "[::ffff:127.0.0.1]"]
-REMOTE_HOSTS = [REMOTE, "herald.test", "localhost.test", "127.0.0.1.test", f"localhost@{REMOTE}", "[fd00::1]", f"[::ffff:{REMOTE}]"]
+REMOTE_HOSTS = [REMOTE, "herald.test", "localhost.test", "127.0.0.1.test", f"localhost@{REMOTE}", "[fd00::1]",
+                f"[::ffff:{REMOTE}]"]
 
 
 @pytest.fixture(params=["blocking", "asyncio"])

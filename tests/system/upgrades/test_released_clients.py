@@ -35,7 +35,8 @@ def test_the_javascript_client_keeps_its_exports_methods_and_fields():
 
 def parameters(method):
     """An omitted room had the default None in 0.7.0."""
-    return [(one.name, one.kind, None if one.default is ... else one.default) for one in inspect.signature(method).parameters.values()]
+    return [(one.name, one.kind, None if one.default is ... else one.default)
+            for one in inspect.signature(method).parameters.values()]
 
 
 def test_the_python_client_keeps_its_methods_their_parameters_and_its_fields():
