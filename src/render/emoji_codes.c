@@ -1,14 +1,10 @@
 // Looks up emoji codes. See emoji_codes.h.
 #include "render/emoji_codes.h"
 
-#include <stdint.h>
+#include "render/emoji_table.h"
+
 #include <stdlib.h>
 #include <string.h>
-
-// emoji_codes.py generates this table from the web UI's data. Each of emoji_offsets leads to a code and its emoji in
-// emoji_texts, both with a terminator. The offsets are in the order of the codes. Pointers would slow down every start of
-// the program.
-#include "render/emoji_table.h"
 
 static int compare_code(const void *code, const void *offset) {
     return strcmp(code, (const char *)emoji_texts + *(const uint32_t *)offset);
@@ -20,7 +16,6 @@ const char *emoji_of_code(struct str code) {
     // Slack writes man-shrugging for man_shrugging, but the sign of -1 stays.
     for (size_t i = 1; i < code.len; i++)
         if (key[i] == '-') key[i] = '_';
-    const uint32_t *offset = bsearch(key, emoji_offsets, sizeof emoji_offsets / sizeof *emoji_offsets,
-                                     sizeof *emoji_offsets, compare_code);
+    const uint32_t *offset = bsearch(key, emoji_offsets, emoji_count, sizeof *emoji_offsets, compare_code);
     return offset != NULL ? (const char *)emoji_texts + *offset + code.len + 1 : NULL;
 }

@@ -190,7 +190,8 @@ OUTGOING = {"url": "http://127.0.0.1:9/", "webhook-secret": signing_secret("any"
 ACTING = {"scope": "act-as", "token-secret": SECRET}
 SAMPLES = {
     ("users", "user modify"): {
-        "name": ({}, ("one", "One")), **dict.fromkeys(["first-name", "last-name", "job-title"], ({"name": "One"}, ("one", "One"))),
+        "name": ({}, ("one", "One")),
+        **dict.fromkeys(["first-name", "last-name", "job-title"], ({"name": "One"}, ("one", "One"))),
         "disabled": ({}, FLAG), "admin": ({}, FLAG[::-1]),
         "email": ({}, ("", "a@a.example")), "email-verified": ({"email": "a@a.example"}, FLAG), "expires": ({}, DATES)},
     ("groups", "group options"): {

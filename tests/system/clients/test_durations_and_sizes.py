@@ -45,7 +45,7 @@ def test_since_and_expires_read_a_time_without_a_zone_as_local(start, home):
     now = datetime.now(timezone(timedelta(hours=hours)))
 
     def local(*words, status=DONE, token=school.token):
-        done = herald_run(home, *words, HERALD_SERVERS=school.servers(), HERALD_TOKEN=token, TZ=f"XXX{-hours}")
+        done = herald_run(home, *words, HERALD_SERVERS=school.servers(), HERALD_TOKEN=token, TZ=f"LOC{-hours}")
         assert done.returncode == status, done.stderr
         return done.stdout if status == DONE else done.stderr
 

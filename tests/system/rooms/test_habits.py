@@ -266,6 +266,7 @@ def test_the_parts_of_a_status_end_at_their_times_without_a_write(start, tmp_pat
     for body in ({"text": "é" * 101}, {"text": "two\nlines"}, {"text_until": "2097-01-01T00:00:00Z"}, {"paused_until": "soon"},
                  {"text": "x", "paused_until": "2097-01-01T08:00"}, {"emoji": "x"}):
         assert forum.set_status("ann", body, 422).json["field"] == list(body)[-1]
+    assert forum.set_status("ann", {"paused_until": "1999-01-01"}, 422).json["detail"].startswith("the date must be")
     forum.set_status("ann", {"text": "😀" * 100, "text_until": f"{year + 4}-01-01T01:00:00+01:00",
                              "paused_until": f"{year + 2}-01-01T00:00:00Z"})
     text = {"text": "😀" * 100, "text_until": f"{year + 4}-01-01T00:00:00.000Z"}

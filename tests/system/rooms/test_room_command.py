@@ -224,8 +224,8 @@ def test_a_user_room_can_be_named_as_in_the_chat(school):
 
 def test_a_second_destination_is_refused(school):
     for line in ("post hello --to 7b --to 8a", "post hello --with otto --with carla", "follow --to 7b --to=7b",
-                 "post hello --to 7b --thread 1 --thread 2", "history --to 7b --to 8a", "message purge --yes --by otto --by carla",
-                 "webhook add x --as bot --to 7b --to 8a"):
+                 "post hello --to 7b --thread 1 --thread 2", "history --to 7b --to 8a",
+                 "message purge --yes --by otto --by carla", "webhook add x --as bot --to 7b --to 8a"):
         assert "can be given only once" in run(school, "tina", *line.split(), status=USAGE), line
     assert run(school, "tina", "history") == ""
 
@@ -281,7 +281,7 @@ def test_a_search_applies_the_filters_of_the_chat_or_refuses_them(school, tmp_pa
     run(school, "tina", "post", "--to", "7b", "--attach", tmp_path / "plan.txt", "plan two")
     for where, text in ("--to=#lunch club", "three"), ("--with=otto", "four"), ("--with=tina", "five"), ("--to=#8a", "six"):
         run(school, "tina", "post", where, f"plan {text}")
-    zone = f"XXX{datetime.now(timezone.utc).hour - 12}"  # It is about noon there, so the day cannot change.
+    zone = f"LOC{datetime.now(timezone.utc).hour - 12}"  # It is about noon there, so the day cannot change.
 
     def found(text, *options):
         lines = run(school, "tina", "history", "--search", text, *options, TZ=zone).splitlines()
