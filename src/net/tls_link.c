@@ -84,6 +84,8 @@ static SSL_SESSION *new_session(SSL *ssl) {
         tls->no_memory = true;
     }
     secret_wipe(&key, sizeof key);
+    // Links are few and busy. Releasing the buffers would allocate and wipe 17 KiB for every message.
+    SSL_clear_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
     return session;
 }
 

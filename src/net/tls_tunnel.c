@@ -128,7 +128,6 @@ int tls_tunnel_open(struct tls_tunnel **all, struct loop *loop, struct tls_tunne
         if (pipe->far.sock != NULL) {
             pipe->tls = far->tls;
             pipe->far.unsent = far->out;
-            pipe->far.ended = tls_ended(far->tls);
             pipe->all = all;
             *far = (struct tls_tunnel_end){.fd = -1};
             DL_APPEND(*all, pipe);

@@ -119,14 +119,9 @@ static void client_adopt(struct client *client, struct str line, struct str rest
     }
     adoption->framer = client->framer;
     framer_init(&client->framer, 0);
-    struct tls_tunnel_end far = {0};
-    if (client->veil != NULL) veil_hand_over(client->veil, &far);
+    if (client->veil != NULL) veil_hand_over(client->veil, &adoption->connection);
     client_detach(client, CLOSE_ADOPTED);
-    adoption->fd = far.fd = sock_detach(client->sock);
-    if (far.tls != NULL) {
-        adoption->fd = tls_tunnel_open(&shard->pipes, shard->loop, &far, NULL);
-        tls_tunnel_end_close(&far);
-    }
+    adoption->connection.fd = sock_detach(client->sock);
     adoption->mail.deliver = shard->hub->adopt; // it still counts as a connection from its address
     mailbox_post(shard->hub->core_mailbox, &adoption->mail);
     client_free(client);

@@ -40,8 +40,8 @@ bool stream_take_member(struct stream *stream, unsigned index, struct tls_tunnel
     struct err err;
     struct handoff *adoption = adoption_of(from, words);
     if (adoption == NULL) return false;
-    adoption->fd = tls_tunnel_open(&shard->pipes, shard->loop, far, &err);
-    if (adoption->fd < 0) {
+    adoption->connection.fd = tls_tunnel_open(&shard->pipes, shard->loop, far, &err);
+    if (adoption->connection.fd < 0) {
         log_warn(L_MSG("cannot accept a stream link from a cluster node"), L_STR("why", err.text));
         handoff_free(adoption);
         return false;

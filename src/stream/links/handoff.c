@@ -2,12 +2,11 @@
 #include "stream/links/handoff.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 struct handoff *handoff_new(const struct address *from, struct str line) {
     struct handoff *adoption = calloc(1, sizeof *adoption);
     if (adoption == NULL) return NULL;
-    adoption->fd = -1;
+    adoption->connection.fd = -1;
     adoption->from = *from;
     if (buf_append_str(&adoption->line, line) == 0) return adoption;
     free(adoption);
@@ -15,7 +14,7 @@ struct handoff *handoff_new(const struct address *from, struct str line) {
 }
 
 void handoff_free(struct handoff *adoption) {
-    if (adoption->fd >= 0) close(adoption->fd);
+    tls_tunnel_end_close(&adoption->connection);
     buf_wipe(&adoption->line);
     framer_fini(&adoption->framer);
     free(adoption);

@@ -3,12 +3,13 @@
 
 #include "net/loop.h"
 #include "net/sock.h"
+#include "net/tls_tunnel.h"
 #include "wire/frame.h"
 
 struct handoff {
     struct mail mail;
-    int fd;      // -1 if the connection was lost on the way
-    bool member; // its certificate identifies it as a node of this cluster
+    struct tls_tunnel_end connection; // `tls` is NULL unless it is an encrypted federation link.
+    bool member;                      // its certificate identifies it as a node of this cluster
     struct address from;
     struct buf line;      // the AUTHENTICATE line; wiped before it is freed
     struct framer framer; // the bytes that were read after that line

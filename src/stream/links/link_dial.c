@@ -4,7 +4,6 @@
 #include "net/send.h"
 #include "net/sock.h"
 #include "net/tls_link.h"
-#include "net/tls_tunnel.h"
 #include "stream/links/cluster_links.h"
 #include "stream/stream_private.h"
 
@@ -29,24 +28,25 @@ struct link_dial {
     struct timer *timer;
 };
 
-static void stop_watching(struct link_dial *dial) {
-    if (dial->sock != NULL) (void)sock_detach(dial->sock);
-    dial->sock = NULL;
-}
-
 void link_dial_cancel(struct link_dial *dial) {
     if (dial == NULL) return;
     if (dial->connecting != NULL) dial_cancel(dial->connecting);
-    stop_watching(dial);
+    if (dial->sock != NULL) (void)sock_detach(dial->sock);
     timer_close(dial->timer);
     tls_tunnel_end_close(&dial->far);
     free(dial);
 }
 
-static void finish(struct link_dial *dial, int fd, const char *why) {
+static void finish(struct link_dial *dial, struct tls_tunnel_end connection, const char *why) {
     struct link_dial ended = *dial;
     link_dial_cancel(dial);
-    ended.done(ended.context, fd, &ended.to, why);
+    ended.done(ended.context, &connection, &ended.to, why);
+    tls_tunnel_end_close(&connection);
+}
+
+// `fd` carries plaintext, or is negative after a failure.
+static void finish_plain(struct link_dial *dial, int fd, const char *why) {
+    finish(dial, (struct tls_tunnel_end){.fd = fd}, why);
 }
 
 // --- the handshake ------------------------------------------------------------------------------------------
@@ -63,7 +63,7 @@ static void fail_handshake(struct link_dial *dial, const char *cause, const char
                        "no encrypted link to %s (%s); %s, or, for a third-party server on a network that you "
                        "trust, set connect = " SETTINGS_PLAINTEXT "%s",
                        address, cause, first_remedy, address);
-    finish(dial, -1, why);
+    finish_plain(dial, -1, why);
 }
 
 static void on_timeout(void *context) {
@@ -94,18 +94,19 @@ static void on_ready(void *context, unsigned events) {
     } else if (tls_link_state(dial->far.tls) != TLS_LINK_READY) {
         sock_want(dial->sock, SOCK_WANT_READ | (dial->far.out.len > 0 ? SOCK_WANT_WRITE : 0));
     } else {
-        stop_watching(dial);
-        finish(dial, tls_tunnel_open(&dial->stream->pipes, dial->stream->loop, &dial->far, &err), err.text);
+        struct tls_tunnel_end connection = dial->far;
+        dial->far = (struct tls_tunnel_end){.fd = -1};
+        finish(dial, connection, NULL);
     }
 }
 
 static int begin_handshake(struct link_dial *dial, int fd, struct err *err) {
     struct loop *loop = dial->stream->loop;
     dial->far.fd = fd;
-    if ((dial->far.tls = tls_link_connect(dial->stream->hub.tls_links, &dial->far.out, err)) == NULL ||
-        (dial->sock = sock_open(loop, fd, SOCK_WANT_WRITE, on_ready, dial, err)) == NULL ||
-        (dial->timer = timer_open(loop, on_timeout, dial, err)) == NULL)
-        return -1;
+    dial->far.tls = tls_link_connect(dial->stream->hub.tls_links, &dial->far.out, err);
+    if (dial->far.tls != NULL) dial->sock = sock_open(loop, fd, SOCK_WANT_WRITE, on_ready, dial, err);
+    if (dial->sock != NULL) dial->timer = timer_open(loop, on_timeout, dial, err);
+    if (dial->timer == NULL) return -1;
     timer_start(dial->timer, LINK_DIAL_TIMEOUT_MS, 0);
     return 0;
 }
@@ -118,11 +119,11 @@ static void on_connected(void *context, int fd, const struct address *to, const 
     dial->connecting = NULL;
     if (fd >= 0) dial->to = *to;
     if (fd >= 0 && dial->target.member) // A node's certificate has the host of its option `cluster`.
-        finish(dial, cluster_links_seal(dial->stream, fd, dial->target.host, &err), err.text);
+        finish_plain(dial, cluster_links_seal(dial->stream, fd, dial->target.host, &err), err.text);
     else if (fd < 0 || dial->target.plaintext || address_is_loopback(to))
-        finish(dial, fd, why);
+        finish_plain(dial, fd, why);
     else if (begin_handshake(dial, fd, &err) != 0)
-        finish(dial, -1, err.text);
+        finish_plain(dial, -1, err.text);
 }
 
 struct link_dial *link_dial_open(struct stream *stream, const struct settings_target *target,

@@ -1,6 +1,6 @@
 // Connects to a parent, and chooses how the link is protected.
 //
-//   a node of this cluster ──────────────► mutual TLS (cluster_links.h)
+//   a node of this cluster ──────────────► a tunnel with mutual TLS (cluster_links.h)
 //   plaintext://, or a loopback address ─► plaintext
 //   any other server ────────────────────► TLS with the key of the server secret (net/tls_link.h)
 //
@@ -8,7 +8,7 @@
 // after the handshake, because it sends the secret at once, and takes a silent peer for a third-party server.
 #pragma once
 
-#include "base/err.h"
+#include "net/tls_tunnel.h"
 #include "tree/settings.h"
 
 #define LINK_DIAL_TIMEOUT_MS 5000u // for connecting, and again for the TLS handshake
@@ -16,8 +16,10 @@
 struct stream;
 struct link_dial;
 
-// Gets a socket that carries the link's plaintext, and owns it. If `fd` is negative, `why` has the cause and remedy.
-typedef void link_dial_done(void *context, int fd, const struct address *to, const char *why);
+// Gets the connection, and may take its contents. Its `tls` is NULL if the socket carries plaintext. After a failure,
+// its `fd` is negative, and `why` has the cause and the remedy.
+typedef void link_dial_done(void *context, struct tls_tunnel_end *connection, const struct address *to,
+                            const char *why);
 
 // Calls `done` once, after this function has returned. The dial is freed by then. Returns NULL if it cannot start.
 struct link_dial *link_dial_open(struct stream *stream, const struct settings_target *target,

@@ -17,7 +17,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #define TRUNK_INPUT (256 * 1024)
 // One read can hold thousands of lock requests. The rest wait for the next turn, so that sign-ins are served in between.
@@ -35,12 +34,13 @@ static struct cable *cable_find(const struct trunk *trunk, uint32_t id) {
 
 // --- coming and going --------------------------------------------------------------------------------------
 
-// Takes `fd` on success.
-static struct cable *cable_open(struct trunk *trunk, int fd, const struct address *address, bool member) {
+// Takes the contents of `connection` on success.
+static struct cable *cable_open(struct trunk *trunk, struct tls_tunnel_end *connection,
+                                const struct address *address, bool member) {
     struct cable *cable = calloc(1, sizeof *cable);
     if (cable == NULL) return NULL;
     struct err err;
-    cable->sock = sock_open(trunk->stream->loop, fd, SOCK_WANT_READ, cable_ready, cable, &err);
+    cable->sock = sock_open(trunk->stream->loop, connection->fd, SOCK_WANT_READ, cable_ready, cable, &err);
     if (cable->sock == NULL) {
         free(cable);
         return NULL;
@@ -56,6 +56,9 @@ static struct cable *cable_open(struct trunk *trunk, int fd, const struct addres
         free(cable);
         return NULL;
     }
+    cable->tls = connection->tls;
+    cable->rest = connection->out;
+    *connection = (struct tls_tunnel_end){.fd = -1};
     return cable;
 }
 
@@ -64,6 +67,7 @@ static void cable_close(struct cable *cable) {
     HASH_DEL(trunk->cables, cable);
     if (cable->up) atomic_fetch_sub(&trunk->stream->hub.links, 1);
     sock_close(cable->sock);
+    tls_close(cable->tls);
     if (cable->accepted) door_link_gone(trunk->stream->door, &cable->address);
     framer_fini(&cable->framer);
     buf_wipe(&cable->lane);
@@ -95,17 +99,17 @@ void trunk_cut(void *context, uint32_t link, const char *why) {
     sock_want(cable->sock, sock_wanted(cable->sock) | SOCK_WANT_READ);
 }
 
-static void on_dialled(void *context, int fd, const struct address *to, const char *why) {
+static void on_dialled(void *context, struct tls_tunnel_end *connection, const struct address *to,
+                       const char *why) {
     struct trunk *trunk = context;
     struct stream *stream = trunk->stream;
     trunk->dial = NULL;
-    if (fd < 0) {
+    if (connection->fd < 0) {
         node_dial_failed(&stream->node, why, loop_now(stream->loop));
         return;
     }
-    struct cable *cable = cable_open(trunk, fd, to, trunk->target.member);
+    struct cable *cable = cable_open(trunk, connection, to, trunk->target.member);
     if (cable == NULL) {
-        close(fd);
         node_dial_failed(&stream->node, "out of memory", loop_now(stream->loop));
         return;
     }
@@ -367,6 +371,23 @@ static void cable_retry(struct cable *cable) {
     cable_take(cable, (struct str){0});
 }
 
+static void cable_decrypt(struct cable *cable, struct str cipher) {
+    struct buf *plain = &cable->trunk->decrypted;
+    struct err err;
+    buf_truncate(plain, 0);
+    // The buffer never grows, because that would leave passwords in freed memory.
+    int rc = buf_reserve(plain, TRUNK_INPUT + 2 * (size_t)TLS_RECORD_MAX) == 0
+                 ? tls_receive(cable->tls, cipher, plain, &cable->rest, &err)
+                 : err_set(&err, ERR_MEMORY, "out of memory");
+    if (rc != 0) {
+        cable_lost(cable, err.text);
+        return;
+    }
+    cable->choked |=
+        cable->rest.len > 2 * (size_t)TRUNK_LANE_MAX; // A peer can ask for key updates without reading.
+    cable_take(cable, buf_str(plain));
+}
+
 static void cable_ready(void *context, unsigned events) {
     struct cable *cable = context;
     struct trunk *trunk = cable->trunk;
@@ -383,7 +404,11 @@ static void cable_ready(void *context, unsigned events) {
         cable_lost(cable, got == 0 ? "the peer closed the connection" : strerror(errno));
         return;
     }
-    cable_take(cable, (struct str){.ptr = trunk->input, .len = (size_t)got});
+    struct str input = {.ptr = trunk->input, .len = (size_t)got};
+    if (cable->tls != NULL)
+        cable_decrypt(cable, input);
+    else
+        cable_take(cable, input);
 }
 
 // A member's certificate says more than the server secret does, which each may have of its own.
@@ -402,17 +427,15 @@ void trunk_adopt(struct mail *mail, void *context) {
     struct message message;
     struct err err;
     struct cable *cable = NULL;
-    if (!stream->draining && adoption->fd >= 0 &&
-        message_parse(trunk->parser, buf_str(&adoption->line), &message, &err) == 0 &&
+    if (!stream->draining && message_parse(trunk->parser, buf_str(&adoption->line), &message, &err) == 0 &&
         is_welcome(stream, adoption, &message))
-        cable = cable_open(trunk, adoption->fd, &adoption->from, adoption->member);
+        cable = cable_open(trunk, &adoption->connection, &adoption->from, adoption->member);
     if (cable == NULL) {
         parser_forget(trunk->parser);
         if (!adoption->member) door_link_gone(stream->door, &adoption->from);
         handoff_free(adoption);
         return;
     }
-    adoption->fd = -1;
     cable->accepted = !adoption->member;
     framer_fini(&cable->framer);
     cable->framer = adoption->framer;
@@ -543,6 +566,8 @@ void trunk_close(struct trunk *trunk) {
     HASH_ITER(hh, trunk->cables, cable, next) cable_close(cable);
     if (trunk->parser != NULL) parser_close(trunk->parser);
     buf_free(&trunk->frame);
+    buf_wipe(&trunk->decrypted);
+    buf_free(&trunk->encrypted);
     buf_free(&trunk->batch.bytes);
     buf_free(&trunk->words.bytes);
     if (trunk->input != NULL) secret_wipe(trunk->input, TRUNK_INPUT);

@@ -3,6 +3,8 @@
 //   dialled:   tree_dial ──► trunk_dial ──► link_dial.h ──► node_linked_out
 //   accepted:  a client whose first message is AUTHENTICATE ──► client_adopt ──► trunk_adopt ──► node_linked_in
 //
+// An encrypted federation link adds TLS next to the socket.
+//
 //   socket ──recv──► framer ──► parser ──► node_message ──► publish: the reel; send: the link's lane
 //      ▲
 //      └── trunk_turn, once a turn:   rest of a cut frame, then the lane, then the reel without what came

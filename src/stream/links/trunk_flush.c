@@ -12,10 +12,28 @@ struct source {
     reel_pos head;
 };
 
+// TLS takes all of `plain`, so no frame is cut. The records that do not fit in the socket wait in `rest`.
+static enum sent send_encrypted(struct cable *cable, struct str plain) {
+    struct buf *records = &cable->trunk->encrypted;
+    buf_truncate(records, 0);
+    if (tls_send(cable->tls, plain, records, NULL) != 0) return SENT_LOST;
+    return send_held(sock_fd(cable->sock), &cable->rest, buf_str(records));
+}
+
+static enum sent lane_send(struct cable *cable) {
+    if (cable->tls == NULL || cable->lane.len == 0)
+        return send_held(sock_fd(cable->sock), &cable->lane, (struct str){0});
+    enum sent sent = send_encrypted(cable, buf_str(&cable->lane));
+    buf_wipe(&cable->lane);
+    return sent;
+}
+
 static enum reader_result batch_send(const struct link_batch *batch, struct cable *cable,
                                      struct link_output *way) {
     struct str rest = buf_str(&batch->bytes);
-    enum sent sent = send_bytes(sock_fd(cable->sock), &rest);
+    enum sent sent =
+        cable->tls != NULL ? send_encrypted(cable, rest) : send_bytes(sock_fd(cable->sock), &rest);
+    if (cable->tls != NULL) rest.len = 0;
     bool begun = rest.len < batch->bytes.len;
     if (begun && batch_sent(batch, way, batch->bytes.len - rest.len, &cable->rest) != 0) return READER_GONE;
     return (enum reader_result)sent;
@@ -68,7 +86,7 @@ enum reader_result cable_flush(struct cable *cable, const struct trunk_pass *pas
     if (hears && reel_lapped(hub->reel, &cable->way.cursor, pass->tail)) return READER_LAPPED;
     if (cable->blocked) return READER_BLOCKED;
     enum sent sent = send_held(fd, &cable->rest, (struct str){0});
-    if (sent == SENT_ALL && !cable->held) sent = send_held(fd, &cable->lane, (struct str){0});
+    if (sent == SENT_ALL && !cable->held) sent = lane_send(cable);
     if (sent != SENT_ALL || cable->held) return (enum reader_result)sent;
     enum reader_result result =
         hears ? cable_flush_reel(cable, pass->head < cable->end ? pass->head : cable->end) : READER_DONE;

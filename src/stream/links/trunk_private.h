@@ -10,6 +10,7 @@ struct cable {
     uint32_t id; // the node's link
     struct trunk *trunk;
     struct sock *sock;
+    struct tls *tls; // NULL unless it is an encrypted federation link
     struct address address;
     struct framer framer;
     bool accepted; // counted at the door: not those of members
@@ -25,7 +26,7 @@ struct cable {
     bool has_rooms;          // a member's that resumes
     bool parts;              // we stop: what was said in rooms goes out to its end, too
     struct link_output live; // its position in the live ring buffer, if has_rooms
-    struct buf rest;         // of a frame that was cut in two by a full socket
+    struct buf rest;         // of a frame that was cut in two by a full socket; with `tls`, unsent records
     struct buf lane;         // lines of this link alone, between frames
     struct buf stalled;      // a line that waits for space in the ring buffer, or for the next turn
     unsigned turn_locks;     // lock requests since the last turn
@@ -41,8 +42,9 @@ struct trunk {
     struct link_dial *dial;
     struct settings_target target; // the server that was dialled last
     struct parser *parser;
-    struct buf frame;               // scratch: the frame being encoded
-    struct link_batch batch, words; // scratch, for a pass: of the reel, of rooms
+    struct buf frame;                // scratch: the frame being encoded
+    struct link_batch batch, words;  // scratch, for a pass: of the reel, of rooms
+    struct buf decrypted, encrypted; // scratch, for links with TLS
     char *input;
     bool appended;
     uint32_t named;   // origins whose names are kept with the reel

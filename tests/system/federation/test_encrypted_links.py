@@ -8,8 +8,10 @@ import subprocess
 
 import pytest
 from herald_harness import Deadline, Parent, Server, eventually, new_name, new_secret, openssl, run
+from herald_harness.command import DONE, herald_run
 from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.network import HOME, Capture, network
+from herald_harness.peer import PATIENT
 from herald_harness.relay import Line
 
 SHORT = "15 characters é"  # It has 16 bytes.
@@ -39,18 +41,52 @@ def failure_of(child):
 
 
 @pytest.mark.parametrize("is_plaintext", [False, True], ids=["default", "plaintext"])
-def test_a_capture_shows_passwords_the_secret_and_text_only_if_plaintext_was_chosen(start, machines, is_plaintext):
+def test_a_capture_shows_passwords_the_secret_and_text_only_if_plaintext_was_chosen(start, machines, home, is_plaintext):
+    """The command registers at the root. The busy root redirects its post to the child, which forwards it back."""
     capture = start.keep(Capture(machines))
     root = start_on(start, machines[0], plaintext=is_plaintext)
-    child = start_on(start, machines[1], secret=root.secret, connect="plaintext://" * is_plaintext + address_of(root))
-    child.wait_log("kind=herald", msg="link up")
+    readers = [root.client(veil={}).login() for _ in range(5)]
+    child = start_on(start, machines[1], plaintext=is_plaintext, secret=root.secret,
+                     connect="plaintext://" * is_plaintext + address_of(root))
+    root.wait_log(msg="server discovered")
     name, password, text = new_name(), new_secret(), new_name("text")
-    root.client(veil={}).register(name, password)
-    there = child.client(veil={}).login(name, password)
-    root.client(veil={}).login(name, password).publish({"text": text})
-    there.hear(text=text)
+    words = "--password", password, "--server", address_of(root), *["--plaintext"] * is_plaintext
+    assert herald_run(home, "register", name, *words).returncode == DONE
+    assert herald_run(home, "login", name, *words).returncode == DONE
+    posted = herald_run(home, "post", text, "-u", name, *words)
+    assert posted.returncode == DONE, posted.stderr
+    assert is_plaintext or address_of(child) in (home / ".config/herald/known_servers").read_text()
+    assert readers[0].hear(authenticated_user=name)["object"]["content"] == text
     seen = capture.take()
-    assert [word.encode() in seen for word in (root.secret, password, text)] == [is_plaintext] * 3
+    assert [word.encode() in seen for word in (root.secret, password, text, "REDIRECT", "LOCK_REQUEST")] == [is_plaintext] * 5
+
+
+def test_a_full_socket_delays_an_encrypted_link_without_damaging_it(start, machines):
+    root = start(**PATIENT)
+    line = relay_to(start, root)
+    child = start(connect=line.address, secret=root.secret, **PATIENT)
+    child.wait_log(msg="link up")
+    writer, reader = root.anonymous(), child.anonymous()
+    line.hold()
+    for number in range(40):  # The sockets hold less than these 20 MB.
+        writer.publish({"n": number, "pad": "x" * 500_000})
+        writer.hear(n=number)
+    line.flows.set()
+    for number in range(40):
+        reader.hear(n=number)
+    assert child.count_log(msg="link down") == 0
+
+
+def test_a_damaged_record_ends_the_link_which_then_resumes(start, machines):
+    root = start()
+    line = relay_to(start, root)
+    child = start(connect=line.address, secret=root.secret)
+    child.wait_log(msg="link up")
+    writer, reader = root.anonymous(), child.anonymous()
+    line.ends[0][0].sendall(b"\x17\x03\x03\x00\x20" + bytes(32))
+    child.wait_log('why="TLS: ', msg="link down")
+    writer.publish({"n": 1})
+    reader.hear(n=1)
 
 
 def test_links_without_certificates_resume_after_cuts_without_a_gap_or_a_duplicate(start, machines):
