@@ -43,6 +43,7 @@ fuzzers = [
   ['since', wire],
   ['ssh_key', wire],
   ['tls', net_tls],
+  ['tls_link', net_tls],
   ['token', cluster],
   ['user_search', store],
   ['webauthn', auth],
