@@ -137,8 +137,6 @@ static int take_secret(struct walk *walk, const char *name, char *value) {
     args->ask_secret = !value;
     args->secret_on_stdin = value && !literal && strcmp(value, "-") == 0;
     if (args->ask_secret || args->secret_on_stdin) return 0;
-    if (strcmp(name, "--secret") == 0 && args_is_url(value))
-        say("warning: the password looks like a URL; this command needs --server for a server, not -s");
     int status = args_set_secret(args, str_of(value));
     if (!value[0]) return args_refuse(walk, name, "must not be empty; omit the value to be prompted for it");
     secret_wipe(value, strlen(value)); // argv is visible in ps
@@ -305,10 +303,10 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     switch (option) {
     case CLI_OPTION_server:
     case CLI_OPTION_url: return add_servers(walk, value);
-    case CLI_OPTION_remote_host: walk->host = value; return 0;
-    case CLI_OPTION_remote_port: return take_port(walk, name, value, &walk->port);
+    case CLI_OPTION_remote_host: args->host = value; return 0;
+    case CLI_OPTION_remote_port: return take_port(walk, name, value, &args->port);
     case CLI_OPTION_stream_port:
-    case CLI_OPTION_numport: return take_port(walk, name, value, &walk->numport);
+    case CLI_OPTION_numport: return take_port(walk, name, value, &args->numport);
     case CLI_OPTION_tls: args->tls = true; return 0;
     case CLI_OPTION_plaintext: args->plaintext = true; return 0;
     case CLI_OPTION_fingerprint: return take_fingerprint(walk, value);
@@ -316,7 +314,7 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     case CLI_OPTION_ca:
     case CLI_OPTION_authority: args->ca = value; return 0;
     case CLI_OPTION_user:
-    case CLI_OPTION_asker: args->user = value; return 0;
+    case CLI_OPTION_asker: args->named_user = value; return 0;
     case CLI_OPTION_secret_file:
     case CLI_OPTION_password_file: return take_own_password_file(walk, name, value);
     case CLI_OPTION_new_password_file: return take_password_file(walk, name, value, &args->new_password);
@@ -326,7 +324,9 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     case CLI_OPTION_disabled: return take_choice(walk, name, value, &args->disabled);
     case CLI_OPTION_is_admin: return take_choice(walk, name, value, &args->is_admin);
     case CLI_OPTION_token_file: args->token_file = value; return 0;
-    case CLI_OPTION_data: args->data = value; return 0;
+    case CLI_OPTION_data:
+        args->data = value;
+        return value[0] ? 0 : args_refuse(walk, name, "needs a directory");
     case CLI_OPTION_save: args->save = true; return 0;
     case CLI_OPTION_with_key: args->with_key = true; return 0;
     case CLI_OPTION_without_files: args->without_files = true; return 0;

@@ -13,7 +13,6 @@ struct walk {
     bool named;        // the command name has been seen
     bool only_words;   // after `--`
     char **suspect;    // the argument after a password; never printed, as it may be part of the password
-    const char *host, *port, *numport;
     bool taken[CLI_OPTION_COUNT];
 };
 

@@ -13,7 +13,30 @@ struct buf;
 // The sections of `herald --help`.
 enum cli_section { CLI_UNLISTED, CLI_ADMINISTRATION, CLI_MESSAGING, CLI_SHORT_FORMS, CLI_SECTION_COUNT };
 
-// Every row has `name`, `words` and `does`, and `example` or `subcommands`. The other pointers may be NULL.
+// Whom a command needs. Every kind except the last two accepts --server, and the table in connect/target.c has the details.
+enum cli_needs {
+    FOR_UNSTATED,        // A subcommand then has the needs of its command.
+    FOR_STREAM,          // anybody on the message stream; a user's access token moves the command to HTTP
+    FOR_PASSWORD,        // the same, but never with a token
+    FOR_NEWCOMER,        // the same, but never as the user of the saved login
+    FOR_ADDRESS,         // only the server's addresses, without a connection
+    FOR_MEMBER,          // a user of the chat; this and the following kinds use HTTP
+    FOR_MEMBER_OR_ADMIN, // a user of the chat, or else an admin
+    FOR_OWNER,           // the account in the first argument, whose password the command asks for
+    FOR_OWNER_OR_TOKEN,  // that account, or an admin who brings credentials
+    FOR_OWNER_OR_ADMIN,  // that account, or any admin, also through the control socket
+    FOR_TOKEN,           // a token that may act for users
+    FOR_READER,          // anybody if the directory of accounts is public, and otherwise an admin
+    FOR_MONITOR,         // the same for the metrics
+    FOR_ADMIN,           // an admin; without one, the server decides what a visitor may do
+    FOR_SOCKET_OR_ADMIN, // an admin; the command goes through the control socket if it can
+    FOR_SOCKET,          // the control socket of a data directory
+    FOR_FILES,           // the data directory of a stopped server
+    FOR_COUNT,
+};
+
+// Every row has `name`, `words` and `does`, and `example` or `subcommands`. A command also has `needs`.
+// The other pointers may be NULL.
 struct cli_row {
     const char *name;  // A subcommand's name may have two words, such as "token add".
     const char *words; // the arguments, as the help shows them
@@ -33,9 +56,15 @@ struct cli_row {
     enum exits (*run)(struct args *args);
     enum exits (*action)(struct api *api);
     const void *request; // The command's file defines the type.
-    bool one_node;       // The command concerns the named node, so it must not fail over.
-    bool offline; // The subcommand opens a stopped server's database, so no option for a connection applies.
-    bool local;   // The subcommand works only on a data directory, so it takes no server and no credentials.
+
+    enum cli_needs needs;
+    // Returns the needs if they depend on the arguments, or FOR_UNSTATED if `needs` applies.
+    enum cli_needs (*needs_with)(const struct args *args);
+    bool one_node; // The command concerns the named node, so it must not fail over.
+    bool
+        needs_port; // The command may register a user on the stream, so it never moves to HTTP for a closed port.
+    bool sets_password; // Without --user, --password is that of a new account.
+    bool has_names;     // The arguments must be UTF-8. Those of other commands can be paths in any encoding.
 
     const char *more;    // the rest of the help
     const char *example; // the arguments of the help's example, which test_command_table.py runs

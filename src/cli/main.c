@@ -1,13 +1,10 @@
 // herald: the command line read, one command run, its outcome the exit status.
 #include "cli/args.h"
+#include "cli/connect/probes.h"
+#include "cli/connect/route.h"
 #include "cli/help.h"
-#include "cli/local/access_token.h"
-#include "cli/local/place.h"
-#include "cli/connect/discover.h"
-#include "cli/connect/locate.h"
 
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,13 +16,9 @@ static enum exits print(struct buf *text, int status) {
     return EXIT_REFUSED;
 }
 
-// A JSON request would replace the invalid bytes, and the server would store a damaged name. The arguments of other
-// commands can be paths, which may have any encoding.
-static bool names_are_utf8(const struct args *args, const struct cli_row *row) {
-    enum cli_command command = args->command;
-    bool has_names =
-        (CLI_IN(create) | CLI_IN(modify) | CLI_IN(group) | CLI_IN(admin) | CLI_IN(webhook) | CLI_IN(mail)) ||
-        (command == CLI_user && str_equal_text(STR("add"), row->name));
+// A JSON request would replace the invalid bytes, and the server would store a damaged name.
+static bool names_are_utf8(const struct args *args) {
+    bool has_names = args_row(args)->has_names || cli_command(args->noun)->has_names;
     bool valid = text_is_utf8(str_of(args->login)) && text_is_utf8(str_of(args->name)) &&
                  text_is_utf8(str_of(args->email));
     for (size_t i = 0; has_names && i < args->word_count; i++) valid &= text_is_utf8(str_of(args->words[i]));
@@ -34,11 +27,29 @@ static bool names_are_utf8(const struct args *args, const struct cli_row *row) {
 }
 
 static enum exits dispatch(struct args *args) {
-    const struct cli_row *noun = cli_command(args->noun), *row = args->subcommand ? args->subcommand : noun;
+    const struct cli_row *row = args_row(args);
     if (row->check && !row->check(args)) return EXIT_USAGE;
-    if (!names_are_utf8(args, row)) return EXIT_REFUSED;
-    if (row->one_node) args->named_only = true;
-    return row->run ? row->run(args) : noun->run(args);
+    if (!names_are_utf8(args)) return EXIT_REFUSED;
+    enum exits outcome = route_find(args);
+    if (outcome != EXIT_DONE) return outcome;
+    return row->run ? row->run(args) : cli_command(args->noun)->run(args);
+}
+
+static enum exits connect_and_run(struct args *args) {
+    static struct probe_results found; // These three are too large for the stack.
+    static struct target target;
+    static struct route route;
+    struct err err = {0};
+    enum exits outcome = EXIT_USAGE;
+    args->target = &target;
+    args->route = &route;
+    if (probes_take(&found, args, &err) == 0 && target_choose(&target, args, &found.probes, &err) == 0)
+        outcome = dispatch(args);
+    else
+        say("%s", err.text);
+    route_fini(&route);
+    probes_fini(&found);
+    return outcome;
 }
 
 static enum exits run(struct args *args) {
@@ -51,9 +62,7 @@ static enum exits run(struct args *args) {
         return print(&text, 0);
     }
     if (args->version) return print(&text, buf_append_text(&text, "herald " HERALD_VERSION "\n"));
-    if (args->source == SOURCE_DEFAULT && place_data_is_named()) args->source = SOURCE_DATA_VARIABLE;
-    enum exits outcome = args->discover ? discover_servers(args) : locate_streams(args);
-    return outcome == EXIT_DONE ? dispatch(args) : outcome;
+    return connect_and_run(args);
 }
 
 int main(int argc, char **argv) {
@@ -62,7 +71,7 @@ int main(int argc, char **argv) {
     enum exits outcome = EXIT_USAGE;
     umask(077);
     signal(SIGPIPE, SIG_IGN);
-    if (args_parse(&args, argc, argv, getenv("HERALD_SERVERS"), access_token_find_default, &err) == 0)
+    if (args_parse(&args, argc, argv, &err) == 0)
         outcome = run(&args);
     else
         say("%s", err.text);

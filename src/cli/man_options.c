@@ -7,8 +7,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "server that responds.\n\n"
         "Given a URL, `herald` asks that server for its stream port and connects to that port on the same "
         "host. An `https` URL implies --tls, unless the server is on this machine and its stream has no TLS. "
-        "If the server is offline or does not report the port, `herald` assumes 3780 for a URL with port "
-        "3781 or without a port, and skips other URLs. Use HOST:PORT if the stream is reachable only at "
+        "Use HOST:PORT if the stream is reachable only at "
         "another host or through a forwarded port. If the port lacks TLS or cannot be reached, `post`, "
         "`follow`, `chat` and `login` use HTTP.",
     [CLI_OPTION_url] =
@@ -26,8 +25,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "A command that uses the HTTP API then uses HTTPS for every server that is given without a scheme, "
         "even on this machine. A key is unknown if none of the system's CAs has signed its certificate. On "
         "the stream, the same applies to the server that a redirect names.",
-    [CLI_OPTION_asker] = "The command takes the saved password, or prompts. Administrative commands other "
-                         "than `credential`, `app` and `unix` prefer a token, unless a password is given.",
+    [CLI_OPTION_asker] = "The command takes the saved password, or prompts.",
     [CLI_OPTION_user] = "The command takes the saved password, or prompts.",
     [CLI_OPTION_password] =
         "This is the password to authenticate with. With `create`, and with `user add` without --user, it is "

@@ -27,7 +27,7 @@
     X(plaintext, "--plaintext", NULL, NULL, NONE, CLI_IN_HTTP | CLI_IN_STREAM,                               \
       "connect to another machine without TLS, which exposes passwords")                                     \
     X(authority, "--ca", NULL, "FILE", ONE, CLI_IN_STREAM, "use TLS and trust these CA certificates (PEM)")  \
-    X(user, "--user", "-u", "USER", ONE, CLI_IN_STREAM, "user to log in as; the default is anonymous")       \
+    X(user, "--user", "-u", "USER", ONE, CLI_IN_STREAM, "user to log in as, instead of the saved login")     \
     X(asker, "--user", "-u", "LOGIN", ONE, CLI_IN_ASKING, "user to authenticate as, such as an admin")       \
     X(password, "--password", "-p", "[PASSWORD]", MAYBE, CLI_IN_HTTP,                                        \
       "omit the value to be prompted; - reads a line of standard input")                                     \
@@ -36,7 +36,7 @@
     X(password_file, "--password-file", NULL, "FILE", ONE, CLI_IN_HTTP | CLI_IN_SESSION,                     \
       "read the password from FILE, which must have mode 0600")                                              \
     X(secret, "--secret", "-s", "[PASSWORD]", MAYBE, CLI_IN_SESSION,                                         \
-      "the same as --password; -s is not the server here")                                                   \
+      "the same as --password; but -s URL names the server")                                                 \
     X(http_secret, "--secret", NULL, "[PASSWORD]", MAYBE, CLI_IN_HTTP, "the same as --password")             \
     X(secret_file, "--secret-file", NULL, "FILE", ONE, CLI_IN_HTTP | CLI_IN_SESSION,                         \
       "the same as --password-file")                                                                         \

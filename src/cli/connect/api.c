@@ -40,24 +40,31 @@ static bool is_sealed(const char *url) {
     return strncmp(url, "https://", 8) == 0;
 }
 
-// What was given for this command is known from now on.
+// A key that an option has given is known from now on.
 static void keep_keys(const struct api *api) {
+    const char *given = api->args->target->security.fingerprint;
     char key[HTTP_KEY_SIZE];
     struct err err = {0};
-    for (size_t i = 0; i < api->args->server_count && api->args->fingerprint && !api->args->local_key[0]; i++)
+    for (size_t i = 0; i < api->named && given; i++)
         if (is_sealed(api->urls[i]) && api->servers.list[i].reached &&
             known_find(api->urls[i], key, &err) == 0)
-            (void)known_add(api->urls[i], api->args->fingerprint, &err);
+            (void)known_add(api->urls[i], given, &err);
+}
+
+static void take_route(const struct route *route, struct server_known *server) {
+    if (route->security.fingerprint)
+        (void)str_copy(str_of(route->security.fingerprint), server->key, HTTP_KEY_SIZE);
+    server->proxy_header = route->local.proxy_header;
 }
 
 static bool find_keys(struct api *api, struct err *err) {
-    const char *given = api->args->fingerprint;
-    for (size_t i = 0; i < api->args->server_count && given; i++)
-        (void)str_copy(str_of(given), api->servers.list[i].key, HTTP_KEY_SIZE);
-    if (given) return true;
-    for (size_t i = 0; i < api->args->server_count && !api->args->ca; i++)
-        if (is_sealed(api->urls[i]) && known_find(api->urls[i], api->servers.list[i].key, err) < 0)
+    const struct route *route = api->args->route;
+    for (size_t i = 0; i < api->named; i++) {
+        take_route(route, &api->servers.list[i]);
+        if (!route->security.fingerprint && !route->security.ca && is_sealed(api->urls[i]) &&
+            known_find(api->urls[i], api->servers.list[i].key, err) < 0)
             return false;
+    }
     return true;
 }
 
@@ -67,8 +74,7 @@ static bool find_keys(struct api *api, struct err *err) {
 static void use_memory(struct api *api, const struct ranking *ranking) {
     struct servers_options *options = &api->servers.options;
     struct stamp clock;
-    ranking_order(ranking, api->urls, options->count, api->args->server_count, clock_wall_ms() / 1000,
-                  options->order);
+    ranking_order(ranking, api->urls, options->count, api->named, clock_wall_ms() / 1000, options->order);
     if (ranking_clock(ranking, api->urls, options->count, &clock)) api->servers.clock = clock;
 }
 
@@ -80,7 +86,9 @@ static void report_rollback(void *context, const char *from, const char *to) {
 
 static bool refresh_local(void *context, struct server_known *server, struct err *err) {
     struct api *api = context;
-    return local_admin_refresh(&api->local, api->args, server, err);
+    if (!local_admin_refresh(api->args, err)) return false;
+    take_route(api->args->route, server);
+    return true;
 }
 
 // The command may still use a value of api->parser, so this function has its own parser.
@@ -94,15 +102,16 @@ static bool supports(void *context, const char *url, struct str about) {
     return accepted;
 }
 
-static bool start(struct api *api, struct err *err) {
+static bool start(struct api *api, bool refreshes, struct err *err) {
     struct args *args = api->args;
     // These commands run for a long time or unattended, and have no --forget. The others must not act on outdated accounts.
     bool continues = cli_in_stream(args->command) && args->command != CLI_login;
     const struct servers_options options = {.urls = api->urls,
-                                            .count = args->server_count,
-                                            .ca = args->ca,
-                                            .floating = !api->local.active && known_nodes_may_float(api),
-                                            .prepare = api->local.active ? refresh_local : NULL,
+                                            .count = api->named,
+                                            .ca = args->route->security.ca,
+                                            .floating =
+                                                !args->target->directory && known_nodes_may_float(api),
+                                            .prepare = refreshes ? refresh_local : NULL,
                                             .meet = meet,
                                             .rolled_back = continues ? report_rollback : NULL,
                                             .supports = supports,
@@ -113,9 +122,9 @@ static bool start(struct api *api, struct err *err) {
         return false;
     struct ranking *ranking = malloc(sizeof *ranking);
     if (!ranking) return err_set(err, ERR_MEMORY, "out of memory") == 0;
-    if (args->forget) memory_forget(api->urls, args->server_count);
+    if (args->forget) memory_forget(api->urls, api->named);
     memory_read(ranking);
-    if (!args->named_only) known_nodes_recall(api);
+    if (!api->one_node) known_nodes_recall(api);
     use_memory(api, ranking);
     free(ranking);
     return true;
@@ -139,9 +148,8 @@ static bool check_ca(const char *path) {
 static bool is_meant(const struct args *args) {
     struct buf question = {0}, answer = {0};
     struct err err = {0};
-    if (!args->unsure || !isatty(STDIN_FILENO) || getpgrp() != getpid()) return true;
-    const char *url = args->servers[args->unsure - 1];
-    if (memory_reached(url)) return true;
+    const char *url = args->target->doubtful_url;
+    if (!url || !isatty(STDIN_FILENO) || getpgrp() != getpid() || memory_reached(url)) return true;
     bool meant = buf_printf(&question, "-s is the server here, not the password; connect to %s? y or n: %c",
                             url, 0) == 0 &&
                  prompt_secret(question.data, "--server", &answer, &err) == 0 &&
@@ -152,25 +160,35 @@ static bool is_meant(const struct args *args) {
     return meant;
 }
 
-bool api_open(struct api *api, struct args *args, enum exits *outcome) {
+static bool open_urls(struct api *api, struct args *args, const char *url, bool refreshes,
+                      enum exits *outcome) {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
+    const struct route *route = args->route;
     struct err err = {0};
-    *api = (struct api){.args = args, .signals = -1};
-    *outcome = local_admin_open(&api->local, args);
-    if (*outcome != EXIT_DONE) return false;
+    *api = (struct api){.args = args, .signals = -1, .one_node = url != NULL || args->target->one_node};
+    api->named = url != NULL ? 1 : route->servers.urls.count;
+    for (size_t i = 0; i < api->named; i++) api->urls[i] = url != NULL ? url : route->servers.urls.items[i];
+    *outcome = EXIT_USAGE;
+    if (!is_meant(args) || (route->security.ca && !check_ca(route->security.ca))) return false;
     *outcome = EXIT_REFUSED;
-    for (size_t i = 0; i < args->server_count; i++) api->urls[i] = args->servers[i];
-    if (!is_meant(args) || (args->ca && !check_ca(args->ca))) {
-        *outcome = EXIT_USAGE;
-        return false;
-    }
-    if (!start(api, &err)) {
+    if (!start(api, refreshes, &err)) {
         say("%s", err.text);
         api_close(api);
         return false;
     }
     api->signals = signals_open(signals, sizeof signals / sizeof *signals);
     return true;
+}
+
+bool api_open(struct api *api, struct args *args, enum exits *outcome) {
+    bool is_local = args->target->directory != NULL;
+    *api = (struct api){.args = args, .signals = -1};
+    *outcome = is_local ? local_admin_open(args) : EXIT_DONE;
+    return *outcome == EXIT_DONE && open_urls(api, args, NULL, is_local, outcome);
+}
+
+bool api_open_beside(struct api *api, struct args *args, const char *url, enum exits *outcome) {
+    return open_urls(api, args, url, false, outcome);
 }
 
 void api_close(struct api *api) {
@@ -181,7 +199,6 @@ void api_close(struct api *api) {
     if (api->servers.client) keep_keys(api);
     servers_close(&api->servers);
     buf_wipe(&api->authorization);
-    secret_wipe(&api->local, sizeof api->local);
     if (api->parser) parser_close(api->parser);
     if (api->signals >= 0) close(api->signals);
     *api = (struct api){.signals = -1};

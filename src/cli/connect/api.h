@@ -11,11 +11,12 @@
 //                     api_close: what was learnt is remembered ─► exit status
 #pragma once
 
+#include "ask/servers.h"
 #include "base/uuid.h"
 #include "cli/args.h"
-#include "cli/local/memory.h"
 #include "cli/connect/known_nodes.h"
-#include "cli/connect/local_admin.h"
+#include "cli/connect/route.h"
+#include "cli/local/memory.h"
 #include "cli/say.h"
 #include "wire/value.h"
 
@@ -31,11 +32,13 @@ struct api {
     int signals;
     const char *urls[SERVERS_MAX]; // those that were named, and then members of their cluster
     struct known_nodes members;
-    struct local_admin local;
+    size_t named;             // the number of named URLs
+    bool one_node;            // The command must not learn or use the other nodes of the cluster.
     struct buf authorization; // a header line, terminated; empty: nobody asks
     bool is_token;            // of an admin
     bool is_access_token;     // The token is a user's access token instead.
     bool is_admin;            // by a token, or as api_find_admin has found
+    bool has_local_token;     // The token is that of the control socket, and is not in `authorization`.
     bool has_saved_password;  // `authorization` holds the saved password of --user.
     bool has_session;         // `authorization` holds a session cookie (sign_in.h).
     // A failed sign-in, which api_wait reports as the result of the command's first request. `method` is NULL
@@ -46,18 +49,20 @@ struct api {
 
 // False: it was said what is wrong; *outcome.
 bool api_open(struct api *api, struct args *args, enum exits *outcome);
+// Works like api_open for lookups beside a stream connection. `url` is one of the route's URLs, or NULL for all. It does not
+// ask the control socket again.
+bool api_open_beside(struct api *api, struct args *args, const char *url, enum exits *outcome);
 void api_close(struct api *api);
 
-// Chooses the credentials (identify.c). `login` is --user, or the account whose own password the command may take. Unless
-// `must` is set, the command can continue without credentials. Returns false after it has printed the cause.
-bool api_identify(struct api *api, const char *login, bool must);
-bool api_identify_token(struct api *api); // an admin, or nobody
+// Fetches the credentials of the target's identity (identify.c). Returns false after it has printed the cause.
+enum api_credentials { CREDENTIALS_OPTIONAL, CREDENTIALS_REQUIRED };
+bool api_identify(struct api *api, enum api_credentials credentials);
+// For a command that lacks credentials or a server: prints that a data directory would help, if it would.
+void api_advise_directory(const struct api *api);
 // Asks whether `login`, whose password was given, is an admin's. Not DONE: it was said why, such as that the password is wrong.
 enum exits api_find_admin(struct api *api, const char *login);
 // Looks up the UUID of a login. Prints the cause unless it returns EXIT_DONE.
 enum exits api_find_uuid(struct api *api, const char *login, char uuid[UUID_TEXT_SIZE]);
-void api_warn_plain(
-    const struct api *api); // of servers that a secret goes to in the clear; api_identify does
 const char *api_authorization(const struct api *api); // NULL: nobody asks
 
 // Waits for so long, or until a signal asks for the end. True: it does (api->interrupted).

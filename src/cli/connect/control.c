@@ -2,10 +2,9 @@
 #include "cli/connect/control.h"
 
 #include "base/clock.h"
-#include "cli/local/access_token.h"
-#include "cli/local/place.h"
 #include "cli/connect/api.h"
 #include "cli/connect/server_version.h"
+#include "cli/local/place.h"
 #include "cli/output.h"
 
 #include <errno.h>
@@ -21,10 +20,8 @@
 #define RETRY_MS 50
 
 static int socket_path(const struct args *args, char path[PLACE_MAX], struct err *err) {
-    char usual[PLACE_MAX];
-    if (!args->data && place_data(0, usual, err) != 0) return -1;
-    int len = snprintf(path, PLACE_MAX, "%s/" CONTROL_FILE, args->data ? args->data : usual);
-    return len < PLACE_MAX ? 0 : err_set(err, ERR_INVALID, "--data: the path is too long");
+    int len = snprintf(path, PLACE_MAX, "%s/" CONTROL_FILE, args->target->directory);
+    return len < PLACE_MAX ? 0 : err_set(err, ERR_INVALID, "the path of the data directory is too long");
 }
 
 bool control_needs_sudo(void) {
@@ -33,8 +30,10 @@ bool control_needs_sudo(void) {
 
 const char *control_token(bool here) {
     char usual[PLACE_MAX], path[PLACE_MAX];
-    bool own = place_data(0, usual, NULL) == 0 &&
-               snprintf(path, sizeof path, "%s/" CONTROL_FILE, usual) < PLACE_MAX && access(path, F_OK) == 0;
+    const char *directory = getenv("HERALD_DATA");
+    if (str_of(directory).len == 0) directory = place_data(0, usual, NULL) == 0 ? usual : NULL;
+    bool own = directory != NULL && snprintf(path, sizeof path, "%s/" CONTROL_FILE, directory) < PLACE_MAX &&
+               access(path, F_OK) == 0;
     if (here && own) return "herald admin token add LABEL";
     if (!here || control_needs_sudo()) return "sudo herald admin token add LABEL";
     return "herald admin token add LABEL --data DIR, where DIR is the server's data directory";
@@ -68,29 +67,43 @@ bool control_is_stopped(int number) {
     return number == ENOENT || number == ECONNREFUSED;
 }
 
+static void advise_stopped(const struct args *args) {
+    const struct target *target = args->target;
+    const char *other = args_needs(args) == FOR_SOCKET ? "--data DIR" : "--server URL or --data DIR";
+    if (target->source == SOURCE_DATA_VARIABLE && access(target->directory, F_OK) != 0) {
+        say("HERALD_DATA names %s, which does not exist; correct or unset the variable", target->directory);
+        return;
+    }
+    if (target->source == SOURCE_DEFAULT_DIRECTORY && control_needs_sudo())
+        say_sudo(args, "the installed service needs root");
+    else if (place_is_of_service(target->directory))
+        say("%s, or name another server with %s", place_start_advice(), other);
+    else if (target->source == SOURCE_DATA_VARIABLE)
+        say("start the server of HERALD_DATA, or name another server");
+    else if (target->source == SOURCE_DATA_OPTION || args_needs(args) == FOR_SOCKET)
+        say("run this command on the machine of a running server, and name its data directory with --data "
+            "DIR");
+    else
+        say("that is the %s; start its server, or name another server with %s",
+            target->source == SOURCE_SAVED_LOGIN ? "directory of the saved login" : "default data directory",
+            other);
+    say("a server that is still starting has no control socket yet; its log shows the progress");
+}
+
 enum exits control_say_unreachable(const struct args *args, int number) {
     char path[PLACE_MAX] = "";
-    const char *directory = args->source == SOURCE_DATA_VARIABLE ? getenv("HERALD_DATA") : args->data;
     (void)socket_path(args, path, NULL);
     say("cannot connect to %s: %s", path,
         control_is_stopped(number) ? "the server is not running"
         : number == EAGAIN         ? "the server does not respond; check its log"
                                    : strerror(number));
-    if (number == EAGAIN) return EXIT_UNREACHABLE;
-    if (number == EACCES)
+    if (number != EACCES && number != EAGAIN) advise_stopped(args);
+    if (number != EACCES) return EXIT_UNREACHABLE;
+    if (args->target->identity == AS_LOCAL_ADMIN)
         say_sudo(args, "only the server's user and root have access");
-    else if (!args->data && !place_data_is_named() && control_needs_sudo())
-        say_sudo(args, "the installed service needs root");
-    else if (directory != NULL ? place_is_of_service(directory) : place_has_service())
-        say("%s, or name another server's data directory with --data DIR", place_start_advice());
-    else if (args->source == SOURCE_DATA_VARIABLE)
-        say("start the server of HERALD_DATA, or name another server");
     else
-        say("run this command on the machine of a running server, and name its data directory with --data "
-            "DIR");
-    if (number != EACCES)
-        say("a server that is still starting has no control socket yet; its log shows the progress");
-    return number == EACCES ? EXIT_REFUSED : EXIT_UNREACHABLE;
+        say("only the server's user and root have access; name the server with --server URL instead");
+    return EXIT_REFUSED;
 }
 
 static uint64_t deadline(const struct args *args) {
@@ -122,14 +135,6 @@ int control_connect(const struct args *args) {
     if (socket_path(args, path, NULL) == 0) return connect_to(path, deadline(args));
     errno = EINVAL;
     return -1;
-}
-
-bool control_is_reachable(const struct args *args) {
-    char path[PLACE_MAX];
-    if (socket_path(args, path, NULL) != 0) return false;
-    int fd = connect_to(path, 0);
-    if (fd >= 0) close(fd);
-    return fd >= 0 || errno == EAGAIN;
 }
 
 // With --timeout, this function waits for a stopped server.
@@ -210,24 +215,6 @@ bool control_check_version(const struct args *args, int fd) {
     return accepted;
 }
 
-// The user may expect that such an option limits the command's rights, or verifies the server.
-static bool check_options(const struct args *args) {
-    const struct {
-        bool given;
-        const char *name;
-    } options[] = {{args->user != NULL, "--user"},
-                   {args_has_password(&args->password), "the password"},
-                   {args_has_password(&args->code), "--code"},
-                   {args->token_file != NULL, "--token-file"},
-                   {args->tls || args->ca != NULL, "the options for TLS"}};
-    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
-        if (!options[i].given) continue;
-        say("this command uses the control socket on this machine; remove %s", options[i].name);
-        return false;
-    }
-    return true;
-}
-
 // Fills response->text.
 static enum exits exchange_line(const struct args *args, struct buf *line,
                                 struct control_response *response) {
@@ -237,7 +224,6 @@ static enum exits exchange_line(const struct args *args, struct buf *line,
             CONTROL_LINE_MOST);
         return EXIT_USAGE;
     }
-    if (!check_options(args)) return EXIT_USAGE;
     if (server_version_was_refused()) return EXIT_REFUSED;
     enum exits outcome = dial(args, &fd);
     if (outcome != EXIT_DONE) return outcome;
@@ -248,13 +234,6 @@ static enum exits exchange_line(const struct args *args, struct buf *line,
     if (answered) return is_useless ? EXIT_REFUSED : EXIT_DONE;
     say("%sthe server did not respond", response->is_read ? "" : "outcome unknown: ");
     return response->is_read ? EXIT_UNREACHABLE : EXIT_UNKNOWN;
-}
-
-bool control_is_chosen(const struct args *args) {
-    if (args->user != NULL || args->source == SOURCE_OPTION || args->source == SOURCE_VARIABLE) return false;
-    if (args->source == SOURCE_DATA_OPTION) return true;
-    return args->token_file == NULL &&
-           (access_token_find_default() == NO_DEFAULT_TOKEN || control_is_reachable(args));
 }
 
 enum exits control_request(const struct args *args, struct buf *line, struct control_response *response) {

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/buf.h"
-#include "cli/args.h"
+#include "cli/connect/target.h"
 #include "cli/say.h"
 #include "wire/control_socket.h"
 #include "wire/value.h"
@@ -22,13 +22,6 @@ enum exits control_say_unreachable(const struct args *args, int number);
 
 // The line that makes an admin token, as it is to be typed: `here`, or on another machine that has a server.
 const char *control_token(bool here);
-
-// Returns true if this user can connect to the control socket of a running server. Prints nothing.
-bool control_is_reachable(const struct args *args);
-
-// This is for commands that use either the control socket or HTTP. They prefer a working socket to HERALD_TOKEN and to
-// the saved token, because an admin token may do less.
-bool control_is_chosen(const struct args *args);
 
 // "WHY: herald WORDS", for the same server as this command's, and for root if that is who typed this one.
 void control_hint(const struct args *args, const char *why, const char *words);

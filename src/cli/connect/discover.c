@@ -3,8 +3,9 @@
 
 #include "base/address.h"
 #include "base/clock.h"
-#include "cli/local/known.h"
 #include "cli/connect/known_nodes.h"
+#include "cli/connect/route.h"
+#include "cli/local/known.h"
 #include "net/multicast.h"
 
 #include <poll.h>
@@ -21,7 +22,7 @@
 // --- collecting responses ---------------------------------------------------------------------------------
 
 bool discover_read(const struct args *args, const struct beacon *answer, bool here, struct find *find) {
-    bool http = args_uses_http(args), seals = !here || args->fingerprint || (http && args->tls);
+    bool http = args->route->uses_http, seals = !here || args->fingerprint || (http && args->tls);
     char url[KNOWN_NODES_URL_SIZE], host[ADDRESS_HOST_MAX + 1];
     const char *at = http ? answer->http : answer->stream, *teller = !here   ? "https://0.0.0.0"
                                                                      : seals ? "https://127.0.0.1"
@@ -121,22 +122,24 @@ static enum exits say_choice(const struct find *finds, size_t count, bool known)
     return EXIT_USAGE;
 }
 
-enum exits discover_choose(struct args *args, const struct find *finds, size_t count) {
+enum exits discover_choose(const struct args *args, const struct find *finds, size_t count) {
     const struct find *first = NULL;
-    args->server_count = 0;
+    struct route *route = args->route;
+    struct address_list *servers = route->uses_http ? &route->servers.urls : &route->servers.streams;
+    servers->count = 0;
     for (size_t i = 0; i < count; i++) {
         const struct find *find = &finds[i];
         if (!args->fingerprint && !find->here && !find->known[0]) continue;
         if (!args->fingerprint && first && !is_same(first, find)) return say_choice(finds, count, true);
         if (!first) first = find;
-        memcpy(args->servers[args->server_count++], find->server, sizeof find->server);
+        (void)address_list_add(servers, find->server);
     }
     if (!first) return say_choice(finds, count, false);
-    args->tls = args->tls || args->fingerprint || !first->here;
+    route->security.tls |= !first->here;
     return EXIT_DONE;
 }
 
-enum exits discover_servers(struct args *args) {
+enum exits discover_servers(const struct args *args) {
     struct hearing *hearing = calloc(1, sizeof *hearing);
     struct err err = {0};
     enum exits outcome = EXIT_UNREACHABLE;

@@ -1,6 +1,6 @@
 // Implements --discover: finds cluster nodes on the local network, without an address (wire/beacon.h).
 //
-//   GETRANK ─► local network ─► RANK responses ─► discover_choose ─► args->servers, as if given by --server
+//   GETRANK ─► local network ─► RANK responses ─► discover_choose ─► args->route, as if given by --server
 //
 //  1. A response only gives an address. The server's TLS key establishes its identity.
 //  2. With --tls-fingerprint, every node that responds is used, and each must have that key.
@@ -21,10 +21,10 @@ struct find {
     bool here;                        // serves only this machine, so it is used without TLS (rule 4)
 };
 
-// Fills args->servers. On failure, prints the cause and returns the exit status.
-enum exits discover_servers(struct args *args);
+// Fills the addresses of args->route. On failure, prints the cause and returns the exit status.
+enum exits discover_servers(const struct args *args);
 
 // Converts one discovery response into a candidate server. `here` means that the response came from this
 // machine only. Returns false if the response has no address that this command can use.
 bool discover_read(const struct args *args, const struct beacon *answer, bool here, struct find *find);
-enum exits discover_choose(struct args *args, const struct find *finds, size_t count);
+enum exits discover_choose(const struct args *args, const struct find *finds, size_t count);

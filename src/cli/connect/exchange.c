@@ -1,12 +1,12 @@
 // One request and its response. See exchange.h.
 #include "cli/connect/exchange.h"
 
-enum exits exchange_run(struct args *args, const char *login, enum exchange_credentials credentials,
+enum exits exchange_run(struct args *args, enum api_credentials credentials,
                         enum exits (*action)(struct api *api)) {
     struct api api;
     enum exits outcome;
     if (!api_open(&api, args, &outcome)) return outcome;
-    outcome = api_identify(&api, login, credentials == CREDENTIALS_REQUIRED) ? action(&api) : EXIT_USAGE;
+    outcome = api_identify(&api, credentials) ? action(&api) : EXIT_USAGE;
     api_close(&api);
     return outcome;
 }

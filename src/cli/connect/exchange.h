@@ -11,10 +11,8 @@
 
 #define JSON_TYPE "Content-Type: application/json"
 
-enum exchange_credentials { CREDENTIALS_OPTIONAL, CREDENTIALS_REQUIRED };
-
-// Opens the API, authenticates as `login` or with a token (api_identify), calls `action`, and closes the API.
-enum exits exchange_run(struct args *args, const char *login, enum exchange_credentials credentials,
+// Opens the API, authenticates (api_identify), calls `action`, and closes the API.
+enum exits exchange_run(struct args *args, enum api_credentials credentials,
                         enum exits (*action)(struct api *api));
 
 // Sends a request that api_fill has prepared, and releases it.

@@ -3,8 +3,8 @@
 
 #include "base/address.h"
 #include "base/clock.h"
-#include "cli/local/place.h"
 #include "cli/connect/api.h"
+#include "cli/local/place.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,7 +21,7 @@ bool known_nodes_is_here(const char *url) {
 }
 
 bool known_nodes_may_float(const struct api *api) {
-    if (api->args->server_count != 1) return false;
+    if (api->named != 1) return false;
     struct str port, host = address_url_host(str_of(api->urls[0]), &port);
     return !address_host_is_loopback(host) && (port.len == 0 || str_equal_text(port, "443"));
 }
@@ -112,7 +112,7 @@ static int keep(void *context, struct str old, struct buf *fresh) {
     const struct api *api = news->api;
     struct line line;
     int64_t now = clock_wall_ms() / 1000;
-    size_t given = api->args->server_count;
+    size_t given = api->named;
     int status = 0;
     for (size_t i = 0; i < given; i++) {
         for (size_t j = 0; j < news->found->count; j++)
@@ -128,7 +128,7 @@ static int keep(void *context, struct str old, struct buf *fresh) {
 // --- refreshing the cache ---------------------------------------------------------------------------------
 
 void known_nodes_take(struct api *api, const struct value *cluster, size_t by) {
-    if (api->local.active) return; // Its token must not reach another node.
+    if (api->args->target->directory) return; // Its token must not reach another node.
     struct known_nodes found = {0};
     char url[KNOWN_NODES_URL_SIZE];
     int64_t now = clock_wall_ms() / 1000;
@@ -169,5 +169,5 @@ bool known_nodes_are_stale(const struct api *api) {
 void known_nodes_learn(struct api *api) {
     bool reached = false;
     for (size_t i = 0; i < api->servers.options.count; i++) reached = reached || api->servers.list[i].reached;
-    if (reached && known_nodes_are_stale(api) && !api->args->named_only) (void)known_nodes_refresh(api);
+    if (reached && known_nodes_are_stale(api) && !api->one_node) (void)known_nodes_refresh(api);
 }

@@ -62,7 +62,7 @@ enum exits lookup_require_admin(struct api *api, const char *what) {
     say("only admins can use %s; use an admin token without scopes, or --user ADMIN, with --code if admins "
         "need a second factor",
         what);
-    local_admin_explain(&api->local, api->args);
+    api_advise_directory(api);
     return EXIT_REFUSED;
 }
 

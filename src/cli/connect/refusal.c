@@ -3,9 +3,9 @@
 
 #include "cli/connect/control.h"
 #include "cli/connect/lookup.h"
+#include "cli/connect/saved.h"
 #include "cli/local/known.h"
 #include "cli/local/place.h"
-#include "cli/local/saved.h"
 
 #include <string.h>
 
@@ -99,7 +99,7 @@ static void advise_missing(const struct api *api, const struct ask *ask) {
     enum cli_command command = api->args->command;
     if (CLI_IN(app) | CLI_IN(unix)) {
         say("use an admin's --user LOGIN, or --data DIR on the server's machine");
-    } else if (api->args->falls_back) {
+    } else if (api->args->target->channel == CHANNEL_STREAM) {
         say("this needs a user, because the server's stream port is not open; add --user LOGIN");
     } else if (strcmp(ask->method, "GET") == 0 && command != CLI_backup) {
         say("%s", no_password);
@@ -152,8 +152,8 @@ static void say_next(const struct api *api, const struct ask *ask) {
         return;
     }
     if (ask->retry_after_s > 0) say("retry in %u s", ask->retry_after_s);
-    if (api->local.gives_token && ask->status == 403) return; // No token has more rights.
-    if (str_equal_text(code, "credentials_missing")) local_admin_explain(&api->local, api->args);
+    if (api->has_local_token && ask->status == 403) return; // No token has more rights.
+    if (str_equal_text(code, "credentials_missing")) api_advise_directory(api);
     if (needs_factor(ask, problem))
         say("use an admin's --user LOGIN --password; if admins need a second factor, set it up with herald "
             "credential totp LOGIN, and then add --code");
@@ -175,12 +175,12 @@ static void say_strangers(const struct api *api, const struct ask *ask) {
         say("nothing was sent; connect with a name or address that is in the server's certificate, or add "
             "this name to the certificate");
     if (!ask->strange) return;
-    if (api->args->ca) {
+    if (api->args->target->security.ca) {
         say("--ca must name the CA that signed the server's certificate; without --ca, the server's key is "
             "trusted on first use");
         return;
     }
-    if (api->args->fingerprint) {
+    if (api->args->target->security.fingerprint) {
         say("nothing was sent; --tls-fingerprint must match the fingerprint that heraldd prints at startup");
         return;
     }
@@ -224,7 +224,6 @@ enum exits refusal_say(const struct api *api, const struct ask *ask) {
     say("%s %s%s", why[0] && ask->was_cut ? "lost the connection to" : "cannot connect to",
         why[0] ? why : api->urls[0], why[0] ? "" : ": timed out");
     if (ask->held) say_held(ask);
-    if (api->local.unreachable == 0) local_admin_explain(&api->local, api->args);
     if (api->args->short_port && api->args->command != CLI_history)
         say("-n sets the port for this command, and is not a count");
     say("%s, or choose another server with --server URL", place_start_advice());

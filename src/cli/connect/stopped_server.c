@@ -37,10 +37,8 @@ static int become_owner(const char *directory, struct err *err) {
 int stopped_server_enter(struct stopped_server *server, const struct args *args, struct err *err) {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
     const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
-    *server =
-        (struct stopped_server){.directory = args->data != NULL ? args->data : server->usual, .stop = &stop};
+    *server = (struct stopped_server){.directory = args->target->directory, .stop = &stop};
     for (size_t i = 0; i < sizeof signals / sizeof *signals; i++) (void)sigaction(signals[i], &action, NULL);
     log_configure(LOG_WARN, LOG_TEXT);
-    if (args->data == NULL && place_data(0, server->usual, err) != 0) return -1;
     return become_owner(server->directory, err);
 }

@@ -1,17 +1,16 @@
 // Prepares a command that opens the database of a stopped server itself.
 #pragma once
 
-#include "cli/args.h"
+#include "cli/connect/target.h"
 #include "cli/local/place.h"
 
 #include <stdatomic.h>
 
 struct stopped_server {
-    const char *directory;   // --data, or else `usual`
+    const char *directory;
     const atomic_bool *stop; // It becomes true with SIGINT, SIGTERM or SIGHUP.
-    char usual[PLACE_MAX];
 };
 
-// Finds the data directory. If the process runs as root, it then becomes the database's owner for good, so open other
+// If the process runs as root, it becomes the database's owner for good, so open other
 // files before this call. Returns 0 or -1, and always sets `directory`.
 int stopped_server_enter(struct stopped_server *server, const struct args *args, struct err *err);

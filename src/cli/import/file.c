@@ -98,7 +98,7 @@ static enum exits import_file(struct import *import) {
     struct err err = {0};
     struct stat stat;
     enum importer admin =
-        import->api.is_token && !import->api.local.gives_token ? IMPORTER_TOKEN : IMPORTER_ADMIN;
+        import->api.is_token && !import->api.has_local_token ? IMPORTER_TOKEN : IMPORTER_ADMIN;
     import->rules = (struct line_options){.importer = import->api.is_admin ? admin : IMPORTER_ANONYMOUS,
                                           .update = args->update,
                                           .replace_groups = args->replace_groups,
@@ -155,9 +155,8 @@ static enum exits check_version(struct api *api) {
 
 // A password is tried by one question, before many go out at a time: a wrong one fails once, and a right one is remembered by the server.
 static enum exits identify(struct api *api) {
-    const char *user = api->args->user;
-    if (!api_identify(api, user, user != NULL)) return EXIT_USAGE;
-    if (!api_authorization(api)) api_warn_plain(api); // the file may hold passwords
+    const char *user = api->args->target->user;
+    if (!api_identify(api, CREDENTIALS_OPTIONAL)) return EXIT_USAGE;
     enum exits outcome = api_find_admin(api, user);
     if (outcome != EXIT_DONE) return outcome;
     if (api->is_admin || !user) return check_version(api);

@@ -1,6 +1,7 @@
 // How far an import has come.
 #include "cli/import/import_mark.h"
 
+#include "cli/connect/route.h"
 #include "cli/local/place.h"
 
 #include <inttypes.h>
@@ -17,8 +18,9 @@ void import_mark_name(const struct args *args, char name[IMPORT_MARK_NAME]) {
     char hex[33], *path = strcmp(args->words[0], "-") == 0 ? NULL : realpath(args->words[0], NULL);
     name[0] = '\0';
     int status = path ? buf_append(&what, path, strlen(path) + 1) : -1;
-    for (size_t i = 0; i < args->server_count && !status; i++)
-        status = buf_append(&what, args->servers[i], strlen(args->servers[i]) + 1);
+    const struct address_list *urls = &args->route->servers.urls;
+    for (size_t i = 0; i < urls->count && !status; i++)
+        status = buf_append(&what, urls->items[i], strlen(urls->items[i]) + 1);
     if (!status && args->update) status = buf_append_text(&what, "update");
     if (!status && args->passwords) status = buf_append_text(&what, args->passwords);
     if (!status) {

@@ -13,7 +13,7 @@
 // which then does not read from the server. `chat` has libedit ask for each key and does all else while it waits.
 #pragma once
 
-#include "cli/args.h"
+#include "cli/connect/route.h"
 #include "cli/live/room.h"
 #include "cli/say.h"
 #include "herald.h"
@@ -73,6 +73,8 @@ void call_close(struct live_call *call);
 // Gets the user's password ahead of call_open. Prints the cause unless it returns EXIT_DONE.
 enum exits call_find_password(struct args *args);
 
+void call_warn_of_token(const struct args *args); // for a command that is about to post
+
 // Publishes a JSON object to the room of the arguments, or publicly. Returns -1 with the cause in call->refusal, and
 // -2 if the caller should wait and try again.
 int call_publish(struct live_call *call, struct str activity);
@@ -81,7 +83,7 @@ int call_publish(struct live_call *call, struct str activity);
 int call_change(struct live_call *call, const char *origin, uint64_t number, struct str activity);
 // Moves the read marker of the session's room, which has this UUID. Returns nonzero if the caller should try again.
 int call_mark_read(struct live_call *call, const char *room_uuid, uint64_t id);
-struct room_api *call_api_open(const struct live_call *call, unsigned limit_ms); // See room_api_open.
+struct room_api *call_api_open(const struct live_call *call, unsigned limit_ms); // See room_api_for.
 struct str call_reply_fields(const struct live_call *call); // for note_add_fields; empty without --thread
 size_t call_unsent(const struct live_call *call);           // in bytes
 

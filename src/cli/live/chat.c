@@ -37,7 +37,7 @@ static void note_heard(struct chat *chat, const char *user) {
 }
 
 static void take_registered(const struct args *args) {
-    if (args->made_secret) say("registered %s; the password is %s", args->user, args->secret.data);
+    if (args->made_secret) say("registered %s; the password is %s", route_user(args), args->secret.data);
     (void)enter_save(args);
 }
 
@@ -276,7 +276,7 @@ static void edit(struct chat *chat, struct str text) {
     else if (at == RECENT_KEPT)
         chat_print_own(chat,
                        "you have no message to edit here; herald chat --since 1h loads earlier messages");
-    else if (note_write(&chat->scratch, text, chat->args->user, chat->said.of[at].said_ms) ||
+    else if (note_write(&chat->scratch, text, route_user(chat->args), chat->said.of[at].said_ms) ||
              call_change(chat->call, chat->said.of[at].origin, chat->said.of[at].number,
                          buf_str(&chat->scratch)))
         chat_print_about(chat, "not edited: ", chat->call->refusal.text, "");
@@ -496,6 +496,7 @@ const struct cli_row chat_command = {
     .words = "",
     .does = "read and post messages interactively",
     .section = CLI_MESSAGING,
+    .needs = FOR_STREAM,
     .run = chat_run,
     .more = "Needs a terminal. Type /help to list the chat commands. Exit with /quit, Ctrl-D or Ctrl-C.",
     .manual =
@@ -517,7 +518,7 @@ const struct cli_row chat_command = {
 static enum exits chat_course(struct args *args) {
     if (isatty(STDERR_FILENO))
         say("each line of input is posted to the public stream; herald help lists the commands");
-    args_warn_unused_token(args);
+    call_warn_of_token(args);
     if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO) || args->json) return follow_course(args);
     return start(args, enter_registers(args));
 }
@@ -526,6 +527,8 @@ const struct cli_row course_command = {
     .name = "",
     .words = "",
     .does = "",
+    .needs = FOR_STREAM,
+    .needs_port = true,
     .run = chat_course,
     .more =
         "On a terminal, herald runs chat. Otherwise it posts standard input and prints incoming messages.\n"

@@ -126,7 +126,7 @@ static void print_skipped(struct chat *chat, unsigned count) {
     if (!buf_printf(&line,
                     "%u%s earlier unread message%s; the room stays unread until you run: herald history",
                     count, count == COUNT_MAX ? "+" : "", count == 1 ? "" : "s") &&
-        (!args->has_secret || !add_option(&line, "-u", args->user)) &&
+        (!args->has_secret || !add_option(&line, "-u", route_user(args))) &&
         !add_option(&line, args->to ? "--to" : "--with", args->to ? args->to : args->with) &&
         !buf_printf(&line, " --unread --mark-read --limit %u%c", COUNT_MAX, 0))
         chat_print_own(chat, line.data);
@@ -181,9 +181,9 @@ static void print_room(struct chat *chat, const struct value *room) {
 }
 
 static bool has_user(struct chat *chat) {
-    if (args_is_anonymous(chat->args))
+    if (chat->args->target->identity == AS_NOBODY)
         chat_print_own(chat, "anonymous users cannot use rooms; start the chat with -u USER");
-    return !args_is_anonymous(chat->args);
+    return chat->args->target->identity != AS_NOBODY;
 }
 
 void chat_list_rooms(struct chat *chat) {

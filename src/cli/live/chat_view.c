@@ -9,7 +9,7 @@
 #define COLUMNS 1000 // of an activity; what is longer is there with herald follow --json
 
 bool chat_is_own(const struct chat *chat, const char *user) {
-    return strcasecmp(user, chat->args->user ? chat->args->user : LOGIN_ANONYMOUS) == 0;
+    return strcasecmp(user, route_user(chat->args) ? route_user(chat->args) : LOGIN_ANONYMOUS) == 0;
 }
 
 // Formats a message into chat->line, and without colours into chat->plain. Returns false if out of memory.
@@ -87,7 +87,7 @@ void chat_print_kept(struct chat *chat, const struct herald_event *event) {
 }
 
 void chat_show_status(struct chat *chat) {
-    const char *user = chat->args->user ? chat->args->user : LOGIN_ANONYMOUS;
+    const char *user = route_user(chat->args) ? route_user(chat->args) : LOGIN_ANONYMOUS;
     const char *room = chat->args->to ? chat->args->to : chat->args->with;
     const char *word = chat->args->to ? " in " : room ? " with " : " ";
     const char *state = chat->quits ? "leaving" : "not connected";

@@ -1,12 +1,12 @@
 // `herald file`: downloads, lists and deletes uploaded files, and shows admins the space that they use.
 #include "base/size_text.h"
 #include "cli/confirm.h"
-#include "cli/live/room_messages.h"
 #include "cli/connect/exchange.h"
-#include "cli/manage/file_get.h"
-#include "cli/manage/file_transfer.h"
 #include "cli/connect/lookup.h"
 #include "cli/connect/pages.h"
+#include "cli/live/room_messages.h"
+#include "cli/manage/file_get.h"
+#include "cli/manage/file_transfer.h"
 #include "cli/manage/picture.h"
 #include "render/plain.h"
 
@@ -182,12 +182,13 @@ static const struct cli_row subcommands[] = {
     {"delete", "ID", 1, 1, "delete one of your files", .action = delete_file, .check = check_id,
      .more = "Its message remains.\n" NEEDS_USER, .manual = "The file's preview is deleted too.",
      .example = "7c9e6679-7425-40de-944b-e07fc1f90ae7 -u alice"},
-    {"usage", "", 0, 0, "show the space that each user's files take", .action = show_usage,
-     .more = NEEDS_ADMIN, .manual = "The total goes to standard error.", .example = ""},
-    {"purge", "LOGIN", 1, 1, "delete all files of a user", .action = purge, .options = "--yes",
+    {"usage", "", 0, 0, "show the space that each user's files take", .needs = FOR_ADMIN,
+     .action = show_usage, .more = NEEDS_ADMIN, .manual = "The total goes to standard error.", .example = ""},
+    {"purge", "LOGIN", 1, 1, "delete all files of a user", .needs = FOR_ADMIN, .action = purge,
+     .options = "--yes",
      .more = "The messages remain. For a deleted user, give the UUID from herald file usage.\n" NEEDS_ADMIN,
      .manual = "The command reports the number and size of the files.", .example = "bob"},
-    {"logo", "PATH", 1, 1, "set the logo of the sign-in page", .action = set_logo,
+    {"logo", "PATH", 1, 1, "set the logo of the sign-in page", .needs = FOR_ADMIN, .action = set_logo,
      .more = "PATH is a PNG, JPEG, GIF or WebP image of at most 64 KiB, or '' for none.\n" NEEDS_ADMIN,
      .example = "logo.png"},
     {0},
@@ -198,6 +199,7 @@ const struct cli_row file_command = {
     .words = "SUBCOMMAND",
     .does = "download, list and delete files",
     .section = CLI_MESSAGING,
+    .needs = FOR_MEMBER,
     .run = file_command_run,
     .subcommands = subcommands,
     .more = "To upload a file, attach it to a message: herald post -u USER --to GROUP --attach PATH",

@@ -236,15 +236,16 @@ static void take_activity(struct follower *follow, const struct herald_event *ev
 
 static void take_registered(const struct args *args) {
     if (args->made_secret)
-        say("registered %s; the password is %s", args->user, args->secret.data);
+        say("registered %s; the password is %s", route_user(args), args->secret.data);
     else
-        say("registered %s", args->user);
+        say("registered %s", route_user(args));
     (void)enter_save(args);
 }
 
 static void take_login(struct follower *follow, const char *server) {
     const struct args *args = follow->args;
-    say("logged in as %s at %s%s%s", args->with_token ? "the token's user" : note_actor(args), server,
+    say("logged in as %s at %s%s%s",
+        args->target->identity == AS_TOKEN ? "the token's user" : note_actor(args), server,
         args->to     ? ", for the room "
         : args->with ? ", for messages with "
                      : "",
@@ -405,6 +406,7 @@ const struct cli_row follow_command = {
     .words = "",
     .does = "print messages as they arrive",
     .section = CLI_MESSAGING,
+    .needs = FOR_STREAM,
     .run = follow_run,
     .more = "Reconnects automatically. Stop it with Ctrl-C or a limit: timeout 1m herald follow -n 1",
     .manual = "Each message is one line, with the time when it was posted. After a lost connection, the "

@@ -4,21 +4,13 @@
 #include "cli/connect/exchange.h"
 #include "cli/live/room_messages.h"
 
-static bool identify_token(struct api *api) {
-    if (!api_identify_token(api)) return false;
-    if (api->is_access_token)
-        api_warn_plain(api);
-    else
-        say("--token-file: needs a user's access token; an admin token works only with post --as");
-    return api->is_access_token;
-}
-
-// As on the stream port, an anonymous user stays anonymous even if a token is at hand.
+// With --thread, the server judges any token.
 static bool open_api(struct api *api, struct args *args, enum exits *outcome) {
-    if (!args->with_token && !(args->falls_back && args_is_anonymous(args)))
-        return message_api_open_for_post(api, args, outcome);
-    if (!api_open(api, args, outcome)) return false;
-    if (!args->with_token || identify_token(api)) return true;
+    if (args->target->identity == AS_NOBODY && args->target->channel == CHANNEL_STREAM)
+        return api_open(api, args, outcome);
+    if (!message_api_open_for_post(api, args, outcome)) return false;
+    if (!api->is_token || api->is_access_token || args_needs(args) != FOR_STREAM) return true;
+    say("--token-file: needs a user's access token; an admin token works only with post --as");
     api_close(api);
     *outcome = EXIT_USAGE;
     return false;
@@ -44,16 +36,14 @@ static enum exits find_token_user(struct api *api, const struct value **account)
 }
 
 static enum exits check_user(struct api *api, struct args *args, struct login *login) {
-    static struct login token_user; // The arguments outlive every session.
     const struct value *account;
     enum exits outcome = api->is_access_token
                              ? find_token_user(api, &account)
-                             : exchange_get(api, "/v1/identities?login=", args->user, &account);
+                             : exchange_get(api, "/v1/identities?login=", args->target->user, &account);
     if (outcome != EXIT_DONE) return outcome;
     (void)str_copy(value_member_text(account, "login"), login->name, sizeof login->name);
     if (api->is_access_token) {
-        token_user = *login;
-        args->user = token_user.name;
+        args->route->token_user = *login;
         return EXIT_DONE;
     }
     if (args->save && api->has_session) {

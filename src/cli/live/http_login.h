@@ -5,6 +5,6 @@
 #include "cli/connect/api.h"
 
 // Opens the API with the command's credentials. Unless the command is `post` or `follow`, the server also checks
-// them and supplies *login, which is otherwise left empty. With an access token, args->user then becomes that login.
+// them and supplies *login, which is otherwise left empty. With an access token, route_user then returns that login.
 // Prints the cause and leaves the API closed unless it returns EXIT_DONE.
 enum exits http_login(struct api *api, struct args *args, struct login *login);

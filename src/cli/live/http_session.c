@@ -450,7 +450,7 @@ enum exits http_session_explain(const struct http_session *session) {
         return EXIT_REFUSED;
     }
     enum exits outcome = refusal_say(&session->api, ask);
-    if (outcome == EXIT_UNREACHABLE && !session->accepted && session->api.args->with_token)
+    if (outcome == EXIT_UNREACHABLE && !session->accepted && session->api.args->target->identity == AS_TOKEN)
         say("with an access token, --server must name the HTTP API (port 3781 by default), not the TCP port");
     return outcome;
 }

@@ -4,13 +4,14 @@
 #include "base/clock.h"
 #include "base/glyph.h"
 #include "base/scan.h"
+#include "cli/connect/route.h"
 #include "lists/decode.h"
 #include "wire/value.h"
 
 #include <string.h>
 
 const char *note_actor(const struct args *args) {
-    return args->user || (args_uses_http(args) && !args->falls_back) ? args->user : LOGIN_ANONYMOUS;
+    return route_user(args) || args->target->channel == CHANNEL_HTTP ? route_user(args) : LOGIN_ANONYMOUS;
 }
 
 bool note_is_posted(const struct args *args) {

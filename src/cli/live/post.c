@@ -86,7 +86,7 @@ static enum exits publish_one(struct post *post) {
 // Implements --as, which only the HTTP API supports.
 static enum exits post_for_user(struct args *args, const char *user) {
     struct buf activity = {0};
-    if (!args->to || args->user || args->secret_option || args->secret_file) {
+    if (!args->to || args->target->user || args->secret_option || args->secret_file) {
         say("--as: needs --to GROUP and an admin token, and takes no user or password");
         return EXIT_USAGE;
     }
@@ -288,7 +288,7 @@ static enum exits post_run(struct args *args) {
         return EXIT_USAGE;
     }
     if (user) return post_for_user(args, user);
-    args_warn_unused_token(args);
+    call_warn_of_token(args);
     struct post *post = calloc(1, sizeof *post);
     if (!post) {
         say("out of memory");
@@ -306,12 +306,21 @@ static enum exits post_run(struct args *args) {
     return outcome;
 }
 
+// Only the HTTP API has these options.
+static enum cli_needs needs_of_post(const struct args *args) {
+    if (args_listed(args, CLI_OPTION_as)) return FOR_TOKEN;
+    return args_listed(args, CLI_OPTION_attach) || args_listed(args, CLI_OPTION_thread) ? FOR_MEMBER
+                                                                                        : FOR_UNSTATED;
+}
+
 const struct cli_row post_command = {
     .name = "post",
     .words = "TEXT... | - | --file FILE",
     .most = -1,
     .does = "post messages",
     .section = CLI_MESSAGING,
+    .needs = FOR_STREAM,
+    .needs_with = needs_of_post,
     .run = post_run,
     .more =
         "TEXT is posted as an Activity Streams Create of a Note. FILE contains one message (activity) in "

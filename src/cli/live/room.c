@@ -1,6 +1,7 @@
 // Restricts a messaging command to one chat room. See room.h.
 #include "cli/live/room.h"
 
+#include "ask/basic.h"
 #include "base/clock.h"
 #include "cli/connect/pages.h"
 #include "wire/change.h"
@@ -44,46 +45,6 @@ void room_watch_fini(struct room_watch *room) {
 
 // --- looking up the user's groups over HTTP --------------------------------------------------------------
 
-// Finds the address of the HTTP API. The password is never sent to a guessed address, nor unencrypted if TLS
-// was requested.
-static bool find_roll(const struct args *args, struct args *asker) {
-    struct err err;
-    bool located = args->api_urls.len > 0;
-    const char *servers = located                           ? args->api_urls.data
-                          : args->source == SOURCE_VARIABLE ? getenv("HERALD_SERVERS")
-                                                            : NULL;
-    if (!located &&
-        (args->source == SOURCE_OPTION || args->named_only || (servers && !strstr(servers, "://"))))
-        return false;
-    memcpy(asker->local_key, args->local_key, sizeof asker->local_key);
-    if (args_settle_servers(asker, NULL, NULL, NULL, servers, &err)) return false;
-    for (size_t i = 0; i < asker->server_count; i++)
-        if (strncmp(asker->servers[i], "https://", 8) != 0 &&
-            (args->tls || !known_nodes_is_here(asker->servers[i])))
-            return false;
-    return true;
-}
-
-struct room_api *room_api_open(const struct args *args, unsigned limit_ms) {
-    struct room_api *http = strchr(args->user, ':') ? NULL : calloc(1, sizeof *http);
-    enum exits outcome;
-    if (!http) return NULL;
-    http->args = (struct args){.command = CLI_group,
-                               .timeout_ms = args->timeout_ms ? args->timeout_ms : limit_ms,
-                               .ca = args->ca,
-                               .tls = args->fingerprint != NULL,
-                               .fingerprint = args->fingerprint};
-    if (find_roll(args, &http->args) &&
-        args_set_password(&http->args.password, str_of(args->secret.data)) == 0 &&
-        api_open(&http->api, &http->args, &outcome)) {
-        if (api_identify(&http->api, args->user, true)) return http;
-        api_close(&http->api);
-    }
-    args_fini(&http->args);
-    free(http);
-    return NULL;
-}
-
 bool room_api_share(struct api *api, struct args *args, const struct api *signed_in) {
     enum exits outcome;
     if (!api_open(api, args, &outcome)) return false;
@@ -100,14 +61,26 @@ bool room_api_share(struct api *api, struct args *args, const struct api *signed
     return true;
 }
 
+// A session on the stream port has no HTTP credentials to share, so it sends the user's password.
+static bool open_with_password(struct api *api, struct args *args) {
+    enum exits outcome;
+    const char *user = route_user(args);
+    if (strchr(user, ':') != NULL || !route_has_api(args) || !api_open_beside(api, args, NULL, &outcome))
+        return false;
+    if (basic_header(&api->authorization, str_of(user), str_of(args->secret.data)) == 0) return true;
+    api_close(api);
+    return false;
+}
+
 struct room_api *room_api_for(const struct args *args, const struct api *signed_in, unsigned limit_ms) {
-    if (signed_in == NULL) return room_api_open(args, limit_ms);
     struct room_api *http = malloc(sizeof *http);
     if (http == NULL) return NULL;
-    http->is_shared = true;
+    http->is_shared = signed_in != NULL;
     http->args = *args;
     if (args->timeout_ms == 0) http->args.timeout_ms = limit_ms;
-    if (room_api_share(&http->api, &http->args, signed_in)) return http;
+    if (http->is_shared ? room_api_share(&http->api, &http->args, signed_in)
+                        : open_with_password(&http->api, &http->args))
+        return http;
     free(http);
     return NULL;
 }
@@ -120,7 +93,6 @@ void room_api_close(struct room_api *http) {
         http->is_shared; // As in http_session_close, the cluster's nodes are not requested.
     api_close(&http->api);
     if (interrupted) (void)raise(SIGINT); // pass the interrupt on to the command
-    if (!http->is_shared) args_fini(&http->args);
     free(http);
 }
 
@@ -202,7 +174,7 @@ static bool look(struct room_watch *room) {
     const struct value *groups = !http ? NULL
                                  : room->all_rooms
                                      ? value_member(get(&http->api, "/v1/read", STR("")), "rooms")
-                                     : get_groups(&http->api, room->args->user);
+                                     : get_groups(&http->api, route_user(room->args));
     bool known = http != NULL;
     buf_truncate(&room->others, 0);
     if (value_kind(groups) == VALUE_ARRAY) take_groups(room, groups);

@@ -40,12 +40,11 @@ bool room_is_origin(const char *origin); // Returns true if the origin in a mess
 struct room_api {
     struct api api;
     struct args args;
-    bool is_shared; // `args` and the credentials belong to an HTTP session.
+    bool is_shared; // The credentials belong to an HTTP session.
 };
+// Opens the API with the credentials of `signed_in`, or with the user's password if that is NULL.
 // `limit_ms` is the time limit of a request unless --timeout is given. Returns NULL if the API's address is unknown
 // or unsafe for the password, or if the API cannot be opened.
-struct room_api *room_api_open(const struct args *args, unsigned limit_ms);
-// Does the same if `signed_in` is NULL. Otherwise it uses the servers and the credentials of that API.
 struct room_api *room_api_for(const struct args *args, const struct api *signed_in, unsigned limit_ms);
 // Opens an API with the credentials of `signed_in`, without a prompt or a request. If they are a session cookie,
 // clear `has_session` before closing all but the last API. Prints the cause and returns false on failure.

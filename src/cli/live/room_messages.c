@@ -3,11 +3,11 @@
 
 #include "base/secret.h"
 #include "cli/confirm.h"
-#include "cli/mattermost/history.h"
-#include "cli/live/note.h"
-#include "cli/live/thread.h"
 #include "cli/connect/exchange.h"
 #include "cli/connect/pages.h"
+#include "cli/live/note.h"
+#include "cli/live/thread.h"
+#include "cli/mattermost/history.h"
 #include "lists/decode.h"
 #include "render/plain.h"
 
@@ -20,10 +20,10 @@
 
 bool message_api_open(struct api *api, struct args *args, enum exits *outcome) {
     if (!api_open(api, args, outcome)) return false;
-    bool identified = api_identify(api, args->user, false);
+    bool identified = api_identify(api, CREDENTIALS_OPTIONAL);
     if (identified && api_authorization(api) != NULL) return true;
     if (identified) say("name a user with --user LOGIN, or pass a token in HERALD_TOKEN or --token-file");
-    local_admin_explain(&api->local, args);
+    api_advise_directory(api);
     api_close(api);
     *outcome = EXIT_USAGE;
     return false;
@@ -88,7 +88,7 @@ enum exits message_post_as(struct args *args, const char *user, struct buf *acti
     enum exits outcome;
     uint64_t id = 0;
     if (!api_open(&api, args, &outcome)) return outcome;
-    outcome = api_identify(&api, NULL, false) ? add_reply_fields(&api, activity) : EXIT_USAGE;
+    outcome = api_identify(&api, CREDENTIALS_OPTIONAL) ? add_reply_fields(&api, activity) : EXIT_USAGE;
     if (outcome != EXIT_DONE) {
         api_close(&api);
         return outcome;
@@ -149,14 +149,14 @@ static enum exits report_message(const struct args *args, const char *verb, cons
 static enum exits edit_text(struct api *api) {
     struct buf activity = {0};
     const struct value *message;
-    if (api->args->user == NULL && !api->is_access_token) {
+    if (api->args->target->user == NULL && !api->is_access_token) {
         say("only the author can edit a message; add --user LOGIN, or use the author's access token");
         return EXIT_USAGE;
     }
     enum exits outcome = find_message(api, api->args->words[0], &message);
     if (outcome != EXIT_DONE) return outcome;
     outcome = EXIT_REFUSED;
-    if (note_write_words(&activity, api->args, 1, api->args->user, 0) == 0 &&
+    if (note_write_words(&activity, api->args, 1, api->args->target->user, 0) == 0 &&
         note_add_kept_fields(&activity, api->parser, message) == 0 && buf_append(&activity, "", 1) == 0)
         outcome = exchange_write(api, "PUT", ROOM_LOG, api->args->words[0], activity.data, NULL);
     else
@@ -223,15 +223,16 @@ static const struct cli_row subcommands[] = {
      .more = "herald history shows the IDs. Only the author can edit, with --user or an access token.",
      .manual = "The message is replaced with a note. It keeps its files, and a reply stays a reply.",
      .example = "1799072161005123 'Lunch at one?' -u alice"},
-    {"delete", "ID...", 1, -1, "delete stored room messages", .action = delete_messages, .check = check_ids,
+    {"delete", "ID...", 1, -1, "delete stored room messages", .needs = FOR_MEMBER_OR_ADMIN,
+     .action = delete_messages, .check = check_ids,
      .more = "herald history shows the IDs. The author, a moderator of the room or an admin can delete.",
      .example = "1799072161005123"},
-    {"purge", "", 0, 0, "delete all messages of a user or a room", .action = purge_messages,
-     .check = check_purge, .options = "--by --to --yes",
+    {"purge", "", 0, 0, "delete all messages of a user or a room", .needs = FOR_ADMIN,
+     .action = purge_messages, .check = check_purge, .options = "--by --to --yes",
      .more = "Give --by, --to, or both for that user's messages in that room.\n" NEEDS_ADMIN,
      .manual = "This cannot be undone.", .example = "--by bob --to staff"},
     {"import", "FILE", 1, 1, "import the history of Mattermost's bulk export", .run = history_import_run,
-     .offline = true, .options = "--open --yes",
+     .needs = FOR_FILES, .options = "--open --yes",
      .more =
          "FILE is the export's ZIP archive. Import its users first, stop the server, and run the command as "
          "the server's user or with sudo. Without --yes, it only prints a preview. A database takes one "
@@ -249,6 +250,7 @@ const struct cli_row message_command = {
     .words = "SUBCOMMAND",
     .does = "edit, delete or import stored room messages",
     .section = CLI_MESSAGING,
+    .needs = FOR_MEMBER,
     .run = message_run,
     .subcommands = subcommands,
     .more = "herald history shows the IDs of messages.",
@@ -303,6 +305,7 @@ const struct cli_row rooms_command = {
     .words = "",
     .does = "list your rooms and their unread counts",
     .section = CLI_MESSAGING,
+    .needs = FOR_MEMBER,
     .run = rooms_run,
     .more =
         "The list has your groups, user rooms, General (@general) and direct conversations. It needs --user.",

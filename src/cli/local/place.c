@@ -87,29 +87,10 @@ static int service_data(char path[PLACE_MAX], struct err *err) {
 }
 
 int place_data(int make, char path[PLACE_MAX], struct err *err) {
-    const char *given = getenv("HERALD_DATA");
-    if (given && given[0])
-        return str_copy(str_of(given), path, PLACE_MAX)
-                   ? 0
-                   : err_set(err, ERR_INVALID, "HERALD_DATA: the path is too long");
     if (getuid() == 0) return service_data(path, err);
     if (place_state("", make, path, err) != 0) return -1;
     path[strlen(path) - 1] = '\0'; // "herald/"
     return 0;
-}
-
-bool place_data_is_named(void) {
-    const char *given = getenv("HERALD_DATA");
-    struct stat found;
-    return given != NULL && stat(given, &found) == 0 && S_ISDIR(found.st_mode) && access(given, X_OK) == 0;
-}
-
-void place_warn_of_missing_data(void) {
-    static bool warned;
-    const char *given = getenv("HERALD_DATA");
-    if (warned || str_of(given).len == 0 || access(given, F_OK) == 0 || errno != ENOENT) return;
-    say("warning: HERALD_DATA names %s, which does not exist; using the default address", given);
-    warned = true;
 }
 
 bool place_has_service(void) {

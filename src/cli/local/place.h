@@ -15,12 +15,8 @@ int place_config(const char *name, int make, char path[PLACE_MAX], struct err *e
 int place_state(const char *name, int make, char path[PLACE_MAX], struct err *err);
 
 #define PLACE_SERVICE "/var/lib/herald" // the default data directory of the service and of root
-// Finds the data directory without --data: HERALD_DATA, then for root the option `data` of the installed herald.conf, and
-// then heraldd's default.
+// Finds the default data directory: for root the option `data` of the installed herald.conf, or else heraldd's default.
 int place_data(int make, char path[PLACE_MAX], struct err *err);
-bool place_data_is_named(void); // Returns true if HERALD_DATA names a directory that this user can enter.
-// Warns once if the directory of HERALD_DATA does not exist. Call it when the command uses the default address.
-void place_warn_of_missing_data(void);
 // Returns true if the systemd service is installed. Starting heraldd by hand would then skip its configuration.
 bool place_has_service(void);
 // Returns true if the service is installed, and `directory` is its data directory under any name.

@@ -2,8 +2,8 @@
 #include "cli/manage/cluster_reset.h"
 
 #include "base/clock.h"
-#include "cli/local/place.h"
 #include "cli/connect/control.h"
+#include "cli/local/place.h"
 #include "cli/output.h"
 #include "store/backup/reset.h"
 
@@ -22,21 +22,15 @@ static void advise(const struct args *args, const char *directory, const char *f
 }
 
 enum exits cluster_reset_run(struct args *args) {
-    char usual[PLACE_MAX] = "", folder[RESET_FOLDER_SIZE];
-    const char *directory = args->data != NULL ? args->data : usual;
+    char folder[RESET_FOLDER_SIZE];
+    const char *directory = args->target->directory;
     struct err err = {0};
-    // Ignoring these options would reset another server than the one that the admin named.
-    if (args->source == SOURCE_OPTION || args->user != NULL || args->token_file != NULL) {
-        say("herald cluster reset changes a data directory on this machine, and takes no server or "
-            "credentials; run it on the node's machine");
-        return EXIT_USAGE;
-    }
-    if ((args->data == NULL && place_data(0, usual, &err) != 0) ||
-        store_reset(directory, clock_wall_ms(), folder, &err) != 0) {
+    if (store_reset(directory, clock_wall_ms(), folder, &err) != 0) {
         place_say_failure(directory, &err);
         return EXIT_REFUSED;
     }
-    bool moved = folder[0] != '\0', needs_sudo = !moved && args->data == NULL && control_needs_sudo();
+    bool moved = folder[0] != '\0',
+         needs_sudo = !moved && args->target->source == SOURCE_DEFAULT_DIRECTORY && control_needs_sudo();
     const struct output_fact *facts = FACTS(FACT_BOOL("reset", moved), FACT_TEXT("directory", directory),
                                             FACT_TEXT("folder", moved ? folder : NULL));
     enum exits outcome =

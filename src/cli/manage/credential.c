@@ -1,9 +1,9 @@
 // `herald credential`: lists, adds and removes a user's second factors, app passwords and SSH keys.
 #include "cli/args.h"
 
-#include "cli/local/place.h"
 #include "cli/connect/exchange.h"
 #include "cli/connect/sign_in.h"
+#include "cli/local/place.h"
 #include "cli/table.h"
 #include "lists/decode.h"
 #include "render/plain.h"
@@ -226,14 +226,7 @@ static enum exits credential_run(struct args *args) {
         say("the login and the label must be UTF-8");
         return EXIT_USAGE;
     }
-    return exchange_run(args, args->user != NULL ? args->user : args->words[0], CREDENTIALS_REQUIRED,
-                        args->subcommand->action);
-}
-
-// Only the account itself may add a credential, so an admin token is never used.
-static enum exits run_as_owner(struct args *args) {
-    if (args->user == NULL && !args_has_password(&args->password)) args->password.ask = true;
-    return credential_run(args);
+    return exchange_run(args, CREDENTIALS_REQUIRED, args->subcommand->action);
 }
 
 // The key is parsed first, so that a wrong file is neither sent nor costs the user a password prompt and a code.
@@ -246,7 +239,7 @@ static enum exits run_add(struct args *args) {
         return EXIT_USAGE;
     }
     args->ssh_key = buf_str(&key);
-    enum exits outcome = run_as_owner(args);
+    enum exits outcome = credential_run(args);
     buf_free(&key);
     return outcome;
 }
@@ -257,7 +250,7 @@ static const struct cli_row subcommands[] = {
     {"list", "LOGIN", 1, 1, "list a user's second factors, app passwords and SSH keys", .action = list,
      .more = NEEDS_OWNER, .example = "alice"},
     {"add", "LOGIN LABEL", 2, 2, "create an app password, or add an SSH key", .action = add, .run = run_add,
-     .options = "--short --app --ssh-key", .check = check_add,
+     .needs = FOR_OWNER, .options = "--short --app --ssh-key", .check = check_add,
      .more = "An app password is shown only once, and works for messaging, HTTP Basic and LDAP.\n"
              "With --app, it works only at that application, which needs --app-passwords or --unix.\n"
              "Only the user can run this command.",
@@ -269,14 +262,14 @@ static const struct cli_row subcommands[] = {
      .more = "This removes the authenticator app, the recovery codes and the passkeys.\n" NEEDS_OWNER,
      .manual = "Sessions that began with a passkey end, and the others count as password sign-ins.",
      .example = "bob"},
-    {"totp", "LOGIN", 1, 1, "set up an authenticator app", .action = add_totp, .run = run_as_owner,
+    {"totp", "LOGIN", 1, 1, "set up an authenticator app", .action = add_totp, .needs = FOR_OWNER,
      .more = "The command shows a QR code, asks for the app's code, and prints ten recovery codes.\n"
              "Only the user can run it.",
      .manual =
          "Without a terminal, the command prints the otpauth URI and reads the code from standard input.",
      .example = "alice"},
     {"recovery-codes", "LOGIN", 1, 1, "replace a user's recovery codes", .action = renew_recovery_codes,
-     .run = run_as_owner, .more = "Only the user can run this command.",
+     .needs = FOR_OWNER, .more = "Only the user can run this command.",
      .manual = "The command prints the new codes.", .example = "alice"},
     {0},
 };
@@ -286,6 +279,7 @@ const struct cli_row credential_command = {
     .words = "SUBCOMMAND",
     .does = "manage a user's second factors, app passwords and SSH keys",
     .section = CLI_ADMINISTRATION,
+    .needs = FOR_OWNER_OR_ADMIN,
     .run = credential_run,
     .subcommands = subcommands,
     .more = "Only the user can add credentials. An admin can list and remove them.",

@@ -207,9 +207,7 @@ static enum exits verify_address(struct api *api) {
 // --- the command ------------------------------------------------------------------------------------------
 
 static enum exits mail_run(struct args *args) {
-    bool is_own = args->user == NULL && args->subcommand->action == verify_address;
-    return exchange_run(args, is_own ? args->words[0] : args->user, CREDENTIALS_REQUIRED,
-                        args->subcommand->action);
+    return exchange_run(args, CREDENTIALS_REQUIRED, args->subcommand->action);
 }
 
 static const struct cli_row subcommands[] = {
@@ -226,7 +224,8 @@ static const struct cli_row subcommands[] = {
     {"invitations", "", 0, 0, "list the waiting and failed invitations", .action = list_invitations,
      .one_node = true, .more = NEEDS_ADMIN,
      .manual = "Each line has the login, the state, the address and the error.", .example = ""},
-    {"verify", "LOGIN [LINK]", 1, 2, "verify a user's e-mail address", .action = verify_address,
+    {"verify", "LOGIN [LINK]", 1, 2, "verify a user's e-mail address", .needs = FOR_OWNER_OR_TOKEN,
+     .action = verify_address,
      .more =
          "Without LINK, a link is mailed to the user. Open it, or pass it as LINK with the user's password.",
      .example = "alice"},
@@ -238,6 +237,8 @@ const struct cli_row mail_command = {
     .words = "SUBCOMMAND",
     .does = "send test e-mails, invitations and verification links",
     .section = CLI_ADMINISTRATION,
+    .needs = FOR_ADMIN,
+    .has_names = true,
     .run = mail_run,
     .subcommands = subcommands,
     .more = "The server needs the options smtp and mail_from.",

@@ -17,8 +17,8 @@ static const struct {
 static bool is_own_change(const struct api *api) {
     struct login actor, target;
     if (api->is_token) return false;
-    if (api->args->user == NULL) return true;
-    return login_parse(str_of(api->args->user), &actor, NULL) == 0 &&
+    if (api->args->target->user == NULL) return true;
+    return login_parse(str_of(api->args->target->user), &actor, NULL) == 0 &&
            login_parse(str_of(api->args->words[0]), &target, NULL) == 0 &&
            strcmp(actor.fold, target.fold) == 0;
 }

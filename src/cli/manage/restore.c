@@ -5,6 +5,7 @@
 #include "base/secret.h"
 #include "cli/args.h"
 #include "cli/confirm.h"
+#include "cli/connect/target.h"
 #include "cli/local/place.h"
 #include "cli/manage/progress.h"
 #include "cli/output.h"
@@ -248,7 +249,8 @@ static enum exits restore(const struct args *args, int from, const char *path, c
 static enum exits restore_run(struct args *args) {
     char usual[PLACE_MAX];
     struct err err = {0};
-    if (secret_init(&err) != 0 || (!args->data && place_data(1, usual, &err) != 0)) {
+    bool is_default = args->target->source == SOURCE_DEFAULT_DIRECTORY; // Its parents may be missing.
+    if (secret_init(&err) != 0 || (is_default && place_data(1, usual, &err) != 0)) {
         say("%s", err.text);
         return EXIT_REFUSED;
     }
@@ -263,8 +265,7 @@ static enum exits restore_run(struct args *args) {
         say("cannot open %s: %s", path, strerror(errno));
         return EXIT_USAGE;
     }
-    enum exits outcome =
-        restore(args, from, from == STDIN_FILENO ? NULL : path, args->data ? args->data : usual);
+    enum exits outcome = restore(args, from, from == STDIN_FILENO ? NULL : path, args->target->directory);
     if (from != STDIN_FILENO) close(from);
     return outcome;
 }
@@ -276,6 +277,7 @@ const struct cli_row restore_command = {
     .most = 1,
     .does = "restore a backup into a stopped server's data directory",
     .section = CLI_ADMINISTRATION,
+    .needs = FOR_FILES,
     .run = restore_run,
     .more =
         "An existing database moves to DATA/earlier-TIME, which needs --yes without a terminal. Access that "

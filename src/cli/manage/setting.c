@@ -2,11 +2,11 @@
 #include "cli/manage/setting.h"
 
 #include "base/base64.h"
+#include "cli/connect/exchange.h"
+#include "cli/connect/pages.h"
 #include "cli/help.h"
 #include "cli/local/place.h"
 #include "cli/manage/changes.h"
-#include "cli/connect/exchange.h"
-#include "cli/connect/pages.h"
 #include "cli/manage/privacy.h"
 #include "cli/manage/retention.h"
 #include "cli/signals.h"
@@ -184,12 +184,12 @@ static void warn_of_lost_rights(struct api *api, struct str value) {
     const struct known_setting *known = known_setting_find(str_of(api->args->words[0]));
     char spelling[KNOWN_SPELLING_SIZE];
     struct str line;
-    if (!known || strcmp(known->key, API_FACTOR_SETTING) != 0 || !api->args->user) return;
+    if (!known || strcmp(known->key, API_FACTOR_SETTING) != 0 || !api->args->target->user) return;
     if (known_setting_accept(known, value, spelling, &value) && text_line(&value, &line) &&
         str_equal_text(line, "on") && lacks_second_factor(api))
         say("warning: %s has no admin rights with only a password from now on; to regain them, run herald "
             "credential totp %s, and then add --code to admin commands",
-            api->args->user, api->args->user);
+            api->args->target->user, api->args->target->user);
 }
 
 static enum exits set(struct api *api) {
@@ -339,11 +339,11 @@ static enum exits watch(struct api *api) {
 // --- which ----------------------------------------------------------------------------------------------
 
 static enum exits setting_run(struct args *args) {
-    return exchange_run(args, args->user, CREDENTIALS_OPTIONAL, args->subcommand->action);
+    return exchange_run(args, CREDENTIALS_OPTIONAL, args->subcommand->action);
 }
 
 static const struct cli_row subcommands[] = {
-    {"get", "KEY", 1, 1, "print the value of a setting", .action = get,
+    {"get", "KEY", 1, 1, "print the value of a setting", .needs = FOR_READER, .action = get,
      .manual = "The value is printed unchanged. If the key is not set, the exit status is 1, and the message "
                "names the default.",
      .example = "herald.name"},
@@ -354,11 +354,12 @@ static const struct cli_row subcommands[] = {
      .example = "herald.history.age 1y"},
     {"delete", "KEY", 1, 1, "delete a setting", .action = erase, .options = "--expect --yes",
      .more = NEEDS_ADMIN, .example = "herald.files.max"},
-    {"list", "[PREFIX]", 0, 1, "list the settings", .action = list,
+    {"list", "[PREFIX]", 0, 1, "list the settings", .needs = FOR_READER, .action = list,
      .more = "A terminal gets all of Herald's settings with their values in force. A pipe and --json get the "
              "keys that are set, with their versions.",
      .manual = "With PREFIX, only the keys that start with it are listed.", .example = ""},
-    {"watch", "[PREFIX]", 0, 1, "print changes to settings as they happen", .action = watch,
+    {"watch", "[PREFIX]", 0, 1, "print changes to settings as they happen", .needs = FOR_READER,
+     .action = watch,
      .more = "The command reconnects automatically and misses no change. Press Ctrl-C to stop.",
      .manual = "With PREFIX, only the keys that start with it are watched. The command can reconnect to any "
                "of the servers.",
@@ -371,6 +372,7 @@ const struct cli_row settings_command = {
     .words = "SUBCOMMAND",
     .does = "read, write and watch settings",
     .section = CLI_ADMINISTRATION,
+    .needs = FOR_ADMIN,
     .run = setting_run,
     .subcommands = subcommands,
     .appendix = cli_help_settings,

@@ -27,6 +27,7 @@ const struct cli_row shrink_command = {
     .words = "",
     .does = "free the unused space in a stopped server's database",
     .section = CLI_ADMINISTRATION,
+    .needs = FOR_FILES,
     .run = shrink_run,
     .more = "Run it as the server's user or with sudo. The disk needs free space for a copy of the data that "
             "remains. If the command is interrupted, the database stays intact.",

@@ -1,14 +1,34 @@
 // The rows of `herald user` and its short forms. CLI_COMMANDS names the subcommands that also work without "user".
 #include "cli/manage/user.h"
 
+#include <unistd.h>
+
 static void append_columns(struct buf *out) {
     buf_append_text(
         out, "\nColumns and JSON fields are recognized by these names, ignoring case and whitespace:\n");
     columns_help(out);
 }
 
+// A script's list stays anonymous on an open server, but a terminal shows an admin's columns.
+static enum cli_needs needs_of_list(const struct args *args) {
+    return args->listed_count == 0 && (args->json || !isatty(STDOUT_FILENO)) ? FOR_READER : FOR_ADMIN;
+}
+
+static enum cli_needs needs_of_show(const struct args *args) {
+    return args->json && !args_listed(args, CLI_OPTION_full) ? FOR_READER : FOR_ADMIN;
+}
+
+// The short forms `modify` and `delete` prompt users for their own password, unless only an admin can make the change.
+static enum cli_needs needs_of_change(const struct args *args) {
+    bool is_for_admins = args->noun == CLI_user || args->data || args->disabled || args->is_admin ||
+                         args->email_verified || args_listed(args, CLI_OPTION_first_name) ||
+                         args_listed(args, CLI_OPTION_last_name) || args_listed(args, CLI_OPTION_job_title);
+    return is_for_admins ? FOR_OWNER_OR_ADMIN : FOR_OWNER_OR_TOKEN;
+}
+
 static const struct cli_row subcommands[] = {
-    {"add", "LOGIN [FULL NAME]", 1, -1, "create a user account", .run = account_add,
+    {"add", "LOGIN [FULL NAME]", 1, -1, "create a user account", .sets_password = true, .has_names = true,
+     .run = account_add,
      .options = "--name --group --email --email-verified --first-name --last-name --new-password "
                 "--new-password-file --expires --bot --job-title",
      .more = "Run it on the server, or use an admin token or an admin's --user, unless the server is open.\n"
@@ -20,8 +40,8 @@ static const struct cli_row subcommands[] = {
                "`user import` skips existing users. --group, --bot and --job-title need an admin, and the "
                "group must exist.",
      .example = "carol 'Carol Reed' --email carol@example.org --group staff"},
-    {"list", "[WORD...]", 0, -1, "list users, or find who has access or is inactive", .run = user_list_run,
-     .options = "--app --status --inactive --without",
+    {"list", "[WORD...]", 0, -1, "list users, or find who has access or is inactive",
+     .needs_with = needs_of_list, .run = user_list_run, .options = "--app --status --inactive --without",
      .more = "On a terminal, an admin gets a table with the last activity, passwords and second factors. "
              "Otherwise, each line has the UUID, the time of creation, the login and the full name, oldest "
              "first.\n"
@@ -30,20 +50,22 @@ static const struct cli_row subcommands[] = {
              "The other filters need an admin. A user must match all filters.",
      .manual = "With an admin's filter, --json adds `last_active`, `has_password` and `second_factors`.",
      .example = "--without second_factor"},
-    {"show", "LOGIN | UUID", 1, 1, "show a user", .run = user_show_run, .options = "--full",
+    {"show", "LOGIN | UUID", 1, 1, "show a user", .needs_with = needs_of_show, .run = user_show_run,
+     .options = "--full",
      .more = "Admins also see whether there is a password, and the second factors, last activity, groups, "
              "user rooms, applications and Unix account. Other users see the rooms that they share with the "
              "user. "
              "--json has these details only with --full.",
      .manual = "An argument in the form of a UUID is never taken for a login.", .example = "alice"},
     {"history", "LOGIN | UUID", 1, 1, "show an account's sign-ins and changes, newest first",
-     .run = user_history_run,
+     .needs = FOR_OWNER_OR_ADMIN, .run = user_history_run,
      .more = "Except on the server, it needs the user's password, an admin token, or an admin's --user and "
              "--password.",
      .manual = "In the column BY, `user` is anyone who had the account's own credentials.",
      .example = "alice"},
     {"modify", "LOGIN [NEW LOGIN]", 1, 2, "change a user's login, name, password, e-mail, avatar or status",
-     .section = CLI_SHORT_FORMS, .run = account_modify, .long_form = "--modify", .short_form = "-m",
+     .needs_with = needs_of_change, .has_names = true, .section = CLI_SHORT_FORMS, .run = account_modify,
+     .long_form = "--modify", .short_form = "-m",
      .more =
          "NEW LOGIN is short for --login. Except on the server, herald user modify needs the user's "
          "password (it prompts if none is "
@@ -66,8 +88,8 @@ static const struct cli_row subcommands[] = {
      .example = "dan"},
     {"enable", "LOGIN...", 1, -1, "let disabled users sign in again", .run = user_enable_run,
      .more = NEEDS_ADMIN, .example = "dan"},
-    {"delete", "LOGIN", 1, 1, "delete a user account", .section = CLI_SHORT_FORMS, .run = account_delete,
-     .long_form = "--delete", .short_form = "-d",
+    {"delete", "LOGIN", 1, 1, "delete a user account", .needs_with = needs_of_change,
+     .section = CLI_SHORT_FORMS, .run = account_delete, .long_form = "--delete", .short_form = "-d",
      .more =
          "Except on the server, herald user delete needs the user's password (it prompts if none is "
          "given), an admin token, or an "
@@ -82,7 +104,8 @@ static const struct cli_row subcommands[] = {
          "with --yes. Give the UUID to erase a deleted account's data, or to finish an interrupted erasure. "
          "Admins cannot be erased.\n" NEEDS_ADMIN,
      .example = "frank"},
-    {"link", "LOGIN", 1, 1, "create a link to set or reset a user's password", .run = account_link,
+    {"link", "LOGIN", 1, 1, "create a link to set or reset a user's password", .needs = FOR_ADMIN,
+     .run = account_link,
      .more = "The link works once and expires in 7 days. Run it on the server, or use an admin token, or an "
              "admin's "
              "--user and --password. An admin token cannot create a link for an admin. --mail sends the link "
@@ -90,13 +113,13 @@ static const struct cli_row subcommands[] = {
      .manual = "The link starts with the server's `address` option, or else with the address that the "
                "request was sent to.",
      .example = "bob"},
-    {"token", "LOGIN", 1, 1, "create an access token for a user", .run = user_token_run,
+    {"token", "LOGIN", 1, 1, "create an access token for a user", .needs = FOR_TOKEN, .run = user_token_run,
      .more = "The token is limited to messaging, and cannot send or read direct messages. The command needs "
              "an admin token created with --act-for.",
      .manual = "An admin token with --act-for-everyone also works.",
      .example = "alice --ttl 15m --token-file shop.token"},
-    {"import", "FILE | -", 1, 1, "create users from a file", .section = CLI_SHORT_FORMS, .run = import_run,
-     .appendix = append_columns,
+    {"import", "FILE | -", 1, 1, "create users from a file", .needs = FOR_ADMIN, .section = CLI_SHORT_FORMS,
+     .run = import_run, .appendix = append_columns,
      .more =
          "FILE is a list of users in one of these formats: CSV, xlsx, ods, JSON, LDIF, htpasswd or "
          "Authelia's YAML. Existing users with the same login and name are skipped. To resume an interrupted "
@@ -114,8 +137,8 @@ static const struct cli_row subcommands[] = {
                "The import waits for a rate limit however long that takes. A retry never creates a user "
                "twice. Users who were deleted or renamed since an earlier import are created again.",
      .example = "users.csv --dry-run"},
-    {"export", "[FILE.csv | FILE.jsonl]", 0, 1, "write all users to a file", .section = CLI_SHORT_FORMS,
-     .run = export_run,
+    {"export", "[FILE.csv | FILE.jsonl]", 0, 1, "write all users to a file", .needs = FOR_ADMIN,
+     .section = CLI_SHORT_FORMS, .run = export_run,
      .more =
          "Without a file, JSON Lines goes to standard output. Importing the file on another server with an "
          "admin token recreates the same users. Password hashes are included only with --with-secrets.",
@@ -148,6 +171,7 @@ const struct cli_row user_command = {
     .words = "SUBCOMMAND",
     .does = "add, list, change, delete, import and export users",
     .section = CLI_ADMINISTRATION,
+    .needs = FOR_ADMIN,
     .subcommands = subcommands,
     .more = "To rename a user or to change a password, use herald user modify.",
     .manual =
@@ -162,6 +186,9 @@ const struct cli_row create_command = {
     .most = -1,
     .does = "like user add, but the full name defaults to your own",
     .section = CLI_SHORT_FORMS,
+    .needs = FOR_ADMIN,
+    .sets_password = true,
+    .has_names = true,
     .run = account_create,
     .long_form = "--create",
     .short_form = "-c",
@@ -181,6 +208,7 @@ const struct cli_row lookup_command = {
     .most = 1,
     .does = "like user show, for a login",
     .section = CLI_SHORT_FORMS,
+    .needs = FOR_READER,
     .run = user_show_run,
     .long_form = "--lookup",
     .short_form = "-l",
@@ -194,6 +222,7 @@ const struct cli_row reverse_lookup_command = {
     .most = 1,
     .does = "like user show, for a UUID",
     .section = CLI_SHORT_FORMS,
+    .needs = FOR_READER,
     .run = user_show_by_uuid,
     .long_form = "--reverse-lookup",
     .short_form = "-r",
@@ -207,6 +236,7 @@ const struct cli_row list_command = {
     .most = -1,
     .does = "like user list, and can print only the logins or the UUIDs",
     .section = CLI_SHORT_FORMS,
+    .needs = FOR_READER,
     .run = user_list_run,
     .long_form = "--get",
     .short_form = "-g",

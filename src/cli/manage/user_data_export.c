@@ -5,9 +5,9 @@
 #include "cli/manage/user.h"
 
 #include "base/media_type.h"
+#include "cli/connect/exchange.h"
 #include "cli/local/place.h"
 #include "cli/manage/backup_download.h"
-#include "cli/connect/exchange.h"
 #include "cli/manage/user_data_text.h"
 #include "cli/signals.h"
 #include "store/backup/user_data.h"
@@ -190,5 +190,5 @@ static enum exits export_data(struct api *api) {
 }
 
 enum exits user_data_export_run(struct args *args) {
-    return exchange_run(args, args->user, CREDENTIALS_REQUIRED, export_data);
+    return exchange_run(args, CREDENTIALS_REQUIRED, export_data);
 }

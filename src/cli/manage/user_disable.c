@@ -1,9 +1,9 @@
 // `herald user disable` and `herald user enable`.
 #include "cli/manage/user.h"
 
+#include "cli/connect/lookup.h"
 #include "cli/manage/expires.h"
 #include "cli/manage/leaver_report.h"
-#include "cli/connect/lookup.h"
 
 #include <unistd.h>
 
@@ -120,9 +120,9 @@ static enum exits enable_users(struct api *api) {
 }
 
 enum exits user_disable_run(struct args *args) {
-    return exchange_run(args, args->user, CREDENTIALS_REQUIRED, disable_users);
+    return exchange_run(args, CREDENTIALS_REQUIRED, disable_users);
 }
 
 enum exits user_enable_run(struct args *args) {
-    return exchange_run(args, args->user, CREDENTIALS_REQUIRED, enable_users);
+    return exchange_run(args, CREDENTIALS_REQUIRED, enable_users);
 }

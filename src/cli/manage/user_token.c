@@ -24,12 +24,7 @@ static enum exits request_token(struct api *api, const char *uuid, uint64_t ttl_
 
 // The server accepts no user's password for this request, not even an admin's.
 static bool identify(struct api *api) {
-    bool has_password = args_has_password(&api->args->password);
-    if (!has_password && !api_identify_token(api)) return false;
-    if (api->is_token) {
-        api_warn_plain(api);
-        return true;
-    }
+    if (api->args->target->identity == AS_TOKEN) return api_identify(api, CREDENTIALS_REQUIRED);
     say("this command needs an admin token in --token-file or HERALD_TOKEN, and takes no password; create "
         "one on "
         "the server with herald admin token add LABEL --act-for GROUP");

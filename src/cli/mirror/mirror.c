@@ -73,8 +73,7 @@ static bool is_free(const char *directory) {
 
 static enum exits keep_state(const struct mirror *mirror) {
     struct err err = {0};
-    if (mirror_state_write(mirror->directory, mirror->api.urls, mirror->api.args->server_count,
-                           &mirror->state, &err) == 0)
+    if (mirror_state_write(mirror->directory, mirror->api.urls, mirror->api.named, &mirror->state, &err) == 0)
         return EXIT_DONE;
     say("%s", err.text);
     return EXIT_REFUSED;
@@ -102,7 +101,7 @@ static enum exits open_directory(struct mirror *mirror) {
         say("another herald mirror is already using %s", mirror->directory);
         return EXIT_REFUSED;
     }
-    if (mirror_state_read(mirror->directory, mirror->api.urls, args->server_count, &mirror->state, &err) !=
+    if (mirror_state_read(mirror->directory, mirror->api.urls, mirror->api.named, &mirror->state, &err) !=
         0) {
         say("%s", err.text);
         return EXIT_REFUSED;
@@ -378,7 +377,7 @@ static enum exits run(struct mirror *mirror) {
 static bool may_change(const struct mirror *mirror) {
     if (!mirror->settings.both_ways || mirror->api.is_token) return true;
     say("--both-ways changes settings: give an admin token with --token-file or HERALD_TOKEN");
-    local_admin_explain(&mirror->api.local, mirror->api.args);
+    api_advise_directory(&mirror->api);
     return false;
 }
 
@@ -386,7 +385,7 @@ static enum exits mirror_run(struct args *args) {
     static struct mirror mirror;
     enum exits outcome;
     mirror = (struct mirror){.lock = -1, .timer = -1, .ears = -1};
-    args->awaits_server =
+    args->route->local.waits_forever =
         !args->once && mirror_state_exists(args->words[0]); // It may start before its server.
     if (!api_open(&mirror.api, args, &outcome)) return outcome;
     mirror.changes =
@@ -398,7 +397,8 @@ static enum exits mirror_run(struct args *args) {
     mirror.settings.watch = -1;
     mirror.hook = (struct hook){.command = args->exec, .directory = args->words[0], .most_ms = HOOK_MOST_MS};
     if (args->timeout_ms > HOOK_MOST_MS) mirror.hook.most_ms = (unsigned)args->timeout_ms;
-    outcome = api_identify(&mirror.api, args->user, false) && may_change(&mirror) ? run(&mirror) : EXIT_USAGE;
+    outcome =
+        api_identify(&mirror.api, CREDENTIALS_OPTIONAL) && may_change(&mirror) ? run(&mirror) : EXIT_USAGE;
     accounts_forget(&mirror.accounts);
     mirror_state_fini(&mirror.state);
     buf_free(&mirror.hook.changed);
@@ -410,6 +410,10 @@ static enum exits mirror_run(struct args *args) {
     return outcome;
 }
 
+static enum cli_needs needs_of_mirror(const struct args *args) {
+    return args->both_ways ? FOR_ADMIN : FOR_UNSTATED;
+}
+
 const struct cli_row mirror_command = {
     .name = "mirror",
     .words = "DIR",
@@ -417,6 +421,8 @@ const struct cli_row mirror_command = {
     .most = 1,
     .does = "keep users and settings synced to a directory",
     .section = CLI_ADMINISTRATION,
+    .needs = FOR_READER,
+    .needs_with = needs_of_mirror,
     .run = mirror_run,
     .more = "DIR gets accounts.jsonl and accounts.csv, in the format of herald user export, and one file for "
             "each setting in DIR/settings. Files are replaced atomically after each change. After a restart, "

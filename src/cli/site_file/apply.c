@@ -226,7 +226,7 @@ static enum exits attempt(struct run *run) {
     run->unreachable = run->fd < 0 ? errno : 0;
     if (run->fd < 0) {
         bool may_start = control_is_stopped(run->unreachable) &&
-                         (args_names_directory(run->args) || !control_needs_sudo());
+                         (run->args->target->source != SOURCE_DEFAULT_DIRECTORY || !control_needs_sudo());
         return may_start ? meet_obstacle(run, STR("no server is running in the data directory"))
                          : EXIT_REFUSED;
     }
@@ -293,6 +293,7 @@ const struct cli_row apply_command = {
     .most = 1,
     .does = "set up users, groups, applications and more from one file",
     .section = CLI_ADMINISTRATION,
+    .needs = FOR_SOCKET,
     .run = apply_run,
     .more =
         "FILE is YAML or JSON. The command writes only the differences, prints a line for each, and ends "

@@ -26,14 +26,12 @@ OFFLINE = {"restore", "shrink", "message import", "cluster reset"}
 CLUSTER = {f"cluster {verb}" for verb in "status events token remove transfer leave recover conflicts".split()}
 # These wait for a person or for a change. test_the_interactive_examples_run covers them, and they have no report.
 INTERACTIVE = {"chat", "top", "settings watch", "credential totp", "credential recovery-codes"}
-# It only edits a local file, so a stopped server does not matter.
-NO_SERVER = {"logout"}
 # The output is a set of files, which --json cannot describe.
 NO_JSON = {"mirror"}
 # These print values that the user must copy, or what else the change has affected.
 SEVERAL_LINES = {"app add", "app modify", "app secret", "register", "user disable", "unix add", "admin private"}
 # The password of the first two is that of a new account, logout needs none, and only a token can act for a user.
-NO_PASSWORD = {"register", "logout", "user token"}
+NO_PASSWORD = {"register", "logout", "token", "user token"}
 # The list has only invitations that wait or have failed, and the site's mail server accepts all.
 EMPTY = {"mail invitations"}
 
@@ -129,7 +127,7 @@ def test_user_takes_the_saved_password_and_a_data_directory_supplies_only_the_ad
     for row in walk(without=NOT_ON_A_RUNNING_SERVER | NO_PASSWORD):
         if "--user" in row.common:
             done = herald_run(home, *as_its_user(site, row), "-y", under=site.inside, HERALD_DATA=str(site.server.directory))
-            assert done.returncode == DONE and "--user is ignored" not in done.stderr, (row.name, done.stdout, done.stderr)
+            assert done.returncode == DONE, (row.name, done.stdout, done.stderr)
     site.server.stop()
     assert site.server.count_log("via=control_socket") == local
 
@@ -141,12 +139,53 @@ def test_a_stopped_server_gives_status_3_and_the_offline_commands_work(start, ho
     named = {"HERALD_DATA": str(site.server.directory), "under": site.inside}
     for row in rows():
         for words in [site.words(row)] + [as_its_user(site, row)] * ("--user" in row.common and row.name not in NO_PASSWORD):
-            if row.name not in OFFLINE | NO_SERVER:
+            if row.name not in OFFLINE:
                 done = herald_run(home, *words, "-y", *["--timeout", "1ms"] * (row.name == "apply"), **named)
                 assert done.returncode == UNREACHABLE and "the server is not running" in done.stderr, (row.name, done.stderr)
     for row in sorted((row for row in rows() if row.name in OFFLINE), key=lambda row: row.name == "cluster reset"):
         done = herald_run(home, *site.words(row), "-y", "--json", **named)
         assert done.returncode == DONE and isinstance(json.loads(done.stdout), dict), (row.name, done.stdout, done.stderr)
+
+
+def leave_credentials_for_the_default_ports(home):
+    """Saves what a fallback would use: a token, and a login with its password."""
+    folder = home / ".config/herald"
+    folder.mkdir(parents=True)
+    for name, text in {"token": "herald_0", "login": "user boss\nservers 127.0.0.1:3780",
+                       "secrets": f"boss@127.0.0.1:3780 {PASSWORD}\nalice@127.0.0.1:3780 {PASSWORD}"}.items():
+        (folder / name).touch(0o600)
+        (folder / name).write_text(text + "\n")
+
+
+@beside_another_server
+def test_a_mistyped_directory_or_a_dead_url_leads_to_no_other_server(start, home):
+    leave_credentials_for_the_default_ports(home)
+    for name in "logo.png", "users.csv", "shop.token":
+        (home / name).touch(0o600)
+        (home / name).write_text("login\nlena\n")
+    (home / "site.yaml").write_text("groups:\n  family: {}\n")
+    for row in (row for row in rows() if row.name not in OFFLINE):
+        words = [*row.example, "-y", *["--timeout", "1ms"] * row.name.endswith(("apply", "import"))]
+        done = herald_run(home, *words, under=("env", "--chdir", home), HERALD_DATA="build/run-data")
+        assert done.returncode == UNREACHABLE and "correct or unset the variable" in done.stderr, (row.name, done.stderr)
+        if "--server" in row.common:
+            done = herald_run(home, *words, under=("env", "--chdir", home), HERALD_SERVERS="http://127.0.0.1")
+            assert done.returncode != DONE and "3780" not in done.stderr and "3781" not in done.stderr, (row.name, done.stderr)
+
+
+@beside_another_server
+def test_after_a_saved_login_no_command_needs_the_server_or_the_user(start, home):
+    site = ExampleSite(start, home, open="no")
+    for login in "alice", "boss":
+        assert herald_run(home, "login", login, "--password", PASSWORD, "--server", url(site.server), "--save").returncode == DONE
+    local = site.server.count_log("via=control_socket")
+    for row in walk(without=NOT_ON_A_RUNNING_SERVER | NO_PASSWORD):
+        if "--user" in row.common:
+            words = [*site.words(row), *["-u", "alice"] * (row.name in OWN_ACCOUNT and row.name != "login")]
+            done = herald_run(home, *(["login"] if row.name == "login" else words), "-y", under=site.inside)
+            assert done.returncode == DONE, (row.name, done.stdout, done.stderr)
+    site.server.stop()
+    assert site.server.count_log("via=control_socket") == local
 
 
 WRITE_FILES = {"backup", "export", "user export", "file get"}

@@ -62,18 +62,20 @@ def test_the_socket_names_the_stream_only_on_request(start):
     assert control(server, command="local_token", stream=True)["result"]["stream"] == server.address
 
 
-def test_a_directory_that_gives_no_address_leads_to_the_default_address(start, home):
+def test_a_directory_that_gives_no_address_leads_to_no_other_server(start, home):
     def check():
-        server = start(listen="127.0.0.1:3780")
+        server = start(listen="127.0.0.1:3780", http="127.0.0.1:3781")
         named = with_ann(server, home)
+        succeeds(home, "user", "add", "sam", **named)
+        token = admin(server)
         (server.directory / "control.sock").chmod(0)
-        for more in ({"HERALD_DATA": "/mnt/absent"}, {"HERALD_DATA": str(container.directory)},
-                     named | {"under": ("setpriv", "--bounding-set=-dac_override")}):
-            assert succeeds(home, "login", *ANN, **more).stdout == "logged in as ann at 127.0.0.1:3780\n"
-            succeeds(home, "rooms", *ANN, **more)
-        for words in ("login", *ANN), ("rooms", *ANN), ("user", "list"):
-            assert succeeds(home, *words, HERALD_DATA="/mnt/absent").stderr.count("/mnt/absent, which does not exist") == 1
-        assert "in its container" in herald_run(home, "login", *ANN, "--data", container.directory).stderr
+        for more, status, remedy in (({"HERALD_DATA": "/mnt/absent"}, UNREACHABLE, "correct or unset the variable"),
+                                     ({"HERALD_DATA": str(container.directory)}, REFUSED, "in its container"),
+                                     (named | {"under": ("setpriv", "--bounding-set=-dac_override")}, REFUSED, "--server URL")):
+            for words in ("login", *ANN), ("rooms", *ANN), ("user", "disable", "sam"):
+                done = herald_run(home, *words, HERALD_TOKEN=token, **more)
+                assert done.returncode == status and remedy in done.stderr, done
+        assert succeeds(home, "user", "list", "--status", "disabled", HERALD_TOKEN=token).stdout == ""
     container = start()
     apart(home, check)
 
@@ -146,7 +148,7 @@ def test_the_saved_password_of_a_stopped_server_does_not_go_to_the_default_port(
         server.stop()
         with_ann(start(listen="127.0.0.1:3780"), home)
         done = herald_run(home, "post", "-u", "ann", "--to", "@general", "secret", **named)
-        assert done.returncode == USAGE and "trying the default port 3780" in done.stderr, done
+        assert done.returncode == UNREACHABLE and "3780" not in done.stderr, done
     apart(home, check)
 
 
@@ -158,15 +160,14 @@ def test_cluster_commands_use_no_other_node_if_the_directory_gives_none(start, h
 
 # --- the password ---
 
-def test_a_guessed_port_shares_no_password_with_a_url(start, home):
+def test_a_url_that_reports_no_port_leads_to_no_other_port(start, home):
     def check():
-        with_ann(start(listen="127.0.0.1:3780"), home)
-        with http.server.HTTPServer(("127.0.0.1", 8080), Stranger) as stranger:
+        with_ann(start(listen="127.0.0.1:3780", http="off"), home)
+        with http.server.HTTPServer(("127.0.0.1", 3781), Stranger) as stranger:
             threading.Thread(target=stranger.serve_forever, daemon=True).start()
-            named = {"HERALD_SERVERS": "http://127.0.0.1:8080"}
-            assert succeeds(home, "login", *ANN, "--save", **named).stdout.startswith("logged in as ann at 127.0.0.1:3780")
-            assert ":8080" not in (home / ".config/herald/secrets").read_text()
-            assert "--user is ignored" in herald_run(home, "lookup", "ann", "-u", "ann", **named).stderr
+            for words, named in ([], {"HERALD_SERVERS": "http://127.0.0.1:3781"}), (["--server", "http://127.0.0.1:3781"], {}):
+                done = herald_run(home, "login", *ANN, *words, **named)
+                assert done.returncode == UNREACHABLE and "does not report its stream port" in done.stderr, done
             stranger.shutdown()
         assert set(seen) == {None}
 
@@ -189,7 +190,7 @@ def test_a_refused_saved_password_leads_to_a_prompt_or_names_the_remedy(start, h
         status, seen = at_a_terminal(home, [*words, "-u", "ann"], PROMPT, **named)
         assert status == DONE and "refused the saved password of ann" in seen and "password for ann: " in seen, seen
         done = herald_run(home, *words, "-u", "ann", **named)
-        assert done.returncode == (DONE if words[0] == "lookup" else REFUSED) and "refused the saved password" in done.stderr
+        assert done.returncode == REFUSED and "refused the saved password" in done.stderr
 
 
 def test_another_refusal_does_not_blame_the_saved_password(start, home):
@@ -206,17 +207,16 @@ def test_a_terminal_prompts_for_an_admin_command_if_an_app_password_is_saved(sta
     password = site.add(user, site.sign_in(user), "app_password", label="chat")["password"]
     succeeds(home, "login", "ann", "--password", password, "--save", **named)
     assert at_a_terminal(home, ["rooms", "-u", "ann"], **named)[0] == DONE
-    assert "--user is ignored" in succeeds(home, "mirror", home / "copy", "--once", "-u", "ann", **named).stderr
+    assert herald_run(home, "group", "add", "ops", "-u", "ann", **named).returncode == REFUSED
     assert at_a_terminal(home, ["group", "add", "staff", "-u", "ann"], [("ann: ", user.password + "\r")], **named)[0] == DONE
 
 
-def test_a_saved_password_needs_user_and_goes_only_to_its_own_server(start, home):
+def test_a_saved_password_goes_only_to_its_own_server(start, home):
     server, other = start(), start()
     named = with_ann(server, home)
     with_ann(other, home)
     succeeds(home, "login", *ANN, "--save", "--server", server.address)
     succeeds(home, "group", "list", "-u", "ann", **named)
-    succeeds(home, "group", "list", "-u", "ann", HERALD_SERVERS=url(server))
     for words in ["group", "list", "-u", "ann", "--server", url(other)], ["delete", "ann"]:
         assert herald_run(home, *words, **named).returncode == USAGE
     succeeds(home, "login", "ann", "--save", "--server", url(server))
@@ -246,25 +246,24 @@ def test_a_server_after_the_short_option_s_is_not_silently_taken_for_a_password(
         for other in ["--password", PASSWORD], ["--password-file", home / "file"]:
             done = herald_run(home, "post", "-u", "ann", "-s", "127.0.0.1:4000", *other, "hello")
             assert "warning: -s is the password here" in done.stderr and "name a server with --server" in done.stderr, done
-        assert "looks like a URL" in herald_run(home, "post", "-u", "ann", "-s", "http://127.0.0.1:4001", "hello").stderr
     apart(home, check)
 
 
-def test_a_token_wins_over_user_only_where_it_did(start, home):
+def test_a_named_user_is_used_instead_of_a_token(start, home):
     server = start()
     named = with_ann(server, home) | {"HERALD_TOKEN": admin(server)}
     succeeds(home, "login", *ANN, "--save", **named)
-    status, seen = at_a_terminal(home, ["group", "add", "staff", "-u", "ann"], **named)
-    assert status == DONE and "uses your token" in seen and " token=" in server.wait_log("group_made").text
-    assert succeeds(home, "group", "add", "ops", "-u", "nobody", **named).stderr == ""
-    succeeds(home, "app", "add", "wiki", "--redirect", "https://wiki.example.org/", "--everyone", "-u", "ann", **named)
-    assert json.loads(succeeds(home, "rooms", "-u", "ann", "--json", **named).stdout)["to"] == "@general"
+    assert succeeds(home, "group", "add", "staff", "-u", "ann", **named).stderr == ""
+    assert " token=" not in server.wait_log("group_made").text
+    for user in "nobody", "anonymous":
+        assert herald_run(home, "group", "add", "ops", "-u", user, **named).returncode == USAGE
+    assert succeeds(home, "group", "list", **named).stdout.split()[0::3] == ["staff"]
 
 
-def test_without_a_terminal_a_command_that_needs_no_credentials_warns_and_continues(start, home):
+def test_a_named_user_without_a_password_does_not_become_anonymous(start, home):
     named = with_ann(start(), home)
-    done = succeeds(home, "lookup", "ann", "-u", "ann", **named)
-    assert "--user is ignored" in done.stderr and done.stdout == succeeds(home, "lookup", "ann", **named).stdout
+    done = herald_run(home, "lookup", "ann", "-u", "ann", **named)
+    assert done.returncode == USAGE and "--password" in done.stderr and done.stdout == "", done
     assert succeeds(home, "lookup", "ann", "-u", "anonymous", **named).stderr == ""
 
 

@@ -230,6 +230,6 @@ def test_a_second_factor_needs_a_code_or_an_app_password(laptop):
 def test_a_password_that_needs_tls_is_not_sent_over_plain_http(laptop):
     laptop.set_up(http="0.0.0.0:3781", plaintext="yes")
     login = "login", "ida", "--password", PASSWORD, "--server", f"http://{HOME}:3781"
-    assert "is not encrypted" in laptop(*login).stderr
-    for option in ["--tls"], ["--ca", laptop.certificate]:
-        assert "the options for TLS rule out an http URL" in laptop(*login, *option, status=UNREACHABLE).stderr
+    for option in [], ["--tls"], ["--ca", laptop.certificate]:
+        assert "add --plaintext" in laptop(*login, *option, status=USAGE).stderr
+    assert laptop(*login, "--plaintext").stderr == ""

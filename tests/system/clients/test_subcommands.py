@@ -140,7 +140,7 @@ def test_a_command_without_credentials_names_both_kinds(home, line):
     ("cluster recover --server 127.0.0.1:1", "--server: is not an option of cluster recover"),
     ("cluster conflicts --user ann", "--user: is not an option of cluster conflicts"),
     ("cluster reset --tls", "--tls: is not an option of cluster reset"),
-    ("cluster token --data data --user ann", "this command uses the control socket on this machine; remove --user")])
+    ("cluster token --data data --tls", "this command uses the control socket on this machine; remove the options for TLS")])
 def test_an_option_that_would_be_ignored_is_refused(home, line, message):
     done = herald_run(home, *line.split())
     assert done.returncode == USAGE and message in done.stderr, done
@@ -210,10 +210,9 @@ def test_create_prints_the_name_that_it_chose(site):
     assert site.run("create", new_name(), "Ida").stderr == ""
 
 
-def test_saving_a_password_says_that_the_user_is_still_needed(site):
+def test_registering_with_save_says_how_to_make_the_user_the_default(site):
     name, password = new_name(), new_secret()
-    for command in ("register", "login"):
-        assert f"still need -u {name}" in site.run(command, name, "--password", password, "--save").stderr
+    assert f"herald login {name} --save" in site.run("register", name, "--password", password, "--save").stderr
 
 
 def test_the_short_port_option_is_not_silently_taken_for_a_count(site):

@@ -21,8 +21,8 @@ static void options_stand_before_and_behind_the_command(void **state) {
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         parse(lines[i]);
         assert_int_equal(args.command, CLI_post);
-        assert_string_equal(args.user, "alice");
-        assert_string_equal(args.servers[0], "h:1");
+        assert_string_equal(target.user, "alice");
+        assert_string_equal(contacted()->items[0], "h:1");
         assert_int_equal(args.word_count, 2);
         assert_string_equal(args.words[0], "hello");
         assert_string_equal(args.words[1], "world");
@@ -43,24 +43,24 @@ static void the_course_s_flags_make_a_server(void **state) {
     (void)state;
     parse("herald -u alice -s hush -rh h -rp 4711");
     assert_int_equal(args.command, CLI_course);
-    assert_string_equal(args.servers[0], "h:4711");
+    assert_string_equal(contacted()->items[0], "h:4711");
     parse("herald -rp 4711");
-    assert_string_equal(args.servers[0], "localhost:4711");
+    assert_string_equal(contacted()->items[0], "localhost:4711");
     parse("herald -rh ::1");
-    assert_string_equal(args.servers[0], "[::1]:3780");
+    assert_string_equal(contacted()->items[0], "[::1]:3780");
 }
 
 static void servers_come_from_options_else_the_environment_else_here(void **state) {
     (void)state;
     struct err err = {0};
     assert_int_equal(parse_in("herald follow --server a:1,b:2 --server c:3", "d:4", &err), 0);
-    assert_int_equal(args.server_count, 3);
-    assert_string_equal(args.servers[2], "c:3");
+    assert_int_equal(contacted()->count, 3);
+    assert_string_equal(contacted()->items[2], "c:3");
     assert_int_equal(parse_in("herald follow", "d:4,e:5", &err), 0);
-    assert_int_equal(args.server_count, 2);
-    assert_string_equal(args.servers[1], "e:5");
+    assert_int_equal(contacted()->count, 2);
+    assert_string_equal(contacted()->items[1], "e:5");
     assert_int_equal(parse_in("herald follow", "", &err), 0);
-    assert_string_equal(args.servers[0], "127.0.0.1:3780");
+    assert_string_equal(contacted()->items[0], "127.0.0.1:3780");
 }
 
 static void a_secret_is_taken_out_of_argv(void **state) {
@@ -85,12 +85,12 @@ static void a_secret_left_out_is_asked_for(void **state) {
 static void a_name_is_the_user(void **state) {
     (void)state;
     parse("herald register alice");
-    assert_string_equal(args.user, "alice");
+    assert_string_equal(target.user, "alice");
     parse("herald register -u alice");
-    assert_string_equal(args.user, "alice");
+    assert_string_equal(target.user, "alice");
     assert_wrong("herald register alice -u alice", "--user: is given twice");
     parse("herald login -u Anonymous");
-    assert_true(args_is_anonymous(&args));
+    assert_true(target_is_anonymous(&target));
 }
 
 static void help_is_given_whatever_else_is_wrong(void **state) {
@@ -169,9 +169,9 @@ static void a_room_has_a_name_and_somebody_who_is_in_it(void **state) {
     (void)state;
     parse("herald chat -u ann --to 7b");
     assert_string_equal(args.to, "7b");
-    assert_int_equal(args.source, SOURCE_DEFAULT);
+    assert_int_equal(target.source, SOURCE_DEFAULT_ADDRESS);
     parse("herald post -u ann -rp 1 --to 0190a1b2-0000-7000-8000-000000000001 hello");
-    assert_int_equal(args.source, SOURCE_OPTION);
+    assert_int_equal(target.source, SOURCE_OPTION);
     assert_wrong("herald follow -u ann --to 0190a1b2-0000-7000-8000-000000000001",
                  "--to: needs the group's name here, not its UUID");
     assert_wrong("herald post -u ann --to '' hello", "--to: needs a group's name, such as 7b");

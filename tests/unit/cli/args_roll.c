@@ -19,14 +19,14 @@ static void assert_server(const char *given, const char *url) {
     char line[400];
     (void)snprintf(line, sizeof line, "herald lookup alice --server %s", given);
     parse(line);
-    assert_string_equal(args.servers[0], url);
+    assert_string_equal(contacted()->items[0], url);
 }
 
 static void assert_environment(const char *line, const char *servers, const char *first, size_t count) {
     struct err err = {0};
     if (parse_in(line, servers, &err)) fail_msg("%s: %s", servers, err.text);
-    assert_string_equal(args.servers[0], first);
-    assert_int_equal(args.server_count, count);
+    assert_string_equal(contacted()->items[0], first);
+    assert_int_equal(contacted()->count, count);
 }
 
 static void the_course_s_forms_are_the_commands(void **state) {
@@ -59,12 +59,12 @@ static void the_course_s_command_line_is_understood(void **state) {
     (void)state;
     parse("herald --server host --numport 5555 --create alice Alice Liddell --password hush");
     assert_int_equal(args.command, CLI_create);
-    assert_string_equal(args.servers[0], "https://host:5555");
+    assert_string_equal(contacted()->items[0], "https://host:5555");
     assert_int_equal(args.word_count, 3);
     assert_string_equal(args.words[2], "Liddell");
-    assert_string_equal(args.password.text.data, "hush");
+    assert_string_equal(args.new_password.text.data, "hush");
     parse("herald -s 127.0.0.1 -n 5555 -m alice bo -p hush");
-    assert_string_equal(args.servers[0], "http://127.0.0.1:5555");
+    assert_string_equal(contacted()->items[0], "http://127.0.0.1:5555");
     assert_string_equal(args.login, "bo");
     assert_string_equal(args.password.text.data, "hush");
 }
@@ -75,7 +75,7 @@ static void short_forms_mean_what_the_command_has_them_mean(void **state) {
     assert_string_equal(args.secret.data, "hush");
     assert_int_equal(args.count, 3);
     parse("herald -s localhost -n 3 lookup alice"); // HTTP's
-    assert_string_equal(args.servers[0], "http://localhost:3");
+    assert_string_equal(contacted()->items[0], "http://localhost:3");
     assert_false(args.has_secret);
 }
 
@@ -102,12 +102,13 @@ static void a_server_becomes_a_url(void **state) {
     assert_server("10.1.2.3:99", "https://10.1.2.3:99");
     assert_server("127.example.org", "https://127.example.org:3781");
     assert_server("127.1", "http://127.1:3781");
-    assert_server("http://10.1.2.3:99/", "http://10.1.2.3:99"); // as it is said
+    assert_server("http://10.1.2.3:99/ --plaintext", "http://10.1.2.3:99");
+    assert_server("10.1.2.3 --plaintext", "http://10.1.2.3:3781");
     assert_server("HTTPS://herald.example", "https://herald.example");
     assert_server("https://example.org/Apps/herald/", "https://example.org/Apps/herald");
     assert_server("http://[::1]:99/herald", "http://[::1]:99/herald");
     parse("herald lookup alice --server https://herald.example -n 99");
-    assert_string_equal(args.servers[0], "https://herald.example:99");
+    assert_string_equal(contacted()->items[0], "https://herald.example:99");
 }
 
 // On a terminal it is asked about.
@@ -118,16 +119,16 @@ static void a_server_that_may_be_a_password_is_noted(void **state) {
         "-s 10.1.2.3"};
     char line[80];
     parse("herald create scrooge -s humbug");
-    assert_int_equal(args.unsure, 1);
+    assert_string_equal(target.doubtful_url, "https://humbug:3781");
     for (size_t i = 0; i < sizeof sure / sizeof *sure; i++) {
         (void)snprintf(line, sizeof line, "herald create scrooge %s", sure[i]);
         parse(line);
-        if (args.unsure) fail_msg("%s", line);
+        if (target.doubtful_url) fail_msg("%s", line);
     }
     struct err err = {0};
     assert_int_equal(parse_in("herald lookup scrooge", "humbug", &err),
                      0); // HERALD_SERVERS is no slip of the hand
-    assert_int_equal(args.unsure, 0);
+    assert_int_equal(target.doubtful_url, 0);
 }
 
 static void assert_advice_parses(const char *advice) {
@@ -250,13 +251,13 @@ static void what_is_no_server_is_refused(void **state) {
     struct err err = {0};
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         (void)snprintf(line, sizeof line, "herald lookup alice --server %s", wrong[i]);
-        if (parse_in(line, NULL, &err) == 0) fail_msg("%s: %s", wrong[i], args.servers[0]);
+        if (parse_in(line, NULL, &err) == 0) fail_msg("%s: %s", wrong[i], contacted()->items[0]);
     }
 }
 
 static void the_environment_names_servers_for_both(void **state) {
     (void)state;
-    static const char both[] = "a:3780,https://b:1,c:3780 http://d:2";
+    static const char both[] = "a:3780,https://b:1,c:3780 https://d:2";
     assert_environment("herald lookup alice", both, "https://b:1", 2);
     assert_environment("herald follow", both, "a:3780", 2);
     assert_environment("herald lookup alice", "localhost:3780", "http://localhost:3781", 1); // the host alone
@@ -268,7 +269,7 @@ static void the_environment_names_servers_for_both(void **state) {
 static void a_password_is_taken_out_of_argv(void **state) {
     (void)state;
     parse("herald create alice --password hush");
-    assert_string_equal(args.password.text.data, "hush");
+    assert_string_equal(args.new_password.text.data, "hush");
     assert_memory_equal(copies[4], "\0\0\0\0", 4);
     parse("herald modify alice --new-password=hush -p old");
     assert_string_equal(args.new_password.text.data, "hush");
@@ -280,11 +281,11 @@ static void a_password_is_taken_out_of_argv(void **state) {
 static void a_password_left_out_is_asked_for(void **state) {
     (void)state;
     parse("herald create alice -p");
-    assert_true(args.password.ask && !args.password.given);
+    assert_true(args.new_password.ask && !args.new_password.given);
     parse("herald modify alice --password --new-password -");
     assert_true(args.password.ask && args.new_password.line);
     parse("herald create alice --password-file f");
-    assert_string_equal(args.password.file, "f");
+    assert_string_equal(args.new_password.file, "f");
     assert_wrong("herald create alice -p --password-file f",
                  "--password-file: only one password can be given");
     assert_wrong("herald create alice -p x -p y", "--password: can be given only once");
@@ -320,22 +321,24 @@ static void every_command_with_a_password_accepts_both_spellings(void **state) {
                        : least > 0 ? "x"
                                    : "");
         bool http = CLI_IN_HTTP;
+        const struct args_password *password =
+            (sub ? sub : row)->sets_password ? &args.new_password : &args.password;
         if (!http && !cli_in_session(command)) continue;
         (void)snprintf(line, sizeof line, "herald %s hush %s %s", option, row->name, word);
         parse(line);
         assert_int_equal(args.command, command);
-        assert_string_equal(http ? args.password.text.data : args.secret.data, "hush");
+        assert_string_equal(http ? password->text.data : args.secret.data, "hush");
         assert_memory_equal(copies[2], "\0\0\0\0", 4);
         (void)snprintf(line, sizeof line, "herald %s %s %s-file f", row->name, word, option);
         parse(line);
-        assert_string_equal(http ? args.password.file : args.secret_file, "f");
+        assert_string_equal(http ? password->file : args.secret_file, "f");
         (void)snprintf(line, sizeof line, "herald %s %s %s", row->name, word, option);
         parse(line);
-        assert_true(http ? args.password.ask : args.ask_secret);
+        assert_true(http ? password->ask : args.ask_secret);
         if (command == CLI_post && i % 2 == 1) continue; // The next test covers `post --secret -`.
         (void)snprintf(line, sizeof line, "herald %s - %s %s", option, row->name, word);
         parse(line);
-        assert_true(http ? args.password.line : args.secret_on_stdin);
+        assert_true(http ? password->line : args.secret_on_stdin);
     }
 }
 
@@ -351,14 +354,14 @@ static void short_flags_and_dashes_keep_their_meaning(void **state) {
 
 static void every_command_accepts_each_way_to_name_a_server(void **state) {
     (void)state;
-    assert_environment("herald post --server HTTP://h:1/ x", NULL, "http://h:1", 1);
+    assert_environment("herald post --server HTTPS://h:1/ x", NULL, "https://h:1", 1);
     assert_environment("herald post --server h:1 x", NULL, "h:1", 1);
     assert_environment("herald post --server h --numport 7 x", NULL, "h:7", 1);
     assert_environment("herald post --server https://h --numport 7 x", NULL, "https://h:7", 1);
     assert_environment("herald post --numport 7 x", NULL, "127.0.0.1:7", 1);
     assert_environment("herald lookup x --server localhost:7 --tls", NULL, "https://localhost:7", 1);
-    assert_wrong("herald lookup x --server http://h --tls",
-                 "http://h: does not use TLS; write https://, or leave out --tls");
+    assert_wrong("herald lookup x --server http://localhost --tls",
+                 "http://localhost: does not use TLS; write https://, or leave out --tls");
     assert_wrong("herald follow --server http://h:0",
                  "http://h:0: invalid port; use a number from 1 to 65535");
 }

@@ -70,10 +70,10 @@ static void whom_to_ask(void **state) {
         while (count < 4 && cases[i].finds[count].server[0]) count++;
         parse(cases[i].line);
         if (discover_choose(&args, cases[i].finds, count) != cases[i].outcome) fail_msg("case %zu", i);
-        if (cases[i].outcome == EXIT_DONE) assert_int_equal(args.server_count, cases[i].count);
-        for (size_t j = 0; j < args.server_count && !args.fingerprint; j++)
+        if (cases[i].outcome == EXIT_DONE) assert_int_equal(contacted()->count, cases[i].count);
+        for (size_t j = 0; j < contacted()->count && !args.fingerprint; j++)
             assert_true(cases[i].outcome != EXIT_DONE ||
-                        strcmp(args.servers[j], "https://10.0.0.4:3781") != 0);
+                        strcmp(contacted()->items[j], "https://10.0.0.4:3781") != 0);
     }
 }
 
@@ -83,9 +83,9 @@ static void the_stream_is_asked_with_tls_but_on_this_machine(void **state) {
                              near = {.server = "127.0.0.1:3780", .here = true};
     parse("herald follow --discover");
     assert_int_equal(discover_choose(&args, &near, 1), EXIT_DONE);
-    assert_false(args.tls);
+    assert_false(route.security.tls);
     assert_int_equal(discover_choose(&args, &far, 1), EXIT_DONE);
-    assert_true(args.tls);
+    assert_true(route.security.tls);
 }
 
 static void servers_are_named_or_found(void **state) {
@@ -100,9 +100,9 @@ static void servers_are_named_or_found(void **state) {
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
         assert_int_equal(parse_in(lines[i], NULL, &err), -1);
     parse("herald list users" GIVEN);
-    assert_string_equal(args.servers[0], "https://127.0.0.1:3781");
+    assert_string_equal(contacted()->items[0], "https://127.0.0.1:3781");
     assert_int_equal(parse_in("herald list users --discover", "http://a:1", &err), 0);
-    assert_int_equal(args.server_count, 0);
+    assert_int_equal(contacted()->count, 0);
 }
 
 int main(void) {

@@ -3,8 +3,8 @@
 #include "cli/live/display.h"
 
 #include "cli/args.h"
-#include "cli/live/note.h"
 #include "cli/connect/pages.h"
+#include "cli/live/note.h"
 
 #include "../fault.h"
 
@@ -78,7 +78,7 @@ static bool read_the_command_line(void) {
     char words[][24] = {"herald", "login", "alice", "-s", "hush"};
     char *argv[] = {words[0], words[1], words[2], words[3], words[4], NULL};
     struct err err = {0};
-    bool done = args_parse(&args, 5, argv, NULL, NULL, &err) == 0;
+    bool done = args_parse(&args, 5, argv, &err) == 0;
     if (!done) assert_true(err.text[0] != '\0');
     assert_string_equal(words[4], ""); // wiped, in any case
     args_fini(&args);

@@ -1,5 +1,6 @@
 // Saved secrets: found again, replaced, forgotten, and nobody else's to read.
-#include "cli/local/saved.h"
+#include "cli/connect/saved.h"
+#include "cli/connect/route.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,10 +18,11 @@ static char home[] = "/tmp/herald-saved-XXXXXX";
 static char folder[64], file[80];
 
 static void args_for(struct args *args, const char *user, const char *servers) {
-    char *argv[] = {"herald", NULL};
-    struct err err = {0};
-    assert_int_equal(args_parse(args, 1, argv, servers, NULL, &err), 0);
-    args->user = user;
+    static struct target target;
+    static struct route route;
+    target.user = user;
+    assert_int_equal(addresses_of_list(&route.servers, servers, false, &target.security, NULL), 0);
+    *args = (struct args){.command = CLI_login, .target = &target, .route = &route};
 }
 
 static void keep(const char *user, const char *servers, const char *secret) {

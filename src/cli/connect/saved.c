@@ -1,16 +1,15 @@
 // Secrets that were kept: the file read, looked through, and written anew as a whole.
-#include "cli/local/saved.h"
+#include "cli/connect/saved.h"
 
 #include "base/address.h"
+#include "cli/connect/route.h"
 #include "cli/local/place.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
-#define FILE_NAME    "secrets"
-#define ADDRESS_SIZE (ARGS_SERVER_MAX + 8)
+#define FILE_NAME "secrets"
 
 struct line {
     struct str whole, user, server, secret;
@@ -29,61 +28,32 @@ static bool next_line(struct str *left, struct line *line) {
     return true;
 }
 
-// Writes the address with this index. Those of args->api_urls follow those of args->servers. Returns false at the end.
-static bool address_at(const struct args *args, size_t index, char address[ADDRESS_SIZE]) {
-    struct str host, port;
-    if (index < args->server_count) {
-        const char *server = args->servers[index];
-        address_cut(str_of(server), &host, &port);
-        snprintf(address, ADDRESS_SIZE, "%s%s", server, port.len > 0 || args_is_url(server) ? "" : ":3780");
-        return true;
-    }
-    const char *url = args->api_urls.len > 0 && !args->guesses_port ? args->api_urls.data : NULL;
-    for (index -= args->server_count; url != NULL && index > 0; index--)
-        if ((url = strchr(url, ',')) != NULL) url++;
-    return url != NULL && str_copy((struct str){url, strcspn(url, ",")}, address, ADDRESS_SIZE);
-}
-
-static bool same_user(struct str one, const char *other) {
+bool saved_is_same_user(struct str one, const char *other) {
     struct login a, b;
     if (login_parse(one, &a, NULL) || login_parse(str_of(other), &b, NULL)) return str_equal_text(one, other);
     return strcmp(a.fold, b.fold) == 0;
 }
 
 static bool is_of_user(const struct line *line, const struct args *args) {
-    return line->user.ptr != NULL && same_user(line->user, args->user);
+    return line->user.ptr != NULL && saved_is_same_user(line->user, args->target->user);
 }
 
 static bool is_for(const struct line *line, const struct args *args) {
-    char address[ADDRESS_SIZE];
-    for (size_t i = 0; is_of_user(line, args) && address_at(args, i, address); i++)
-        if (line->server.len == strlen(address) &&
-            strncasecmp(line->server.ptr, address, line->server.len) == 0)
-            return true;
-    return false;
+    return is_of_user(line, args) && addresses_have(&args->route->servers, line->server);
 }
 
-static int find(const struct args *args, bool (*matches)(const struct line *, const struct args *),
-                struct buf *password, struct err *err) {
+int saved_find(const struct args *args, struct buf *password, struct err *err) {
     struct buf all = {0};
     struct line line;
-    if (args_is_anonymous(args)) return 0;
+    if (target_is_anonymous(args->target)) return 0;
     int found = place_load(PLACE_CONFIG, FILE_NAME, &all, err);
     for (struct str left = buf_str(&all); found == 0 && next_line(&left, &line);)
-        if (matches(&line, args))
+        if (is_for(&line, args))
             found = password && buf_append_str(password, line.secret)
                         ? err_set(err, ERR_MEMORY, "out of memory")
                         : 1;
     buf_wipe(&all);
     return found;
-}
-
-int saved_find(const struct args *args, struct buf *password, struct err *err) {
-    return find(args, is_for, password, err);
-}
-
-bool saved_has_user(const struct args *args) {
-    return find(args, is_of_user, NULL, NULL) > 0;
 }
 
 int saved_load(struct args *args, struct err *err) {
@@ -98,18 +68,18 @@ int saved_load(struct args *args, struct err *err) {
 
 void saved_say_refused(const struct args *args) {
     if (args->command == CLI_login && args->save)
-        say("the server has refused the saved password of %s", args->user);
+        say("the server has refused the saved password of %s", args->target->user);
     else
         say("the server has refused the saved password of %s; replace it with herald login %s --password "
             "--save",
-            args->user, args->user);
+            args->target->user, args->target->user);
 }
 
 // A password that was saved for a URL and its stream port goes from both lines, whichever of them the command names.
 static bool is_replaced(const struct line *line, const struct args *args, struct str all) {
     struct line other;
     if (is_for(line, args)) return true;
-    bool port_is_unknown = args->command == CLI_logout && args_is_url(args->servers[0]);
+    bool port_is_unknown = args->route->servers.streams.count == 0 && args->command == CLI_logout;
     if (!is_of_user(line, args) || !(port_is_unknown || memchr(line->server.ptr, '/', line->server.len)))
         return false;
     while (next_line(&all, &other))
@@ -128,7 +98,7 @@ struct renewal {
 static int renew(void *context, struct str old, struct buf *fresh) {
     struct renewal *renewal = context;
     const struct args *args = renewal->args;
-    char address[ADDRESS_SIZE];
+    const char *address;
     struct line line;
     int status = 0;
     for (struct str left = old; status == 0 && next_line(&left, &line);) {
@@ -137,14 +107,15 @@ static int renew(void *context, struct str old, struct buf *fresh) {
         else
             status = buf_append_str(fresh, line.whole) || buf_append_text(fresh, "\n");
     }
-    for (size_t i = 0; status == 0 && renewal->secret.len > 0 && address_at(args, i, address); i++)
-        status = buf_printf(fresh, "%s@%s %.*s\n", args->user, address, (int)renewal->secret.len,
+    for (size_t i = 0;
+         status == 0 && renewal->secret.len > 0 && (address = addresses_at(&args->route->servers, i)); i++)
+        status = buf_printf(fresh, "%s@%s %.*s\n", args->target->user, address, (int)renewal->secret.len,
                             renewal->secret.ptr);
     return status;
 }
 
 int saved_keep(const struct args *args, struct str secret, struct err *err) {
-    if (memchr(secret.ptr, '\n', secret.len) || strpbrk(args->user, " \n"))
+    if (memchr(secret.ptr, '\n', secret.len) || strpbrk(args->target->user, " \n"))
         return err_set(err, ERR_INVALID, "cannot save a password that contains a line break");
     struct renewal renewal = {.args = args, .secret = secret};
     return place_edit(PLACE_CONFIG, FILE_NAME, renew, &renewal, err);

@@ -1,0 +1,16 @@
+// Collects what target_choose needs to know of the environment and the file system.
+#pragma once
+
+#include "cli/connect/target.h"
+#include "cli/local/place.h"
+
+struct probe_results {
+    struct probes probes; // Its strings point into the other fields.
+    char default_directory[PLACE_MAX];
+    struct err directory_failure;
+    struct buf login_text;
+};
+
+// Returns -1 and sets `err` if the saved login cannot be read. Always call probes_fini afterwards.
+int probes_take(struct probe_results *results, const struct args *args, struct err *err);
+void probes_fini(struct probe_results *results);
