@@ -257,7 +257,7 @@ static const struct cli_row subcommands[] = {
      .manual = "An app password cannot change the account.", .example = "alice phone"},
     {"remove", "LOGIN ID", 2, 2, "remove a second factor, an app password or an SSH key",
      .action = remove_one, .check = check_id, .more = "herald credential list shows the IDs.\n" NEEDS_OWNER,
-     .example = "alice 9b2e4d6f1a3c5870"},
+     .example = "alice 9b2e4d6f-1a3c-4870-8d5e-2f7a0c9b4e61"},
     {"reset", "LOGIN", 1, 1, "remove all of a user's second factors", .action = reset,
      .more = "This removes the authenticator app, the recovery codes and the passkeys.\n" NEEDS_OWNER,
      .manual = "Sessions that began with a passkey end, and the others count as password sign-ins.",

@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 from herald_harness import eventually, needs
-from herald_harness.command import DONE, REFUSED, UNREACHABLE, Command, herald, herald_run
+from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, herald, herald_run
 from herald_harness.factors import Site
 from herald_harness.network import HOME, network
 from herald_harness.production import page_sections
