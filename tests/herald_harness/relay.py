@@ -13,7 +13,7 @@ class Line:
         self.flows.set()
         self.listener = socket.create_server((host, 0))
         self.address = f"{host}:{self.listener.getsockname()[1]}"
-        self.is_carrying = False  # Some bytes have arrived.
+        self.first_bytes = b""
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self):
@@ -29,7 +29,7 @@ class Line:
     def carry(self, source, target, cut):
         with contextlib.suppress(OSError):
             while data := source.recv(65536):
-                self.is_carrying = True
+                self.first_bytes = self.first_bytes or data
                 self.flows.wait()
                 if cut.is_set():
                     break

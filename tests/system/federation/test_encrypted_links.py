@@ -94,6 +94,7 @@ def test_links_without_certificates_resume_after_cuts_without_a_gap_or_a_duplica
     line = relay_to(start, root)
     child = start(connect=line.address, secret=root.secret)
     child.wait_log(msg="link up")
+    assert line.first_bytes.startswith(b"\x16\x03")
     clients = [root.anonymous(), child.anonymous()]
     heard = [{0: [], 1: []}, {0: [], 1: []}]
     batch = 200
@@ -218,7 +219,7 @@ def test_a_handshake_that_began_with_the_old_secret_does_not_carry_the_new_one(s
     line.hold()
     file.write_text(f"secret = {root.secret}\nconnect = {line.address}\n")
     child = start("-c", file, secret=None)
-    eventually(lambda: line.is_carrying, "the ClientHello arrives")
+    eventually(lambda: line.first_bytes, "the ClientHello arrives")
     child.reconfigure(file, f"secret = {new_secret()}\nconnect = {line.address}\n")
     line.flows.set()
     child.wait_log("another server secret", msg="connect failed")
