@@ -86,7 +86,7 @@ static void check_printed(const struct config *config, struct buf *said) {
     struct buf text = {0};
     config_print(config, &text);
     fill(1, buf_str(&text));
-    char name[] = "heraldd", flag[] = "-c", secret[] = "--secret=another";
+    char name[] = "heraldd", flag[] = "-c", secret[] = "--secret=another-long-secret";
     char *argv[] = {name, flag, paths[1], secret, NULL};
     check(load(&again, 4, argv, said) == 0);
     for (unsigned i = 0; i < OPTION_COUNT; i++) {
