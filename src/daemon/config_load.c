@@ -249,9 +249,7 @@ static void check_tls(const struct config *config, struct complaints *complaints
 
 // A host name counts as remote, because this check resolves no names.
 static bool needs_encryption(const struct settings_target *target) {
-    char text[ADDRESS_HOST_MAX + 16];
-    (void)address_join(str_of(target->host), target->port, text, sizeof text);
-    return !target->plaintext && !address_text_is_loopback(str_of(text));
+    return !target->plaintext && !address_host_is_loopback(str_of(target->host));
 }
 
 static void check_connect(const struct config *config, struct complaints *complaints) {

@@ -93,7 +93,7 @@ static const char *const more[OPTION_COUNT] = {
         "supported, on the TCP, HTTP and LDAP ports. Every connection from these addresses must start with "
         "the header, so a local proxy should connect from a dedicated address such as `127.0.0.2`. Limits, "
         "logs and `created_from` use the client's address. A proxy on this machine is assumed to terminate "
-        "TLS, so its connections may be plaintext.",
+        "TLS, so its clients may use plaintext. This does not apply to federation links.",
     [OPTION_forwarded_from] =
         "Give several on separate lines or separated by commas. For each HTTP request from one of these "
         "addresses, the client is the rightmost `X-Forwarded-For` entry that is not in this list. Rate "

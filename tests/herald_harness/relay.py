@@ -13,7 +13,7 @@ class Line:
         self.flows.set()
         self.listener = socket.create_server((host, 0))
         self.address = f"{host}:{self.listener.getsockname()[1]}"
-        self.first_bytes = b""
+        self.first_bytes = self.held_bytes = b""
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self):
@@ -30,6 +30,8 @@ class Line:
         with contextlib.suppress(OSError):
             while data := source.recv(65536):
                 self.first_bytes = self.first_bytes or data
+                if not self.flows.is_set():
+                    self.held_bytes = data
                 self.flows.wait()
                 if cut.is_set():
                     break

@@ -9,10 +9,11 @@
 
 static_assert(LINK_SECRET_MIN == 16, "a log message names this number");
 
-// A proxy on this machine is assumed to have terminated TLS.
-static bool is_local(const struct client *client) {
-    return client->shard->settings.proxy_from.count > 0 ? sock_is_near(sock_fd(client->sock))
-                                                        : address_is_loopback(&client->from);
+// A proxy on this machine is assumed to have terminated a client's TLS. It cannot do that for a link.
+static bool is_local(const struct client *client, bool is_link) {
+    bool is_loopback = address_is_loopback(&client->from);
+    if (client->shard->settings.proxy_from.count == 0) return is_loopback;
+    return (is_loopback || !is_link) && sock_is_near(sock_fd(client->sock));
 }
 
 static void log_refused_link(const struct client *client, const char *why) {
@@ -22,8 +23,10 @@ static void log_refused_link(const struct client *client, const char *why) {
 }
 
 const char *client_transport_fault(const struct client *client, const struct message *message) {
-    bool allows_plaintext = client->veil == NULL && (client->shard->settings.plaintext || is_local(client));
-    if (message->command != COMMAND_AUTHENTICATE)
+    bool is_link = message->command == COMMAND_AUTHENTICATE;
+    bool allows_plaintext =
+        client->veil == NULL && (client->shard->settings.plaintext || is_local(client, is_link));
+    if (!is_link)
         return client->veil != NULL || allows_plaintext
                    ? NULL
                    : "this server requires TLS for remote clients; reconnect with TLS";
@@ -50,8 +53,9 @@ static void refuse_handshake(struct client *client, const char *why) {
                          "servers a longer random secret");
     else
         log_debug(L_MSG("client refused"), L_STR("why", why), L_STR("client", from));
-    if (client->shard->settings.tls == NULL && state == TLS_LINK_NONE) {
-        // A response in plaintext tells a client that this server has no TLS. An alert would not.
+    if (client->shard->settings.tls == NULL && state == TLS_LINK_NONE && !client->session.spoken) {
+        // A response in plaintext tells a client that this server has no TLS. An alert would not. After the first
+        // message, other output could be waiting, which must stay encrypted.
         veil_close(client->veil);
         client->veil = NULL;
         session_invalid(&client->session, "this server has no TLS for clients; connect without TLS");

@@ -383,8 +383,9 @@ static void cable_decrypt(struct cable *cable, struct str cipher) {
         cable_lost(cable, err.text);
         return;
     }
+    // A peer can ask for key updates without reading. Otherwise, `rest` holds one lane or one batch.
     cable->choked |=
-        cable->rest.len > 2 * (size_t)TRUNK_LANE_MAX; // A peer can ask for key updates without reading.
+        cable->rest.len > 2 * (size_t)TRUNK_LANE_MAX + cable->trunk->stream->settings.reel_segment_size;
     cable_take(cable, buf_str(plain));
 }
 

@@ -11,10 +11,11 @@ from herald_harness import Deadline, Parent, Server, eventually, new_name, new_s
 from herald_harness.command import DONE, herald_run
 from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.network import HOME, Capture, network
-from herald_harness.peer import PATIENT
+from herald_harness.peer import PATIENT, Peer
 from herald_harness.relay import Line
 
 SHORT = "15 characters é"  # It has 16 bytes.
+DAMAGED_RECORD = b"\x17\x03\x03\x00\x20" + bytes(32)
 
 
 @pytest.fixture
@@ -77,13 +78,30 @@ def test_a_full_socket_delays_an_encrypted_link_without_damaging_it(start, machi
     assert child.count_log(msg="link down") == 0
 
 
+@pytest.mark.long
+def test_an_encrypted_link_stays_up_while_a_large_message_waits_for_its_socket(start):
+    root = start(max_message="32MiB", **PATIENT)
+    writer, line = root.anonymous(), start.keep(Line(root))
+    with linked_by_openssl(line, root.secret) as child:
+        assert json.loads(child.stdout.readline())["command"] == "SERVER_ANNOUNCE"
+        line.hold()
+        child.stdin.write(json.dumps({"command": "ACTIVITY_BROADCAST", "activity": {"n": 2}}).encode() + b"\n")
+        record = eventually(lambda: line.held_bytes, "the child sends its message")
+        writer.publish({"n": 1, "pad": "x" * 30_000_000})
+        writer.hear(n=1)
+        eventually(lambda: line.held_bytes != record, "the root starts to send the large message")
+        line.ends[0][1].sendall(record)
+        writer.hear(n=2)
+        assert root.count_log(msg="link down") == 0
+
+
 def test_a_damaged_record_ends_the_link_which_then_resumes(start, machines):
     root = start()
     line = relay_to(start, root)
     child = start(connect=line.address, secret=root.secret)
     child.wait_log(msg="link up")
     writer, reader = root.anonymous(), child.anonymous()
-    line.ends[0][0].sendall(b"\x17\x03\x03\x00\x20" + bytes(32))
+    line.ends[0][0].sendall(DAMAGED_RECORD)
     child.wait_log('why="TLS: ', msg="link down")
     writer.publish({"n": 1})
     reader.hear(n=1)
@@ -184,6 +202,35 @@ def test_a_parent_accepts_a_remote_plaintext_link_only_with_the_option_plaintext
     assert root.links() == 0
 
 
+@pytest.mark.parametrize("source, is_accepted", [("192.0.2.7", False), ("127.0.0.1", True)])
+def test_a_local_proxy_does_not_make_a_remote_plaintext_link_local(start, source, is_accepted):
+    root = start(proxy_from="127.0.0.2")
+    child = start.keep(Peer(root.connect(source="127.0.0.2")))
+    child.sock.sendall(f"PROXY TCP4 {source} 127.0.0.1 50000 3780\r\n".encode())
+    child.send({"command": "AUTHENTICATE", "secret": root.secret})
+    assert json.loads(child.receive_line())["command"] == ("SERVER_ANNOUNCE" if is_accepted else "INVALID_MESSAGE")
+
+
+def test_a_parent_without_certificates_sends_no_plaintext_after_a_damaged_record(start):
+    """The peer uses the key of a link, but logs in as a client. Messages could be waiting for it."""
+    root = start()
+    line = start.keep(Line(root))
+    with linked_by_openssl(line, root.secret, {"command": "LOGIN", "username": "anonymous"}) as peer:
+        assert json.loads(peer.stdout.readline())["command"] == "LOGIN_SUCCESS"
+        line.hold()
+        line.ends[0][1].sendall(DAMAGED_RECORD)
+        assert eventually(lambda: line.held_bytes, "the server responds").startswith(b"\x17\x03\x03")
+
+
+def test_two_servers_that_name_each_other_keep_one_encrypted_link(start, machines):
+    secret = new_secret()
+    servers = [start(under=machine.under, listen=f"{machine.address}:3780", tls="auto", secret=secret,
+                     connect=f"{other.address}:3780") for machine, other in (machines, machines[::-1])]
+    for server in servers:
+        server.wait_log(msg="server discovered")
+        server.wait_links(1)
+
+
 def test_the_command_line_of_the_course_links_to_a_third_party_server(start, machines, tmp_path):
     foreign = start.keep(Parent())
     port = relay_to(start, foreign).address.split(":")[1]
@@ -227,7 +274,7 @@ def test_a_handshake_that_began_with_the_old_secret_does_not_carry_the_new_one(s
 
 
 @contextlib.contextmanager
-def linked_by_openssl(server, secret):
+def linked_by_openssl(server, secret, first=None):
     """Links as docs/reference/server-protocol.md describes it, without Herald's code. Yields the process of s_client."""
     options = f"pass:{secret}", "salt:herald-link-salt", "iter:2", "memcost:19456", "lanes:1"
     key = openssl("kdf", "-keylen", "32", *(word for one in options for word in ("-kdfopt", one)), "ARGON2ID").stdout
@@ -235,7 +282,7 @@ def linked_by_openssl(server, secret):
                "-psk_identity", "herald-link-1", "-psk", key.strip().replace(":", "")]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, bufsize=0) as child:
         try:
-            child.stdin.write(json.dumps({"command": "AUTHENTICATE", "secret": secret}).encode() + b"\n")
+            child.stdin.write(json.dumps(first or {"command": "AUTHENTICATE", "secret": secret}).encode() + b"\n")
             yield child
         finally:
             child.kill()
@@ -250,10 +297,11 @@ def test_another_implementation_can_derive_the_key(start):
 @pytest.mark.parametrize("words, remedy", [
     (["--connect", "parent.example:1"], "write plaintext:// before"),
     (["--connect", "127.0.0.1:1,192.0.2.1:1", "--plaintext"], "write plaintext:// before"),
+    (["--connect", "[::ffff:192.0.2.1]:1"], "write plaintext:// before"),
     (["-rh", "192.0.2.1"], "add --plaintext"),
     (["-rh", "192.0.2.1", "-c", "FILE"], "add --plaintext"),
     (["-rh", "192.0.2.1", "--plaintext"], None),
-    (["--connect", "plaintext://parent.example:1,localhost:1,[::1]:1"], None),
+    (["--connect", "plaintext://parent.example:1,localhost:1,LOCALHOST:1,[::1]:1,[::ffff:127.0.0.1]:1"], None),
 ])
 def test_check_refuses_a_short_secret_only_for_an_encrypted_link(tmp_path, words, remedy):
     file = tmp_path / "herald.conf"
