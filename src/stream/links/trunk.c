@@ -428,11 +428,11 @@ void trunk_adopt(struct mail *mail, void *context) {
     struct message message;
     struct err err;
     struct cable *cable = NULL;
-    if (!stream->draining && message_parse(trunk->parser, buf_str(&adoption->line), &message, &err) == 0 &&
+    if (trunk != NULL && !stream->draining && message_parse(trunk->parser, buf_str(&adoption->line), &message, &err) == 0 &&
         is_welcome(stream, adoption, &message))
         cable = cable_open(trunk, &adoption->connection, &adoption->from, adoption->member);
     if (cable == NULL) {
-        parser_forget(trunk->parser);
+        if (trunk != NULL) parser_forget(trunk->parser);
         if (!adoption->member) door_link_gone(stream->door, &adoption->from);
         handoff_free(adoption);
         return;
