@@ -232,7 +232,7 @@ static bool greeting_message(struct node *node, struct node_link *link, const st
         return false;
     case COMMAND_INVALID_MESSAGE:
         node_greeting_refused(node, link, true, now_ms);
-        node_cut(node, link, "the handshake was refused", now_ms);
+        node_cut(node, link, "the handshake was refused; see the parent's log", now_ms);
         return false;
     default: node_link_up(node, link, false, now_ms); return true;
     }

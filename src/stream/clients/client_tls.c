@@ -36,7 +36,9 @@ const char *client_transport_fault(const struct client *client, const struct mes
         client->veil != NULL
             ? "a link's TLS must use the key of the server secret, not a certificate"
             : "this server requires encrypted links; upgrade the child to Herald 0.8.0 or later and "
-              "remove plaintext:// there, or set plaintext = yes on the parent";
+              "remove plaintext:// there, or set plaintext = yes on the parent; the child has sent its "
+              "secret "
+              "unencrypted, so replace it";
     log_refused_link(client, why);
     return why;
 }

@@ -57,7 +57,7 @@ static void fail_handshake(struct link_dial *dial, const char *cause, const char
     (void)address_join(str_of(dial->target.host), dial->target.port, address, sizeof address);
     if (tls_link_state(dial->far.tls) == TLS_LINK_OTHER_SECRET)
         (void)snprintf(why, sizeof why,
-                       "%s has another server secret; give both servers the same secret_file", address);
+                       "%s has another server secret, or none; give both the same secret_file", address);
     else
         (void)snprintf(why, sizeof why,
                        "no encrypted link to %s (%s); %s, or, for a third-party server on a network that you "

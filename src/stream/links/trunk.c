@@ -428,7 +428,8 @@ void trunk_adopt(struct mail *mail, void *context) {
     struct message message;
     struct err err;
     struct cable *cable = NULL;
-    if (trunk != NULL && !stream->draining && message_parse(trunk->parser, buf_str(&adoption->line), &message, &err) == 0 &&
+    if (trunk != NULL && !stream->draining &&
+        message_parse(trunk->parser, buf_str(&adoption->line), &message, &err) == 0 &&
         is_welcome(stream, adoption, &message))
         cable = cable_open(trunk, &adoption->connection, &adoption->from, adoption->member);
     if (cable == NULL) {

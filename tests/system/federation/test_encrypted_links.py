@@ -140,7 +140,7 @@ def test_a_parent_with_another_secret_receives_no_secret(start, machines, tls):
     capture = start.keep(Capture(machines))
     root = start_on(start, machines[0], tls=tls, plaintext=True)
     child = start(connect=address_of(root), plaintext=True)
-    assert failure_of(child) == f"{address_of(root)} has another server secret; give both servers the same secret_file"
+    assert failure_of(child) == f"{address_of(root)} has another server secret, or none; give both the same secret_file"
     root.wait_log(f'peer={HOME}:\\d+ why="the supplied secret is incorrect"$', msg="link refused")
     child.wait_log(msg="connect failed", count=3)
     assert child.secret.encode() not in capture.take()

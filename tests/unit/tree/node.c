@@ -188,7 +188,7 @@ static void who_refuses_the_greeting_is_dialled_plainly_at_once(void **state) {
     (void)state;
     struct stage *stage = greet();
     say(stage, 1, INVALID("unknown field herald"));
-    assert_acts(stage, "cut 1 the handshake was refused\n");
+    assert_acts(stage, "cut 1 the handshake was refused; see the parent's log\n");
     pass(stage, 0);
     assert_acts(stage, "dial p\n");
     node_linked_out(&stage->node, 2, "192.0.2.2:3780", stage->now);
@@ -247,7 +247,7 @@ static void who_refuses_the_plain_greeting_too_is_left_for_the_next(void **state
     node_linked_out(&stage->node, 2, "192.0.2.2:3780", stage->now);
     forget_acts(stage);
     say(stage, 2, INVALID("no"));
-    assert_acts(stage, "cut 2 the handshake was refused\n");
+    assert_acts(stage, "cut 2 the handshake was refused; see the parent's log\n");
     pass(stage, 100);
     assert_acts(stage, "dial q\n");
     node_dial_failed(&stage->node, "connection refused", stage->now);
