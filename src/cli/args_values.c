@@ -394,8 +394,6 @@ int args_take_value(struct walk *walk, enum cli_option option, const char *name,
     if (walk->taken[option] && is_single(option))
         return args_refuse(walk, name, "can be given only once; choose one of the values");
     walk->taken[option] = true;
-    // The chat shows the user room @NAME as #NAME.
-    if (args_takes_room(option) && value[0] == '#') value[0] = '@';
     if ((option >= CLI_OPTION_redirect && option <= CLI_OPTION_ttl) || option == CLI_OPTION_first_name ||
         option == CLI_OPTION_last_name)
         return take_listed(walk, option, name, value);

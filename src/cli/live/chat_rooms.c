@@ -211,9 +211,7 @@ static bool read_name(struct str text, bool direct, struct login *name) {
     struct uuid uuid;
     if (direct) return login_parse(text, name, NULL) == 0;
     if (str_equal_text(text, GENERAL_ALIAS)) return str_copy(text, name->name, sizeof name->name);
-    if (uuid_parse(text, &uuid) || group_name_parse(text, name, NULL) != 0) return false;
-    if (name->name[0] == '#') name->name[0] = name->fold[0] = '@';
-    return true;
+    return !uuid_parse(text, &uuid) && group_name_parse(text, name, NULL) == 0;
 }
 
 // Returns NULL on success, and otherwise the cause, which lives as long as the session. The events after the login

@@ -19,10 +19,14 @@
 #define LIST      "herald group list --user LOGIN lists a user's groups"
 #define JOIN      "herald room list shows the user rooms, and herald room join NAME joins one"
 
-static bool is_this(const struct args *args, struct str room) {
+// Until the room has been found, #NAME also matches @NAME.
+static bool is_this(const struct room_watch *room, struct str text) {
     struct login name, own;
-    return room.len > 0 && group_name_parse(room, &name, NULL) == 0 &&
-           group_name_parse(str_of(args->to), &own, NULL) == 0 && strcmp(name.fold, own.fold) == 0;
+    if (text.len == 0 || group_name_parse(text, &name, NULL) != 0 ||
+        group_name_parse(str_of(room->args->to), &own, NULL) != 0)
+        return false;
+    if (room->uuid[0] == '\0' && own.fold[0] == '#' && name.fold[0] == '@') own.fold[0] = '@';
+    return strcmp(name.fold, own.fold) == 0;
 }
 
 static bool is_among(const struct buf *names, const char *name) {
@@ -143,7 +147,9 @@ static const struct value *find_own(const struct room_watch *room, const struct 
     const struct value *group, *named = NULL;
     while ((group = value_next(&walk))) {
         if (room->uuid[0] && str_equal_text(uuid_of(room, group), room->uuid)) return group;
-        if (is_this(room->args, name_of(room, group))) named = group;
+        // As on the server, a group called #NAME comes before the user room @NAME.
+        struct str name = name_of(room, group);
+        if (is_this(room, name) && (named == NULL || name.ptr[0] == '#')) named = group;
     }
     return named;
 }
@@ -160,10 +166,12 @@ static void take_groups(struct room_watch *room, const struct value *groups) {
     if (!own) return;
     while ((group = value_next(&walk)))
         if (group != own) add_name(&room->others, name_of(room, group));
-    (void)str_copy(uuid_of(room, own), room->uuid, sizeof room->uuid);
     struct str name = name_of(room, own);
-    if (is_this(room->args, name) || group_name_parse(name, &renamed, NULL)) return;
-    (void)snprintf(room->news, sizeof room->news, "%s was renamed to %s", room->args->to, renamed.name);
+    bool is_renamed = !is_this(room, name);
+    (void)str_copy(uuid_of(room, own), room->uuid, sizeof room->uuid);
+    if (is_this(room, name) || group_name_parse(name, &renamed, NULL)) return;
+    if (is_renamed)
+        (void)snprintf(room->news, sizeof room->news, "%s was renamed to %s", room->args->to, renamed.name);
     room->name = renamed;
     room->args->to = room->name.name;
 }
@@ -190,7 +198,7 @@ static void take_other(struct room_watch *room, const char *name) {
     bool told = is_among(&room->told, name), passed = told || is_among(&room->others, name);
     if (passed && clock_monotonic_ms() < room->stale_ms) return;
     (void)look(room);
-    bool own = is_this(room->args, str_of(name));
+    bool own = is_this(room, str_of(name));
     size_t len = strlen(room->news);
     if (own && passed) (void)snprintf(room->news + len, sizeof room->news - len, "; " ROOM_MISSED);
     if (own || told || is_among(&room->others, name)) return;
@@ -209,20 +217,19 @@ bool room_is_origin(const char *origin) {
 }
 
 void room_sift(struct room_watch *room, struct herald_event *event) {
-    const struct args *args = room->args;
     if (event->kind == HERALD_LOGGED_IN && !room->stale_ms && !look(room))
         (void)snprintf(room->news, sizeof room->news, "%s",
                        room->all_rooms ? "cannot check your membership through this address; " JOIN
                                        : "cannot check your group membership through this address; " LIST);
     if (event->kind == HERALD_LEFT_OUT && strcmp(event->code, "group_absent") == 0 && room->uuid[0] &&
-        !room->absent && is_this(args, str_of(event->room)))
+        !room->absent && is_this(room, str_of(event->room)))
         (void)look(room);
     if ((event->kind == HERALD_ACTIVITY || event->kind == HERALD_EDITED) && event->room[0] &&
-        !is_this(args, str_of(event->room)))
+        !is_this(room, str_of(event->room)))
         take_other(room, event->room);
     if (event->kind == HERALD_MISSED ||
         ((event->kind == HERALD_ACTIVITY || event->kind == HERALD_EDITED) &&
-         !is_this(args, str_of(event->room))) ||
+         !is_this(room, str_of(event->room))) ||
         (event->kind == HERALD_GONE && !room_is_origin(event->origin)))
         event->kind = HERALD_PLACE;
 }

@@ -53,6 +53,7 @@ int store_room_named(struct store *store, struct str to, struct room_ref *room, 
     found = store_group_named(store, name.fold, &group, err);
     if (found == 1) room->uuid = group.uuid;
     if (found != 0) return found;
+    if (name.fold[0] == '#') name.fold[0] = '@';
     if (strcmp(name.fold, GENERAL_ALIAS) == 0) {
         room->uuid = room_general;
         return 1;

@@ -65,6 +65,7 @@ struct room_view {
 
 // Resolves the value of `to`: the UUID or name of a group or a user room, or General's UUID or alias. A group that
 // got the alias as its name in an earlier release keeps it. This checks no permission, and finds General even if it is off.
+// The chat shows @NAME as #NAME, so #NAME means the same unless a group has that name.
 int store_room_named(struct store *store, struct str to, struct room_ref *room, struct err *err);
 // Resolves the value of `with`: an account's login, or any UUID, because a conversation outlives an account.
 int store_peer_named(struct store *store, struct str with, struct room_ref *room, struct err *err);

@@ -222,6 +222,17 @@ def test_a_user_room_can_be_named_as_in_the_chat(school):
     chat.wait("this is the room @lunch")
 
 
+@pytest.mark.parametrize("name", ["ops", "general"])
+def test_a_group_whose_name_starts_with_a_number_sign_keeps_its_messages(school, name):
+    run(school, "tina", "room", "create", "ops")
+    run(school, "tina", "post", "--to", f"@{name}", "for the room")
+    assert said(school.follow("tina", "--to", f"#{name}", "--since", "start", "-n", 1)) == ["tina: for the room"]
+    school.group("add", f"#{name}", "tina")
+    run(school, "tina", "post", "--to", f"#{name}", "for the group")
+    assert "for the group" not in run(school, "tina", "history", "--to", f"@{name}")
+    assert said(school.follow("tina", "--to", f"#{name}", "--since", "start", "-n", 1)) == ["tina: for the group"]
+
+
 def test_a_second_destination_is_refused(school):
     for line in ("post hello --to 7b --to 8a", "post hello --with otto --with carla", "follow --to 7b --to=7b",
                  "post hello --to 7b --thread 1 --thread 2", "history --to 7b --to 8a",
@@ -294,6 +305,8 @@ def test_a_search_applies_the_filters_of_the_chat_or_refuses_them(school, tmp_pa
             '"in:box"': "one", "From: carla": "", "after:yesterday before:9999-01-01": everything, "after:today": "",
             "before:today": "", "after:9999-01-01": "", "after:00:00 from:carla": "one"}.items():
         assert found(text) == expected, text
+    run(school, "carla", "login", "--save")
+    assert run(school, None, "history", "--search", "from:me").endswith(" carla: plan one, in:box\n")
     assert found("after:today", "--after", "0") == "" and found("after:yesterday", "--limit", "1") == "six"
     for text, cause in {"has:link": "use has:file", "before:April": "YYYY-MM-DD", "from: carla": "without a space",
                         "-from:carla": "negated", "from:a from:b": "one author", 'from:"Carla Lee"': "login"}.items():
