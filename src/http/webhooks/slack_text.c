@@ -67,12 +67,16 @@ static void separate_reference(struct slack_text *text) {
     out->data[end] = ' ';
 }
 
+static bool starts_bare_url(struct str text) {
+    return str_starts_with(text, "://") || str_starts_with(text, "www.");
+}
+
 // Examines only the text after the last reference, which separate_reference handles.
 static bool ends_in_bare_url(const struct slack_text *text) {
     for (size_t i = text->out->len; i > text->reference_end; i--) {
         struct str rest = str_skip(buf_str(text->out), i - 1);
         if (slack_is_space(*rest.ptr)) break;
-        if (str_starts_with(rest, "://") || str_starts_with(rest, "www.")) return true;
+        if (starts_bare_url(rest)) return true;
     }
     return false;
 }
@@ -114,8 +118,9 @@ static bool take_emoji(struct slack_text *text, struct str *rest) {
 }
 
 static void put_words(struct slack_text *text, struct str rest) {
-    while (rest.len > 0) {
-        if (take_emoji(text, &rest)) continue;
+    for (bool in_url = false; rest.len > 0;) {
+        in_url = in_url ? !slack_is_space(*rest.ptr) : starts_bare_url(rest);
+        if (!in_url && take_emoji(text, &rest)) continue;
         char byte = take_unescaped(&rest);
         // The chat drops a carriage return, which could join the parts of an @all.
         if (byte == '\r' && text->quoted && !str_starts_with(rest, "\n")) continue;

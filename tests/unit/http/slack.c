@@ -121,6 +121,8 @@ static void common_emoji_are_converted_outside_of_code_and_words(void **state) {
           "root:x:0 a::lock::b http://a/:key: `:x:` ```\n:x:\n``` ❌");
     check("{'text':':ship: :large_green_circle::octagonal_sign: :man-shrugging: list[:1:2]'}",
           "🚢 🟢🛑 🤷‍♂️ list[:1:2]");
+    check("{'text':'https://a/?q={:id:}&r=b-:up: :up: www.a.org/,:v:\\n:x:'}",
+          "https://a/?q={:id:}&r=b-:up: 🆙 www.a.org/,:v:\n❌");
     check(":x: plain", ":x: plain");
 }
 
