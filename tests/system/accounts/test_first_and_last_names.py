@@ -203,7 +203,7 @@ def test_an_update_with_a_token_accepts_an_admin_whose_line_only_adds_the_names(
     chief, file = site.add_admin(), tmp_path / "users.csv"
     site.request("PATCH", f"/v1/identities/{chief.uuid}", {"name": "Nora van der Veen"}, user=(chief.login, chief.password))
     file.write_text(f"login,first name,last name\n{chief.login},Nora,van der Veen\n")
-    assert "line 2: the first and last name are not updated" in run("import", file, "--update").stderr
+    assert "line 2: the job title and the first and last name are not updated" in run("import", file, "--update").stderr
     response = site.manage("POST", "/v1/import?update=true", file.read_bytes())
     assert (response["present"], response["refused"]) == (1, 0) and "are not updated" in str(response["notes"])
     assert names_of(site, chief.login) == ("Nora van der Veen", None, None)

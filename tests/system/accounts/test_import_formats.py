@@ -407,7 +407,7 @@ def test_a_formula_error_never_becomes_a_value(importer, kind, error):
 def test_an_invalid_first_name_beside_a_full_name_is_left_out(importer, name, write):
     login = new_name()
     accepted, report = importer(name, write(login))
-    assert accepted and (importer.way == "http" or "the first or last name is invalid and is left out" in report), report
+    assert accepted and (importer.way == "http" or "name or job title is invalid and is left out" in report), report
     user = importer.user(login)
     assert (user["name"], user.get("first_name"), user["last_name"]) == ("Dr. V", None, "Veen")
 

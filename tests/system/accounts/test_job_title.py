@@ -58,3 +58,10 @@ def test_another_list_gives_job_titles_only_on_request(start, home):
         (home / "list.csv").write_text(f"login,Job title\n{login},Cook\n")
         run("user", "import", home / "list.csv", *options)
         assert json.loads(run("user", "show", login, "--json")).get("job_title") == title
+
+
+def test_an_import_says_that_it_leaves_out_an_invalid_job_title(start, home):
+    server = start()
+    (home / "list.csv").write_text(f"login,title\nida,{'x' * 257}\n")
+    done = herald_run(home, "user", "import", home / "list.csv", "--columns", "job_title=title", "--data", server.directory)
+    assert done.returncode == DONE and "job title is invalid" in done.stderr
