@@ -26,6 +26,11 @@ def documented(language: str) -> list[str]:
     return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / "docs" / "admin/proxies.md").read_text())
 
 
+def caddy_options() -> str:
+    """Returns the global options of docs/admin/production.md, without the opening brace."""
+    return str(re.findall(r"(?ms)^\{\n(.*?^\}\n)", (ROOT / "docs" / "admin/production.md").read_text())[0])
+
+
 def replaced(text: str, replacements: dict[str, str]) -> str:
     for old, new in replacements.items():
         assert old in text, f"{old!r} is not in:\n{text}"
@@ -119,7 +124,7 @@ class Proxy:
 
     def _caddy(self) -> list[str]:
         """With `auto_https off` and a certificate from a file, Caddy never contacts an ACME server."""
-        options = "{\n    admin off\n    auto_https off\n    ocsp_stapling off\n    default_bind 127.0.0.1\n}\n"
+        options = "{\n    admin off\n    auto_https off\n    ocsp_stapling off\n    default_bind 127.0.0.1\n" + caddy_options()
         site = replaced(self._block("caddyfile"), {
             f"{HOST} {{\n": f"https://{HOST}:{self.port} {{\n    tls {self.certificate} {self.key}\n"})
         file = self._write("Caddyfile", options + site + self.sites)

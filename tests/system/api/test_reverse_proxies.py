@@ -12,8 +12,9 @@ from herald_harness import Deadline, Server, control, eventually, fingerprint, n
 from herald_harness.browser import Driver
 from herald_harness.command import DONE, Command, herald_run
 from herald_harness.files import PUT_MAX, contents
-from herald_harness.proxies import HOST, SUB_PATH, Proxy
+from herald_harness.proxies import HOST, SUB_PATH, Proxy, caddy_options
 from herald_harness.rooms import School
+from herald_harness.server import ROOT
 
 FAILURES = 2  # The server allows this many wrong passwords before it returns 429.
 SITES = {f"{name}-{'subpath' if prefix else 'root'}": (name, prefix)
@@ -276,13 +277,18 @@ def test_the_url_of_a_webhook_is_not_logged(site):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("name", ["nginx", "apache", "haproxy"])
-def test_the_url_of_a_webhook_is_not_logged_while_herald_is_down(name, tmp_path):
-    with closing(Proxy(name, "", reserve_port(), tmp_path)) as proxy:
-        for path in "/hooks/the-secret", "/the-marker":
+@pytest.mark.parametrize("prefix", ["", SUB_PATH])
+@pytest.mark.parametrize("name", ["nginx", "caddy", "apache", "haproxy"])
+def test_the_url_of_a_webhook_is_not_logged_while_herald_is_down(name, prefix, tmp_path):
+    with closing(Proxy(name, prefix, reserve_port(), tmp_path)) as proxy:
+        for path in f"{prefix}/hooks/the-secret", f"{prefix}/the-marker":
             with closing(HTTPSConnection(HOST, proxy.port, timeout=Deadline().seconds,
                                          context=ssl.create_default_context(cafile=proxy.certificate))) as connection:
                 connection.request("POST", path, "text")
                 assert connection.getresponse().status in (502, 503)
         eventually(lambda: "the-marker" in logs_of(proxy), "the proxy logs other requests")
         assert "the-secret" not in logs_of(proxy)
+
+
+def test_the_production_containers_have_the_log_filter_of_the_manual():
+    assert caddy_options().replace("    ", "\t") in (ROOT / "examples/production/caddy/Caddyfile").read_text()
