@@ -165,7 +165,7 @@ def test_a_mistyped_directory_or_a_dead_url_leads_to_no_other_server(start, home
         (home / name).write_text("login\nlena\n")
     (home / "site.yaml").write_text("groups:\n  family: {}\n")
     for row in (row for row in rows() if row.name not in OFFLINE):
-        words = [*row.example, "-y", *["--timeout", "1ms"] * row.name.endswith(("apply", "import"))]
+        words = [*row.example, "-y", *["--timeout", "1ms"] * row.name.endswith(("apply", "import", "export"))]
         done = herald_run(home, *words, under=("env", "--chdir", home), HERALD_DATA="build/run-data")
         assert done.returncode == UNREACHABLE and "correct or unset the variable" in done.stderr, (row.name, done.stderr)
         if "--server" in row.common:
