@@ -26,10 +26,9 @@ extern "C" {
 
 // With TLS 1.3, a server must have its known key (herald_know), or else a certificate from a trusted authority.
 enum herald_tls {
-    HERALD_TLS_REMOTE = 0, // TLS on every connection whose peer is not a loopback address
-    HERALD_TLS_ON = 1,     // TLS on every connection
-    HERALD_TLS_FIRST_USE =
-        2, // as ON, but any key of an unknown server is accepted and reported as HERALD_MET
+    HERALD_TLS_REMOTE = 0,           // TLS on every connection whose peer is not a loopback address
+    HERALD_TLS_ON = 1,               // TLS on every connection
+    HERALD_TLS_FIRST_USE = 2,        // as ON, but accepts an unknown server's key, and reports HERALD_MET
     HERALD_TLS_REMOTE_FIRST_USE = 3, // as REMOTE, with the same trust on first use
     HERALD_TLS_OFF = 4,              // plaintext, also for passwords that leave this machine
 };

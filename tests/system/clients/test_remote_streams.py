@@ -1,6 +1,7 @@
 """Beyond loopback, libherald and `herald` use TLS on the stream port unless the caller chooses plaintext."""
 
 import contextlib
+import socket
 import subprocess
 
 import pytest
@@ -55,6 +56,23 @@ def test_the_connected_address_decides_about_tls(start, isolated):
             assert "does not offer TLS" in text and text.endswith("HERALD_TLS_OFF")
         start.keep(Library(f"{REMOTE}:{server.port}", user="ann", secret=password, tls=OFF))
         server.accept().expect("LOGIN", secret=password)
+
+
+@pytest.mark.parametrize("response, cause", [
+    (b"HTTP/1.1 400 Bad Request\r\n\r\n", "this is an HTTP port; the message stream uses another port"),
+    (bytes([HANDSHAKE]), "closed the connection during the TLS handshake"),
+], ids=["HTTP", "TLS"])
+def test_plaintext_is_not_advised_where_it_cannot_help(start, isolated, response, cause):
+    @isolated
+    def _():
+        server = start.keep(Fake(host=REMOTE))
+        session = start.keep(Library(f"{REMOTE}:{server.port}", once=1))
+        visitor = server.accept().sock
+        visitor.settimeout(10)
+        visitor.recv(65536)
+        visitor.sendall(response)
+        visitor.shutdown(socket.SHUT_WR)
+        assert session.ends(UNREACHABLE)["text"].endswith(cause)
 
 
 def test_a_redirect_from_loopback_to_another_machine_uses_tls(start, isolated):

@@ -2,6 +2,8 @@
 
 import contextlib
 import http.server
+import select
+import socket
 import ssl
 import subprocess
 import sys
@@ -46,13 +48,21 @@ class Recorder(http.server.BaseHTTPRequestHandler):
 
     def respond(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.server.seen.append((self.command, self.path, self.headers.get("Authorization"), body.decode()))
+        credential = self.headers.get("Authorization") or self.headers.get("Cookie")
+        self.server.seen.append((self.command, self.path, credential, body.decode()))
         _, status, target = [*self.path.split("/", 2), ""][:3]
         self.send_response(int(status) if status.isdecimal() else 200)
         self.send_header("Location", target or self.path)
         self.send_header("Content-Length", "0")
         self.end_headers()
     do_GET = do_POST = respond
+
+    def do_CONNECT(self):
+        with socket.create_connection(self.path.split(":")) as target:
+            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n")
+            peers = {self.connection: target, target: self.connection}
+            while (ready := select.select(peers, [], [], 10)[0]) and (data := ready[0].recv(65536)):
+                peers[ready[0]].sendall(data)
 
     def log_message(self, *_):
         pass
@@ -102,6 +112,17 @@ def test_python_follows_no_redirect_to_remote_http(connect, isolated, tmp_path):
         assert far.seen == [("GET", "/end", None, "")]
 
 
+@pytest.mark.parametrize("plaintext", [False, True])
+def test_python_keeps_its_credentials_from_another_origin(connect, plaintext):
+    with contextlib.ExitStack() as stack:
+        near, other = recorder(stack, "127.0.0.1"), recorder(stack, "127.0.0.1")
+        client = connect(near.url, token="secret", plaintext=plaintext)
+        client.request("GET", f"/307/{near.url}/same")
+        client.request("GET", f"/307/{other.url}/other")
+    assert ("GET", "/same", "Bearer secret", "") in near.seen
+    assert other.seen == [("GET", "/other", None, "")]
+
+
 def test_python_sends_no_local_request_to_a_proxy(connect, isolated, monkeypatch):
     @isolated
     def _(stack):
@@ -113,6 +134,19 @@ def test_python_sends_no_local_request_to_a_proxy(connect, isolated, monkeypatch
         assert (near.seen, proxy.seen) == ([("GET", "/end", "Bearer secret", "")], [])
         connect(near.url, token="secret", plaintext=True).request("GET", "/end")
         assert proxy.seen == [("GET", f"{near.url}/end", "Bearer secret", "")]
+
+
+def test_python_sends_no_plaintext_to_the_https_proxy_after_a_redirect(connect, monkeypatch, tmp_path):
+    with contextlib.ExitStack() as stack:
+        certificate = make_certificate(tmp_path, names="IP:127.0.0.1")
+        secure, near, proxy = (recorder(stack, "127.0.0.1", one) for one in (certificate, None, None))
+        for name in "no_proxy", "NO_PROXY":
+            monkeypatch.delenv(name, raising=False)
+        monkeypatch.setenv("https_proxy", proxy.url)
+        client = connect(secure.url, context=ssl.create_default_context(cafile=certificate[0]))
+        with contextlib.suppress(OSError):  # The blocking client goes around the proxy, and the other refuses the redirect.
+            client.request("GET", f"/307/{near.url}/end")
+    assert len(secure.seen) == 1 and proxy.seen == []
 
 
 def test_the_chat_program_names_its_option(isolated):
@@ -144,11 +178,15 @@ def test_javascript_refuses_remote_http_also_after_a_redirect(start, isolated):
               await assert.rejects(herald.request("POST", `/${status}/${far}/end`, body), refusal);
             }
             await herald.request("POST", `/307/${near}/same`, body);
-            await herald.request("POST", `/308/${other}/kept`, body);
+            await herald.request("POST", `/308/${other}/kept`, body, { Cookie: "session=secret" });
             await herald.request("POST", `/302/${other}/changed`, body);
             await assert.rejects(herald.request("GET", "/302"), /redirects without end/);
+            for (const target of ["http://:0", "data:,7"]) {
+              await assert.rejects(herald.request("GET", `/302/${target}`), /redirects to an invalid address/);
+            }
             herald.address = far;
             await assert.rejects(herald.request("GET", "/end"), refusal);
+            await assert.rejects(herald.subscribe({ websocket: true, message() {} }).ready, refusal);
             await client({ plaintext: true }, near).request("GET", `/302/${far}/chosen`);
 
             globalThis.location = new URL(`${far}/page`);
