@@ -91,10 +91,8 @@ const char *args_listed(const struct args *args, enum cli_option option);
 size_t args_count(const struct args *args, enum cli_option option); // Counts its values in args->listed.
 const struct cli_row *args_row(const struct args *args); // the row of the subcommand, or else of the command
 enum cli_needs args_needs(const struct args *args);
-bool args_names_address(
-    const struct args *args); // Returns true if an option other than --data names the server.
-bool args_gives_password(
-    const struct args *args); // Returns true if an option gives or asks for a password or a code.
+bool args_names_address(const struct args *args);  // An option other than --data names the server.
+bool args_gives_password(const struct args *args); // An option gives or asks for a password or a code.
 bool args_is_url(const char *server);
 bool args_is_room_position(const char *text); // Returns true for a message ID or "start". Accepts NULL.
 int args_set_secret(struct args *args, struct str secret); // copies the password; returns -1 if out of memory

@@ -60,9 +60,8 @@ struct cli_row {
     enum cli_needs needs;
     // Returns the needs if they depend on the arguments, or FOR_UNSTATED if `needs` applies.
     enum cli_needs (*needs_with)(const struct args *args);
-    bool one_node; // The command concerns the named node, so it must not fail over.
-    bool
-        needs_port; // The command may register a user on the stream, so it never moves to HTTP for a closed port.
+    bool one_node;      // The command concerns the named node, so it must not fail over.
+    bool needs_port;    // The command may register a user, so it never moves to HTTP for a closed port.
     bool sets_password; // Without --user, --password is that of a new account.
     bool has_names;     // The arguments must be UTF-8. Those of other commands can be paths in any encoding.
 
@@ -73,7 +72,7 @@ struct cli_row {
 };
 
 #define NEEDS_ADMIN "Run it on the server, or use an admin token, or an admin's --user and --password."
-#define NEEDS_USER  "The command needs --user, or a user's access token."
+#define NEEDS_USER  "The command needs a saved login, --user, or a user's access token."
 
 // The commands, in the order of the help. ROW(x) names the row `x_command`. USER(x) names a subcommand of
 // `herald user` that also works without the word "user". `course` is herald without a command, and must be last.

@@ -1,4 +1,5 @@
 // herald: the command line read, one command run, its outcome the exit status.
+#include "base/secret.h"
 #include "cli/args.h"
 #include "cli/connect/probes.h"
 #include "cli/connect/route.h"
@@ -47,8 +48,8 @@ static enum exits connect_and_run(struct args *args) {
         outcome = dispatch(args);
     else
         say("%s", err.text);
-    route_fini(&route);
-    probes_fini(&found);
+    secret_wipe(&route.local, sizeof route.local);
+    buf_free(&found.login_text);
     return outcome;
 }
 

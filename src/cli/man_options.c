@@ -57,7 +57,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_new_password] = "The prompt asks twice.",
     [CLI_OPTION_token_file] =
         "Without this option, the token comes from `HERALD_TOKEN` or "
-        "`~/.config/herald/token`. A password takes precedence over a token. `post`, "
+        "`~/.config/herald/token`. The option cannot be combined with a user or password. `post`, "
         "`follow` and `chat` need an access token, and `post --as` needs an admin token.",
     [CLI_OPTION_data] =
         "The default is the same as for heraldd(8), but `data` in the installed herald.conf(5) replaces "

@@ -45,13 +45,9 @@ int probes_take(struct probe_results *results, const struct args *args, struct e
     probes->data = variable("HERALD_DATA");
     probes->token = access_token_find_default();
     const char *named = args->data != NULL ? args->data : probes->data;
-    if (named == NULL && !args_names_address(args)) find_default_directory(results);
+    find_default_directory(results);
     if (saved_login_read(&probes->login, &results->login_text, err) != 0) return -1;
     probes->is_login_directory =
         is_same_directory(probes->login.directory, named != NULL ? named : probes->default_directory);
     return 0;
-}
-
-void probes_fini(struct probe_results *results) {
-    buf_free(&results->login_text);
 }

@@ -11,6 +11,5 @@ struct probe_results {
     struct buf login_text;
 };
 
-// Returns -1 and sets `err` if the saved login cannot be read. Always call probes_fini afterwards.
+// Returns -1 and sets `err` if the saved login cannot be read. The caller frees login_text in any case.
 int probes_take(struct probe_results *results, const struct args *args, struct err *err);
-void probes_fini(struct probe_results *results);

@@ -5,7 +5,6 @@
 
 #include "base/address.h"
 #include "base/clock.h"
-#include "base/secret.h"
 #include "cli/connect/api.h"
 #include "cli/connect/discover.h"
 #include "cli/local/known.h"
@@ -80,6 +79,9 @@ static enum exits ask_server(struct lookup *lookup, const char *url, bool may_pa
     ask.patient = false;
     bool usable = api_wait(&api, &ask) && ask.end != ASK_DISTRUSTED;
     if (usable) take_response(lookup, &api, &ask);
+    // HTTP fails over to the other nodes of a cluster.
+    if (usable && ask.end != ASK_ANSWERED && !args_row(args)->needs_port) known_nodes_recall(&api);
+    args->route->has_live_url |= api.members.count > 0;
     outcome = usable ? EXIT_DONE : refusal_say(&api, &ask);
     if (outcome == EXIT_DONE && !has_way(args->route) && may_pause && api_rest(&api, PAUSE_MS)) {
         say("interrupted");
@@ -129,10 +131,6 @@ enum exits route_find(struct args *args) {
     if (outcome != EXIT_DONE && args_needs(args) == FOR_ADDRESS)
         say("to log out without the server, name its address with --server");
     return outcome;
-}
-
-void route_fini(struct route *route) {
-    secret_wipe(&route->local, sizeof route->local);
 }
 
 const char *route_user(const struct args *args) {

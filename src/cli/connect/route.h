@@ -12,13 +12,12 @@ struct route {
     struct local_admin local; // It is used only if the target has a directory.
     struct login token_user;  // the login of an access token's user, once the server has named it
     bool uses_http;           // The target's channel is HTTP, or route_use_http has chosen it.
-    bool has_live_url;        // The server has named a URL, or has responded at one.
+    bool has_live_url;        // The server has named a URL, has responded at one, or has other known nodes.
 };
 
 // Fills args->route, except for a data directory of an HTTP command, which api_open asks. Prints the cause unless it returns
-// EXIT_DONE. Always call route_fini afterwards.
+// EXIT_DONE. The caller wipes `local` afterwards.
 enum exits route_find(struct args *args);
-void route_fini(struct route *route);
 
 // Returns the user of the target or of its access token, or NULL.
 const char *route_user(const struct args *args);

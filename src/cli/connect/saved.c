@@ -46,9 +46,12 @@ int saved_find(const struct args *args, struct buf *password, struct err *err) {
     struct buf all = {0};
     struct line line;
     if (target_is_anonymous(args->target)) return 0;
+    // A URL can report the stream port of another server on its host, whose password it must not get.
+    const struct addresses *servers =
+        args->target->finds_ports && args->route->uses_http ? &args->target->servers : &args->route->servers;
     int found = place_load(PLACE_CONFIG, FILE_NAME, &all, err);
     for (struct str left = buf_str(&all); found == 0 && next_line(&left, &line);)
-        if (is_for(&line, args))
+        if (is_of_user(&line, args) && addresses_have(servers, line.server))
             found = password && buf_append_str(password, line.secret)
                         ? err_set(err, ERR_MEMORY, "out of memory")
                         : 1;
@@ -66,13 +69,17 @@ int saved_load(struct args *args, struct err *err) {
     return found;
 }
 
+const char *saved_same_server(const struct args *args) {
+    return args_names_address(args) || args->data ? " and the same options for the server" : "";
+}
+
 void saved_say_refused(const struct args *args) {
     if (args->command == CLI_login && args->save)
         say("the server has refused the saved password of %s", args->target->user);
     else
         say("the server has refused the saved password of %s; replace it with herald login %s --password "
-            "--save",
-            args->target->user, args->target->user);
+            "--save%s",
+            args->target->user, args->target->user, saved_same_server(args));
 }
 
 // A password that was saved for a URL and its stream port goes from both lines, whichever of them the command names.

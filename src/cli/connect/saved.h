@@ -16,4 +16,6 @@ int saved_keep(const struct args *args, struct str secret,
                struct err *err);                            // Replaces a saved password. Returns 0 or -1.
 int saved_forget(const struct args *args, struct err *err); // Returns the number of removed lines, or -1.
 void saved_say_refused(const struct args *args);
+// Returns the text that follows `herald login` in a hint. Without it, the user would send the password to the default server.
+const char *saved_same_server(const struct args *args);
 bool saved_is_same_user(struct str one, const char *other);

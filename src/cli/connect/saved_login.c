@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define FILE_NAME "login"
@@ -25,6 +26,7 @@ static bool take_line(struct saved_login *login, char *line) {
                          : strcmp(line, "servers") == 0   ? &login->servers
                          : strcmp(line, "directory") == 0 ? &login->directory
                          : strcmp(line, "ca") == 0        ? &login->security.ca
+                         : strcmp(line, "key") == 0       ? &login->security.fingerprint
                                                           : NULL;
     if (field != NULL) *field = value;
     return field != NULL && value[0] != '\0';
@@ -32,9 +34,11 @@ static bool take_line(struct saved_login *login, char *line) {
 
 int saved_login_read(struct saved_login *login, struct buf *text, struct err *err) {
     char path[PLACE_MAX], *rest;
+    struct stat file;
     *login = (struct saved_login){0};
     // sudo and su can keep the HOME of another user, whose login is not this user's.
-    if (place_config(FILE_NAME, 0, path, NULL) != 0 || access(path, F_OK) != 0) return 0;
+    if (place_config(FILE_NAME, 0, path, NULL) != 0 || stat(path, &file) != 0 || file.st_uid != geteuid())
+        return 0;
     if (place_load(PLACE_CONFIG, FILE_NAME, text, err) != 0) return -1;
     if (buf_append(text, "", 1) != 0) return err_set(err, ERR_MEMORY, "out of memory");
     bool valid = true;
@@ -67,7 +71,8 @@ int saved_login_write(const struct args *args, struct err *err) {
                          addresses_write(was_found ? &args->route->servers : &target->servers, &text) ||
                          buf_append_text(&text, security->tls         ? "\nencryption tls\n"
                                                 : security->plaintext ? "\nencryption plaintext\n"
-                                                                      : "\n")
+                                                                      : "\n") ||
+                         (security->fingerprint && buf_printf(&text, "key %s\n", security->fingerprint))
                      ? err_set(err, ERR_MEMORY, "out of memory")
                      : 0;
     if (status != 0 || append_path(&text, "directory", target->directory, err) != 0 ||

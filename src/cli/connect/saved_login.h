@@ -4,7 +4,7 @@
 //   user alice
 //   servers 127.0.0.1:3780,http://127.0.0.1:3781
 //   directory /srv/herald
-//   ca /etc/ssl/company.pem
+//   ca /etc/ssl/company.pem         or: key SHA256:...
 //   encryption tls                  or: plaintext
 #pragma once
 

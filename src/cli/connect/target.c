@@ -26,7 +26,7 @@ static const struct rule {
     [FOR_ADDRESS] = {CHANNEL_STREAM, MEMBER | LOGIN, 0},
     [FOR_MEMBER] = {CHANNEL_HTTP, MEMBER | LOGIN | TOKEN, 0},
     [FOR_MEMBER_OR_ADMIN] = {CHANNEL_HTTP, MEMBER | LOGIN | TOKEN | ADMIN, 0},
-    [FOR_OWNER] = {CHANNEL_HTTP, OWNER | LOGIN, 0},
+    [FOR_OWNER] = {CHANNEL_HTTP, OWNER, 0},
     [FOR_OWNER_OR_TOKEN] = {CHANNEL_HTTP, OWNER | LOGIN | TOKEN, 0},
     [FOR_OWNER_OR_ADMIN] = {CHANNEL_HTTP, OWNER | LOGIN | TOKEN | ADMIN, 0},
     [FOR_TOKEN] = {CHANNEL_HTTP, TOKEN, 0},
@@ -49,13 +49,10 @@ static bool accepts(const struct inputs *in, unsigned identities) {
     return (in->rule.accepts & identities) != 0;
 }
 
-static bool is_anonymous(const char *user) {
-    struct login login;
-    return user == NULL || (login_parse(str_of(user), &login, NULL) == 0 && login_is_anonymous(&login));
-}
-
 bool target_is_anonymous(const struct target *target) {
-    return is_anonymous(target->user);
+    struct login name;
+    return !target->user ||
+           (login_parse(str_of(target->user), &name, NULL) == 0 && login_is_anonymous(&name));
 }
 
 // --- the server -------------------------------------------------------------------------------------------
@@ -69,6 +66,7 @@ static enum target_source choose_source(const struct inputs *in) {
     bool administers = accepts(in, ADMIN) && !(accepts(in, MEMBER) && has_credentials);
     if (args_names_address(args)) return SOURCE_OPTION;
     if (args->data) return SOURCE_DATA_OPTION;
+    if (args_needs(args) == FOR_ADDRESS && !args->named_user && probes->login.user) return SOURCE_SAVED_LOGIN;
     if (probes->servers && !is_local) return SOURCE_VARIABLE;
     if (probes->data) return SOURCE_DATA_VARIABLE;
     if (is_local || (administers && probes->has_default_data)) return SOURCE_DEFAULT_DIRECTORY;
@@ -80,8 +78,8 @@ static const char *choose_directory(const struct inputs *in, enum target_source 
     if (source == SOURCE_DATA_VARIABLE) return in->probes->data;
     if (source == SOURCE_DEFAULT_DIRECTORY) return in->probes->default_directory;
     // The addresses of a saved login can be removed even after its directory is gone.
-    return source == SOURCE_SAVED_LOGIN && args_needs(in->args) != FOR_ADDRESS ? in->probes->login.directory
-                                                                               : NULL;
+    if (source != SOURCE_SAVED_LOGIN || args_needs(in->args) == FOR_ADDRESS) return NULL;
+    return in->probes->login.directory;
 }
 
 static int read_addresses(struct target *target, const struct inputs *in, struct err *err) {
@@ -105,10 +103,13 @@ static const char *find_doubtful_url(const struct target *target, const struct a
 }
 
 // The saved login's choice of TLS or plaintext holds for its servers, unless an option makes another choice.
+// --tls alone does not replace a saved CA or fingerprint with trust on first use.
 static struct security choose_security(const struct inputs *in, bool is_login_server) {
     const struct args *args = in->args;
-    if (is_login_server && !args->tls && !args->plaintext && !args->ca) return in->probes->login.security;
-    return (struct security){args->tls, args->plaintext, args->ca, args->fingerprint};
+    struct security saved = in->probes->login.security;
+    if (!is_login_server || args->plaintext || args->ca || args->fingerprint)
+        return (struct security){args->tls, args->plaintext, args->ca, args->fingerprint};
+    return args->tls ? (struct security){true, false, saved.ca, saved.fingerprint} : saved;
 }
 
 // Tests whether the target has only servers of the saved login. It overwrites target->servers and target->security.
@@ -136,7 +137,7 @@ static enum target_identity choose_identity(const struct target *target, const s
     bool is_access = token == GIVEN_ACCESS_TOKEN || token == SAVED_ACCESS_TOKEN;
     bool has_token = token != NO_DEFAULT_TOKEN && accepts(in, is_access ? TOKEN | ACCESS_TOKEN : TOKEN);
     has_login &= accepts(in, LOGIN);
-    if (args->named_user) return is_anonymous(args->named_user) && !in->has_password ? AS_NOBODY : AS_USER;
+    if (args->named_user) return target_is_anonymous(target) && !in->has_password ? AS_NOBODY : AS_USER;
     if (in->has_password) return accepts(in, OWNER) ? AS_OWNER : AS_USER;
     if (args->token_file) return accepts(in, TOKEN | ACCESS_TOKEN) ? AS_TOKEN : AS_OWNER;
     if (is_admin && (args->data || accepts(in, SOCKET))) return AS_LOCAL_ADMIN;
@@ -213,6 +214,8 @@ int target_choose(struct target *target, const struct args *args, const struct p
     const struct inputs in = {args, probes, rules[args_needs(args)], args_gives_password(args)};
     *target = (struct target){.source = choose_source(&in),
                               .channel = in.rule.channel,
+                              .user = args->named_user,
+                              .has_default_data = probes->has_default_data,
                               .accepts_admin = accepts(&in, ADMIN),
                               .accepts_app_password = accepts(&in, MEMBER)};
     target->directory = choose_directory(&in, target->source);
@@ -221,8 +224,8 @@ int target_choose(struct target *target, const struct args *args, const struct p
     bool has_login = is_login_server(target, &in);
     target->security = choose_security(&in, has_login);
     target->identity = choose_identity(target, &in, has_login);
-    bool takes_login = target->identity == AS_USER && has_login && accepts(&in, LOGIN);
-    target->user = args->named_user == NULL && takes_login ? probes->login.user : args->named_user;
+    if (!target->user && target->identity == AS_USER && has_login && accepts(&in, LOGIN))
+        target->user = probes->login.user;
     target->skips_token = target->identity == AS_NOBODY && !args->named_user && accepts(&in, ACCESS_TOKEN) &&
                           probes->token == GIVEN_OTHER_TOKEN;
     target->stays_anonymous = args->data ? 0 : in.rule.stays_anonymous;

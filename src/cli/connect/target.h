@@ -16,7 +16,7 @@
 //   6  127.0.0.1                                    the control socket of a data directory
 //   7                                               the account that the command names, or nobody
 //
-// The table in target.c says which identities each kind of command accepts.
+// `logout` without a user skips 2 to 4. The table in target.c says which identities each kind of command accepts.
 #pragma once
 
 #include "cli/connect/addresses.h"
@@ -38,8 +38,7 @@ struct probes {
     const char *directory_failure;
     bool has_default_data; // A server has used the default directory.
     struct saved_login login;
-    bool
-        is_login_directory; // login.directory is that of --data, or else of HERALD_DATA, or else the default.
+    bool is_login_directory; // login.directory is that of --data, else of HERALD_DATA, else the default.
 };
 
 enum target_source {
@@ -79,6 +78,7 @@ struct target {
     bool finds_ports;         // The stream ports of servers.urls are still to be asked for.
     const char *doubtful_url; // one of servers.urls that may be a misplaced password, or NULL
     bool one_node;            // The command must not fail over to another node of the cluster.
+    bool has_default_data;    // The default data directory outranks a saved login for an admin's commands.
     struct security security;
 
     enum target_identity identity;

@@ -308,7 +308,7 @@ const struct cli_row rooms_command = {
     .needs = FOR_MEMBER,
     .run = rooms_run,
     .more =
-        "The list has your groups, user rooms, General (@general) and direct conversations. It needs --user.",
+        "The list has your groups, user rooms, General (@general) and direct conversations. It needs a user.",
     .manual = "Unread counts stop at 100. This command, `room`, `history`, `message` and `file` also accept "
               "an access token.",
     .example = "-u alice",

@@ -61,7 +61,7 @@ def test_the_help_gives_both_meanings_of_the_short_option_s(home):
 @pytest.mark.parametrize("line, sentence", [
     ("shrink --timeout 1s", "restore and shrink take only --data"), ("admin list --tls", "admin and apply also take --timeout"),
     ("logout ann --timeout 1s", "logout takes no password, --discover or --timeout"), ("top --json", "have no --json"),
-    ("login --token-file x", "Only post and follow take --token-file"), ("post --save", "--save is for register, login"),
+    ("login --token-file x", "Only post, follow and chat take --token-file"), ("post --save", "--save is for register, login"),
 ])
 def test_the_help_names_the_commands_that_lack_a_common_option(home, line, sentence):
     assert "is not an option of" in herald_run(home, *line.split()).stderr

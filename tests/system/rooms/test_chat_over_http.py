@@ -111,6 +111,17 @@ def test_lost_responses_and_cut_streams_cause_no_gap_or_duplicate(school, room):
 
 
 @pytest.mark.long
+def test_earlier_and_new_messages_show_their_files(school):
+    file = school.home / "plan.txt"
+    file.write_text("12345")
+    school.post("tina", "--to", "7b", "--attach", file, "earlier")
+    carla = school.chat("carla", "--to", "7b")
+    carla.wait(r"tina: earlier \[file plan.txt, 5 B, ")
+    school.post("tina", "--to", "7b", "--attach", file, "new")
+    carla.wait(r"tina: new \[file plan.txt, 5 B, ")
+
+
+@pytest.mark.long
 def test_a_refused_change_or_post_is_reported_and_the_chat_continues(school):
     carla = school.chat("carla", "--to", "7b")
     carla.line("helo")

@@ -21,6 +21,7 @@ enum {
     ADMINISTERS = 1 << 6,
     OVER_SOCKET = 1 << 7,
     ONLY_LOCAL = 1 << 8,
+    LOGS_OUT = 1 << 25,
     // the arguments
     SERVER = 1 << 9,
     DATA = 1 << 10,
@@ -52,10 +53,10 @@ static const struct choice commands[FOR_COUNT] = {
     [FOR_STREAM] = {"follow", STREAM | CHAT | USES_LOGIN | USES_ACCESS_TOKEN},
     [FOR_PASSWORD] = {"login", STREAM | CHAT | USES_LOGIN},
     [FOR_NEWCOMER] = {"register", STREAM | CHAT},
-    [FOR_ADDRESS] = {"logout", STREAM | CHAT | USES_LOGIN},
+    [FOR_ADDRESS] = {"logout", STREAM | CHAT | USES_LOGIN | LOGS_OUT},
     [FOR_MEMBER] = {"rooms", CHAT | USES_LOGIN | ANY_TOKEN},
     [FOR_MEMBER_OR_ADMIN] = {"room list", CHAT | USES_LOGIN | ANY_TOKEN | ADMINISTERS},
-    [FOR_OWNER] = {"credential totp bob", OWN | USES_LOGIN},
+    [FOR_OWNER] = {"credential totp bob", OWN},
     [FOR_OWNER_OR_TOKEN] = {"mail verify bob", OWN | USES_LOGIN | ANY_TOKEN},
     [FOR_OWNER_OR_ADMIN] = {"user delete bob", OWN | USES_LOGIN | ANY_TOKEN | ADMINISTERS},
     [FOR_TOKEN] = {"user token bob", ANY_TOKEN},
@@ -100,6 +101,7 @@ struct row {
 static const struct row sources[] = {
     {SERVER, 0, SOURCE_OPTION, OPTION_URL},
     {DATA, 0, SOURCE_DATA_OPTION, "/option"},
+    {LOGS_OUT | LOGGED_IN, USER | ANONYMOUS, SOURCE_SAVED_LOGIN, NULL},
     {SERVERS_VARIABLE, ONLY_LOCAL, SOURCE_VARIABLE, VARIABLE_URL},
     {DATA_VARIABLE, 0, SOURCE_DATA_VARIABLE, "/variable"},
     {ONLY_LOCAL, 0, SOURCE_DEFAULT_DIRECTORY, "/default"},
@@ -261,6 +263,18 @@ static void the_saved_login_permits_plaintext_only_for_its_own_servers(void **st
     assert_true(!target.security.plaintext && target.user == NULL);
 }
 
+static void the_option_tls_keeps_a_saved_ca_or_fingerprint(void **state) {
+    (void)state;
+    struct probes probes = {.login = {.user = "kim", .servers = "https://a", .security = {.ca = "/ca"}}};
+    assert_accepted("herald rooms --tls", &probes);
+    assert_true(target.security.tls && is_text(target.security.ca, "/ca"));
+    probes.login.security = (struct security){.tls = true, .fingerprint = "key"};
+    assert_accepted("herald rooms --tls", &probes);
+    assert_true(is_text(target.security.fingerprint, "key"));
+    assert_accepted("herald rooms --ca /other", &probes);
+    assert_null(target.security.fingerprint);
+}
+
 static void a_saved_tcp_port_leads_to_http_only_if_it_is_the_default_port(void **state) {
     (void)state;
     struct probes probes = {.login = {.user = "kim", .servers = "a:3780"}};
@@ -305,6 +319,7 @@ int main(void) {
         cmocka_unit_test(every_command_states_its_needs),
         cmocka_unit_test(a_remote_http_url_needs_plaintext),
         cmocka_unit_test(the_saved_login_permits_plaintext_only_for_its_own_servers),
+        cmocka_unit_test(the_option_tls_keeps_a_saved_ca_or_fingerprint),
         cmocka_unit_test(a_saved_tcp_port_leads_to_http_only_if_it_is_the_default_port),
         cmocka_unit_test(an_access_token_never_becomes_an_anonymous_post),
         cmocka_unit_test(contradicting_credentials_are_refused),
