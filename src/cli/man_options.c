@@ -209,7 +209,7 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "also name each of the user's other rooms once, when a message arrives there, because "
         "that room may be the intended one or the same room under a new name.\n\n"
         "`@general` is the room of all users. A user room, such as `@lunch`, is treated like a "
-        "group. If the option is repeated, the last room is used and a warning is printed.",
+        "group.",
     [CLI_OPTION_key] =
         "This works for one room message. Repeating the command with the same key and content prints the "
         "same ID and posts nothing. A key has 1 to 255 printable ASCII characters, without spaces or quotes.",
