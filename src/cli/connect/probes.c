@@ -1,17 +1,30 @@
 // Reads the variables, the default data directory and the saved login. See probes.h.
 #include "cli/connect/probes.h"
 
+#include "base/nearest.h"
 #include "cli/connect/saved_login.h"
 #include "wire/control_socket.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 static const char *variable(const char *name) {
     const char *value = getenv(name);
     return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+static const char *find_misspelled_variable(void) {
+    for (char **each = environ; *each != NULL; each++) {
+        if (strncmp(*each, "HERALD", strlen("HERALD")) != 0) continue;
+        struct nearest one_edit = {.typed = {*each, strcspn(*each, "=")}, .best = 2};
+        if ((nearest_offer(&one_edit, "HERALD_SERVERS") || nearest_offer(&one_edit, "HERALD_DATA")) &&
+            one_edit.best == 1)
+            return *each;
+    }
+    return NULL;
 }
 
 static bool has_file(const char *directory, const char *name) {
@@ -43,6 +56,7 @@ int probes_take(struct probe_results *results, const struct args *args, struct e
     *results = (struct probe_results){0};
     probes->servers = variable("HERALD_SERVERS");
     probes->data = variable("HERALD_DATA");
+    probes->misspelled = find_misspelled_variable();
     probes->token = access_token_find_default();
     const char *named = args->data != NULL ? args->data : probes->data;
     find_default_directory(results);

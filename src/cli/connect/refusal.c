@@ -133,7 +133,7 @@ static void advise_forbidden(const struct api *api, const struct ask *ask, const
         say("use an admin's --user LOGIN --password instead of the token");
     else if (api->args->command == CLI_group && !api->is_admin)
         say("for user rooms, see herald room --help");
-    else if (has_admin_token && api->args->command == CLI_rooms)
+    else if (has_admin_token && (api->args->command == CLI_rooms || api->args->command == CLI_history))
         say("an admin token has no rooms; use --user LOGIN");
     else if (api->args->command == CLI_token || (has_admin_token && for_people(detail).len == 0))
         advise_token(api, ask);

@@ -133,15 +133,14 @@ static enum target_identity choose_identity(const struct target *target, const s
     const struct args *args = in->args;
     enum default_token token = in->probes->token;
     bool is_admin = target->directory && accepts(in, ADMIN);
-    bool is_given = token == GIVEN_ACCESS_TOKEN || token == GIVEN_OTHER_TOKEN;
-    bool is_access = token == GIVEN_ACCESS_TOKEN || token == SAVED_ACCESS_TOKEN;
-    bool has_token = token != NO_DEFAULT_TOKEN && accepts(in, is_access ? TOKEN | ACCESS_TOKEN : TOKEN);
+    bool has_token =
+        token != NO_DEFAULT_TOKEN && accepts(in, token == SAVED_OTHER_TOKEN ? TOKEN : TOKEN | ACCESS_TOKEN);
     has_login &= accepts(in, LOGIN);
     if (args->named_user) return target_is_anonymous(target) && !in->has_password ? AS_NOBODY : AS_USER;
     if (in->has_password) return accepts(in, OWNER) ? AS_OWNER : AS_USER;
     if (args->token_file) return accepts(in, TOKEN | ACCESS_TOKEN) ? AS_TOKEN : AS_OWNER;
     if (is_admin && (args->data || accepts(in, SOCKET))) return AS_LOCAL_ADMIN;
-    if (has_token && is_given) return AS_TOKEN;
+    if (has_token && token == GIVEN_TOKEN) return AS_TOKEN;
     if (has_login && !is_admin) return AS_USER;
     // The saved token names no server, so it never goes to one that only the saved login names.
     if (has_token && target->source != SOURCE_SAVED_LOGIN) return AS_TOKEN;
@@ -173,8 +172,7 @@ static int check_http(const struct target *target, const struct inputs *in, stru
         return err_set(err, ERR_INVALID,
                        "%s the HTTP API, but the address is that of a TCP port; use --server URL, such "
                        "as https://HOST:3781%s",
-                       accepts(in, ACCESS_TOKEN) ? "an access token works only with"
-                                                 : "--attach and --thread need",
+                       accepts(in, ACCESS_TOKEN) ? "a token works only with" : "--attach and --thread need",
                        accepts(in, ACCESS_TOKEN) ? ", or -u USER" : "");
     if (target->source == SOURCE_SAVED_LOGIN && !target->directory &&
         !strstr(in->probes->login.servers, "://") && !addresses_have_default_ports(&target->servers))
@@ -203,10 +201,7 @@ static int check_identity(const struct target *target, const struct inputs *in, 
         return refuse(err,
                       "this command uses the control socket on this machine; remove the options for TLS");
     if (target->channel != CHANNEL_STREAM || target->identity != AS_NOBODY || room == NULL) return 0;
-    bool may_act = target->skips_token && args->command == CLI_post && args->to;
-    return err_set(err, ERR_INVALID, "%s: %sanonymous users cannot use rooms; log in with -u USER%s", room,
-                   target->skips_token ? TARGET_SKIPPED_TOKEN ", and " : "",
-                   may_act ? ", or add --as USER to an admin token" : "");
+    return err_set(err, ERR_INVALID, "%s: anonymous users cannot use rooms; log in with -u USER", room);
 }
 
 int target_choose(struct target *target, const struct args *args, const struct probes *probes,
@@ -218,6 +213,10 @@ int target_choose(struct target *target, const struct args *args, const struct p
                               .has_default_data = probes->has_default_data,
                               .accepts_admin = accepts(&in, ADMIN),
                               .accepts_app_password = accepts(&in, MEMBER)};
+    if (probes->misspelled && target->source >= SOURCE_DEFAULT_DIRECTORY)
+        return err_set(err, ERR_INVALID,
+                       "%.*s: unknown variable; name the server in HERALD_SERVERS or HERALD_DATA",
+                       (int)strcspn(probes->misspelled, "="), probes->misspelled);
     target->directory = choose_directory(&in, target->source);
     if (target->source == SOURCE_DEFAULT_DIRECTORY && !target->directory)
         return refuse(err, probes->directory_failure);
@@ -226,8 +225,6 @@ int target_choose(struct target *target, const struct args *args, const struct p
     target->identity = choose_identity(target, &in, has_login);
     if (!target->user && target->identity == AS_USER && has_login && accepts(&in, LOGIN))
         target->user = probes->login.user;
-    target->skips_token = target->identity == AS_NOBODY && !args->named_user && accepts(&in, ACCESS_TOKEN) &&
-                          probes->token == GIVEN_OTHER_TOKEN;
     target->stays_anonymous = args->data ? 0 : in.rule.stays_anonymous;
     if (target->identity == AS_TOKEN) target->channel = CHANNEL_HTTP;
     if (target->identity == AS_LOCAL_ADMIN && accepts(&in, SOCKET) && target->channel == CHANNEL_HTTP)

@@ -33,6 +33,7 @@ struct saved_login {
 // What the command finds outside its arguments. An empty variable counts as unset, and is NULL here.
 struct probes {
     const char *servers, *data; // HERALD_SERVERS and HERALD_DATA
+    const char *misspelled;     // NAME=VALUE of a variable whose name is one edit away from theirs
     enum default_token token;
     const char *default_directory; // NULL if it is unknown, and `directory_failure` then says why
     const char *directory_failure;
@@ -46,7 +47,7 @@ enum target_source {
     SOURCE_DATA_OPTION,
     SOURCE_VARIABLE,
     SOURCE_DATA_VARIABLE,
-    SOURCE_DEFAULT_DIRECTORY,
+    SOURCE_DEFAULT_DIRECTORY, // From here on, the command has named no server.
     SOURCE_SAVED_LOGIN,
     SOURCE_DEFAULT_ADDRESS,
 };
@@ -87,12 +88,9 @@ struct target {
     unsigned stays_anonymous;
     bool accepts_admin;        // The control socket would make the command an admin's.
     bool accepts_app_password; // The server refuses app passwords for anything but messaging.
-    bool skips_token;          // HERALD_TOKEN is not an access token, so the command is anonymous.
 };
 
 bool target_is_anonymous(const struct target *target); // Returns true unless `user` names an account.
-
-#define TARGET_SKIPPED_TOKEN "HERALD_TOKEN was not used, because it is not a user's access token"
 
 // Returns -1 with the cause and the remedy in `err` if the inputs contradict each other or an address is refused.
 int target_choose(struct target *target, const struct args *args, const struct probes *probes,

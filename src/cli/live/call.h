@@ -73,8 +73,6 @@ void call_close(struct live_call *call);
 // Gets the user's password ahead of call_open. Prints the cause unless it returns EXIT_DONE.
 enum exits call_find_password(struct args *args);
 
-void call_warn_of_token(const struct args *args); // for a command that is about to post
-
 // Publishes a JSON object to the room of the arguments, or publicly. Returns -1 with the cause in call->refusal, and
 // -2 if the caller should wait and try again.
 int call_publish(struct live_call *call, struct str activity);

@@ -518,7 +518,6 @@ const struct cli_row chat_command = {
 static enum exits chat_course(struct args *args) {
     if (isatty(STDERR_FILENO))
         say("each line of input is posted to the public stream; herald help lists the commands");
-    call_warn_of_token(args);
     if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO) || args->json) return follow_course(args);
     return start(args, enter_registers(args));
 }

@@ -10,7 +10,9 @@ static bool open_api(struct api *api, struct args *args, enum exits *outcome) {
         return api_open(api, args, outcome);
     if (!message_api_open_for_post(api, args, outcome)) return false;
     if (!api->is_token || api->is_access_token || args_needs(args) != FOR_STREAM) return true;
-    say("--token-file: needs a user's access token; an admin token works only with post --as");
+    say("%s: needs a user's access token; an admin token works only with post --as%s",
+        args->token_file ? "--token-file" : "HERALD_TOKEN",
+        args->token_file ? "" : ", so unset the variable, or add -u USER");
     api_close(api);
     *outcome = EXIT_USAGE;
     return false;

@@ -288,7 +288,6 @@ static enum exits post_run(struct args *args) {
         return EXIT_USAGE;
     }
     if (user) return post_for_user(args, user);
-    call_warn_of_token(args);
     struct post *post = calloc(1, sizeof *post);
     if (!post) {
         say("out of memory");

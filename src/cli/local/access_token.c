@@ -22,8 +22,7 @@ enum default_token access_token_find_default(void) {
     char path[PLACE_MAX];
     struct buf saved = {0};
     struct err err;
-    if (given != NULL && given[0] != '\0')
-        return access_token_is(str_of(given)) ? GIVEN_ACCESS_TOKEN : GIVEN_OTHER_TOKEN;
+    if (given != NULL && given[0] != '\0') return GIVEN_TOKEN;
     if (place_config("token", 0, path, NULL) != 0 || access(path, F_OK) != 0) return NO_DEFAULT_TOKEN;
     (void)place_read(path, FILE_MAX_BYTES, 0, &saved,
                      &err); // A command that uses the token reports a failure.

@@ -6,13 +6,7 @@
 #include <stdbool.h>
 
 // A token is "given" in HERALD_TOKEN, which takes precedence, or "saved" in ~/.config/herald/token.
-enum default_token {
-    NO_DEFAULT_TOKEN,
-    GIVEN_ACCESS_TOKEN,
-    GIVEN_OTHER_TOKEN,
-    SAVED_ACCESS_TOKEN,
-    SAVED_OTHER_TOKEN
-};
+enum default_token { NO_DEFAULT_TOKEN, GIVEN_TOKEN, SAVED_ACCESS_TOKEN, SAVED_OTHER_TOKEN };
 
 // Also returns true for a refresh token and for an access token with stray text around it. The server then
 // refuses the token, whereas ignoring it would post the user's messages anonymously.

@@ -56,6 +56,14 @@ def test_a_data_directory_leads_to_any_stream_address(start, home, options):
     apart(home, check)
 
 
+@pytest.mark.parametrize("name", ["HERALD_SERVER", "HERALD_DAT", "HERALD_SEVRERS"])
+def test_a_misspelled_variable_does_not_lead_to_the_default_server(start, home, name):
+    server = start()
+    done = herald_run(home, "user", "disable", "sam", **{name: url(server)})
+    assert done.returncode == USAGE and f"{name}: unknown variable" in done.stderr
+    succeeds(home, "status", "--data", server.directory, **{name: url(server)})
+
+
 def test_the_socket_names_the_stream_only_on_request(start):
     server = start()
     assert "stream" not in control(server, command="local_token")["result"]

@@ -96,11 +96,10 @@ def school(start, home):
 
 @pytest.mark.open
 def test_a_token_posts_and_follows_as_its_user(school, home):
-    public, room = school.subscribe("-n", 3), school.subscribe("--to", "7b", "-n", 3)
+    public, room = school.subscribe("-n", 2), school.subscribe("--to", "7b", "-n", 3)
     school.run("post", "to all")
     school.run("post", "-u", "anonymous", "on purpose", HERALD_SERVERS=school.servers())
-    school.run("post", "admin", HERALD_SERVERS=school.servers(), HERALD_TOKEN=school.token)
-    assert said(public) == ["carla: to all", "anonymous: on purpose", "anonymous: admin"]
+    assert said(public) == ["carla: to all", "anonymous: on purpose"]
     first, again = (school.run("post", "--to", "7b", "--key", "k", "once").stdout for _ in range(2))
     assert first == again == f"{school.stored()[0]['id']}\n"
     lines = school.run("post", "--to", "7b", "-", input='one\n{"broken": }\ntwo\n', status=REFUSED)
@@ -243,9 +242,9 @@ def test_a_given_token_is_never_sent_to_the_tcp_port(school):
 
 
 @pytest.mark.open
-def test_a_token_that_is_not_an_access_token_is_reported(school):
-    for words in (("post", "a"), ()):
-        assert "HERALD_TOKEN was not used" in school.run(*words, input="a\n", HERALD_TOKEN="garbage").stderr
+def test_a_token_that_is_not_an_access_token_is_refused(school):
+    for words in (("post", "a"), ("follow",), ()):
+        assert "HERALD_TOKEN: needs" in school.run(*words, input="a\n", HERALD_TOKEN="garbage", status=USAGE).stderr
     assert not school.run("post", "-u", "anonymous", "a", HERALD_TOKEN="garbage").stderr
     refused = school.run("post", "--to", "7b", "a", HERALD_TOKEN=school.token, status=USAGE).stderr
     assert "HERALD_TOKEN" in refused and "--as" in refused

@@ -77,8 +77,7 @@ static const struct choice credentials[] = {
     {"--token-file t", TOKEN_FILE},
 };
 static const unsigned tokens[] = {[NO_DEFAULT_TOKEN] = 0,
-                                  [GIVEN_ACCESS_TOKEN] = GIVEN | ACCESS,
-                                  [GIVEN_OTHER_TOKEN] = GIVEN,
+                                  [GIVEN_TOKEN] = GIVEN,
                                   [SAVED_ACCESS_TOKEN] = SAVED | ACCESS,
                                   [SAVED_OTHER_TOKEN] = SAVED};
 static const struct saved_login logins[] = {
@@ -121,7 +120,7 @@ static const struct row identities[] = {
     {DATA | ADMINISTERS, 0, AS_LOCAL_ADMIN},
     {IN_DIRECTORY | OVER_SOCKET, 0, AS_LOCAL_ADMIN},
     {GIVEN | USES_ANY_TOKEN, 0, AS_TOKEN},
-    {GIVEN | ACCESS | USES_ACCESS_TOKEN, 0, AS_TOKEN},
+    {GIVEN | USES_ACCESS_TOKEN, 0, AS_TOKEN},
     {AT_LOGIN_SERVER | USES_LOGIN, ADMINISTERS, AS_USER},
     {AT_LOGIN_SERVER | USES_LOGIN, IN_DIRECTORY, AS_USER},
     {SAVED | USES_ANY_TOKEN, BY_LOGIN, AS_TOKEN},
@@ -212,7 +211,7 @@ static void every_combination_of_inputs_gives_the_target_of_the_tables(void **st
             else if (parse_in(line, NULL, &err) == 0)
                 fail_msg("%s is accepted", line);
         }
-    assert_true(checked > 70000);
+    assert_true(checked > 56000);
 }
 
 static void every_command_states_its_needs(void **state) {
@@ -287,9 +286,9 @@ static void a_saved_tcp_port_leads_to_http_only_if_it_is_the_default_port(void *
 
 static void an_access_token_never_becomes_an_anonymous_post(void **state) {
     (void)state;
-    for (enum default_token token = GIVEN_ACCESS_TOKEN; token <= SAVED_ACCESS_TOKEN; token += 2) {
+    for (enum default_token token = GIVEN_TOKEN; token <= SAVED_ACCESS_TOKEN; token++) {
         const struct probes probes = {.token = token};
-        assert_refused("herald post x --server a:1", &probes, "an access token works only with the HTTP API");
+        assert_refused("herald post x --server a:1", &probes, "a token works only with the HTTP API");
         assert_accepted("herald post x --server a:1 -u anonymous", &probes);
     }
 }
