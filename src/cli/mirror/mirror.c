@@ -369,6 +369,7 @@ static enum exits run(struct mirror *mirror) {
         outcome = update(mirror);
     else if (mirror->state.untold)
         outcome = tell(mirror, true);
+    if (mirror->api.interrupted && !mirror->api.args->once) return EXIT_DONE; // A signal is its normal end.
     if (outcome != EXIT_DONE) return outcome;
     if (mirror->api.args->once) return mirror->settings.refused ? EXIT_REFUSED : EXIT_DONE;
     return keep(mirror);
