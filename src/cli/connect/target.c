@@ -167,12 +167,15 @@ static bool names_only_tcp_port(const struct target *target, const struct inputs
 
 static int check_http(const struct target *target, const struct inputs *in, struct err *err) {
     const struct address_list *urls = &target->servers.urls;
+    const char *token_works = in->args->token_file               ? "--token-file works only with"
+                              : in->probes->token == GIVEN_TOKEN ? "HERALD_TOKEN works only with"
+                                                                 : "the saved token works only with";
     if (cli_in_stream(in->args->command) && args_needs(in->args) != FOR_TOKEN &&
         names_only_tcp_port(target, in))
         return err_set(err, ERR_INVALID,
                        "%s the HTTP API, but the address is that of a TCP port; use --server URL, such "
                        "as https://HOST:3781%s",
-                       accepts(in, ACCESS_TOKEN) ? "a token works only with" : "--attach and --thread need",
+                       accepts(in, ACCESS_TOKEN) ? token_works : "--attach and --thread need",
                        accepts(in, ACCESS_TOKEN) ? ", or -u USER" : "");
     if (target->source == SOURCE_SAVED_LOGIN && !target->directory &&
         !strstr(in->probes->login.servers, "://") && !addresses_have_default_ports(&target->servers))

@@ -46,12 +46,12 @@ def test_an_offline_url_is_skipped_and_its_port_is_not_guessed(start, home):
     assert done.returncode == UNREACHABLE and f"cannot connect to {offline}: nothing is listening" in done.stderr
 
 
-def test_the_default_port_is_used_if_the_api_is_unreachable(start, home, tmp_path):
+def test_the_default_port_is_used_only_if_no_server_is_named(start, home, tmp_path):
     def check():
         start(listen="127.0.0.1:3780", http="off")
-        succeeds(home, "login", "--server", "http://127.0.0.1:3781")
-        succeeds(home, "login", HERALD_SERVERS="http://127.0.0.1:8080")
-        assert herald_run(home, "login", "--server", "http://127.0.0.1:8080").returncode == UNREACHABLE
+        succeeds(home, "login")
+        for words, servers in (("--server", "http://127.0.0.1:3781"), None), ((), "http://127.0.0.1:8080"):
+            assert herald_run(home, "login", *words, "--timeout", "300ms", HERALD_SERVERS=servers).returncode == UNREACHABLE
     (tmp_path / "private").mkdir()
     apart(tmp_path / "private", check)
 

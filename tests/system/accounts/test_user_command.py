@@ -119,7 +119,7 @@ def test_user_without_a_password_is_not_ignored(site, verb):
     login = new_name()
     site.run("user", "add", login)
     assert "password" in site.run("user", verb, login, "--user", login, status=USAGE, token=False).stderr
-    site.run("lookup", login, "--user", login, token=False)
+    assert "password" in site.run("lookup", login, "--user", login, status=USAGE, token=False).stderr
 
 
 def test_a_new_user_gets_a_name_and_only_from_an_admin_also_groups(site):

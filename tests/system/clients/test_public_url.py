@@ -205,10 +205,9 @@ def test_the_url_supplies_the_key_of_the_stream_port(laptop, trust):
 @pytest.mark.open
 def test_an_anonymous_user_of_an_open_server_can_follow_and_is_told_why_posting_needs_a_user(laptop):
     laptop.set_up(open="yes")
-    token = laptop.on_server("admin", "token", "add", "laptop").strip()
     assert laptop("login").stdout == f"logged in as anonymous at {URL}\n"
     follow = laptop.background("follow").ready()
-    assert "add --user LOGIN" in laptop("post", "lost", HERALD_TOKEN=token, status=REFUSED).stderr
+    assert "add --user LOGIN" in laptop("post", "lost", status=REFUSED).stderr
     laptop.on_server("post", "hello")
     assert follow.wait_out().endswith(" anonymous: hello")
 

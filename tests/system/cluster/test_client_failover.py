@@ -123,7 +123,8 @@ def test_herald_retries_a_url_without_a_port_and_applies_the_write_once(start, h
     server = start()
     for port, failures, status in (80, [502, 503], DONE), (8080, [503], REFUSED):
         url = failing_proxy(stack, server, port, failures)
-        start.keep(Command(home, "user", "add", f"ann{port}", "--server", url, HERALD_TOKEN=admin(server))).expect_exit(status)
+        command = Command(home, "user", "add", f"ann{port}", "--server", url, "--plaintext", HERALD_TOKEN=admin(server))
+        start.keep(command).expect_exit(status)
         assert not failures
 
 
@@ -134,7 +135,7 @@ def test_herald_does_not_repeat_a_write_that_could_take_effect_twice(start, home
     for words, failure, status in (("group add team", 502, UNKNOWN), ("cluster remove s2", 502, UNKNOWN),
                                    ("cluster token", 502, UNKNOWN), ("cluster leave", 503, REFUSED)):
         failures[:] = failure, failure
-        start.keep(Command(home, *words.split(), "--server", url, HERALD_TOKEN=admin(server))).expect_exit(status)
+        start.keep(Command(home, *words.split(), "--server", url, "--plaintext", HERALD_TOKEN=admin(server))).expect_exit(status)
         assert len(failures) == 1, words
 
 

@@ -332,4 +332,4 @@ def test_herald_1_has_every_exit_status(helps):
 def test_herald_1_has_every_variable_of_herald_s_own():
     source = "".join(path.read_text() for path in (ROOT / "src" / "cli").rglob("*.c"))
     written = re.findall(r"(?m)^(HERALD_\w+)", "\n".join(parts("herald.1")["ENVIRONMENT"]))
-    assert sorted(written) == sorted(set(re.findall(r'getenv\("(HERALD_\w+)"\)', source)))
+    assert sorted(written) == sorted(set(re.findall(r'(?:getenv|variable)\("(HERALD_\w+)"\)', source)))

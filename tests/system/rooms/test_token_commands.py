@@ -218,15 +218,15 @@ def test_whole_input_is_one_message(school):
 
 
 @pytest.mark.open
-def test_a_saved_token_leaves_commands_for_the_tcp_port_anonymous(school):
+def test_a_saved_access_token_is_not_dropped_at_the_tcp_port(school):
     school.save_token(school.access)
     address, port = school.server.address, school.server.address.split(":")[1]
-    follower = school.subscribe("--server", address, "-n", 4, HERALD_TOKEN=None)
+    follower = school.subscribe("--server", address, "-u", "anonymous", "-n", 3, HERALD_TOKEN=None)
     for words in (("--server", address), ("-rh", "127.0.0.1", "-rp", port), ()):
-        assert "was not used" in school.run("post", *words, "a", HERALD_SERVERS=address, HERALD_TOKEN=None).stderr
-    school.run("--server", address, input="b\n", HERALD_TOKEN=None)
-    assert said(follower) == ["anonymous: a"] * 3 + ["anonymous: b"]
-    assert "URL" in school.run("post", "--server", address, "--to", "7b", "c", HERALD_TOKEN=None, status=USAGE).stderr
+        refused = school.run("post", *words, "wrong", HERALD_SERVERS=address, HERALD_TOKEN=None, status=USAGE).stderr
+        assert "the saved token works only" in refused and "--server URL" in refused
+        school.run("post", *words, "-u", "anonymous", "a", HERALD_SERVERS=address, HERALD_TOKEN=None)
+    assert said(follower) == ["anonymous: a"] * 3
 
 
 def test_a_given_token_is_never_sent_to_the_tcp_port(school):
@@ -251,7 +251,7 @@ def test_a_token_that_is_not_an_access_token_is_refused(school):
     school.save_token(school.token)
     assert not school.run("post", "a", HERALD_TOKEN=None).stderr
     refused = school.run("follow", "--all-rooms", HERALD_TOKEN=None, status=USAGE).stderr
-    assert "saved token" in refused and "--as" not in refused
+    assert "-u USER" in refused and "--as" not in refused
 
 
 def test_every_command_says_that_the_token_excludes_direct_messages(school):

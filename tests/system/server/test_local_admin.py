@@ -154,7 +154,7 @@ def test_commands_that_work_anonymously_or_as_a_user_gain_no_rights(shell):
         shell(line, USAGE)
     for name in "delete", "modify":
         assert f"like user {name}, but may ask for the user's password on the server too" in shell("--help").stdout
-    shell("user token ann", REFUSED)
+    shell("user token ann", USAGE)
     for line in "user show ann", "user export --with-secrets", f"user export --data {site.server.directory}":
         assert "ann@example.org" in shell(line).stdout
     shell("user add dora --email dora@example.org --email-verified yes")
@@ -198,9 +198,9 @@ def test_a_named_server_or_credential_turns_the_socket_off_and_data_overrides_th
         assert "cannot be combined" in shell(f"{write} {option} {data}", USAGE).stderr
     (shell.home / "token").touch(0o600)
     (shell.home / "token").write_text("wrong\n")
-    for option in "--user ann", "--user ann --password wrong", "--token-file /mnt/token":
-        shell(f"{write} {option}", REFUSED)
-        shell(f"{write} {option} {data}", REFUSED)
+    for option, status in ("--user ann", USAGE), ("--user ann --password wrong", REFUSED), ("--token-file /mnt/token", REFUSED):
+        shell(f"{write} {option}", status)
+        shell(f"{write} {option} {data}", status)
     for variable in {"HERALD_SERVERS": url(server)}, {"HERALD_TOKEN": "wrong"}:
         shell(write, REFUSED, **variable)
         shell(f"{write} {data}", **variable)
@@ -215,18 +215,15 @@ def test_a_named_server_or_credential_turns_the_socket_off_and_data_overrides_th
 
 @pytest.mark.open
 @isolated
-def test_an_anonymous_command_stays_with_another_server_at_the_default_address_unless_its_server_is_named(shell, start):
+def test_the_default_directory_outranks_another_server_at_the_default_address(shell, start):
     shell.start(data=shell.home / "herald")
     unnamed = {"HERALD_DATA": None, "XDG_STATE_HOME": str(shell.home), "under": AS_A_USER}
     shell("user add ann --email ann@example.org", **unnamed)
     assert "email" not in json.loads(shell("user list --json", **unnamed).stdout)
-    other = Site(start("--directory", "authenticated", **DEFAULT))
-    assert f"admin commands use the server at {url(shell.server)}" in shell("user add bob", **unnamed).stderr
-    other.manage("GET", "/v1/identities?login=bob")
-    other.server.stop()
     Site(start(**DEFAULT)).add_user("cleo")
-    assert shell("list users", **unnamed).stdout == "cleo\n"
-    assert shell("list users").stdout == shell(f"list users --data {shell.server.directory}").stdout == "ann\n"
+    shell("user add bob", **unnamed)
+    assert shell("list users", **unnamed).stdout == shell("list users").stdout == "ann\nbob\n"
+    assert shell("list users -n 3781", **unnamed).stdout == "cleo\n"
 
 
 @isolated
@@ -274,12 +271,12 @@ def test_a_command_explains_why_it_cannot_use_the_socket(shell):
     for line in "group list", "user list", f"group list --data {data}":
         assert "set the option http" in shell(line, REFUSED).stderr
     data = shell.start(open="no", **DEFAULT).directory
-    assert "run the command in its container" in apart(shell.home, lambda: shell("group list", USAGE)).stderr
-    assert "--data DIR" in shell("user add ann", REFUSED, HERALD_DATA="/mnt/absent").stderr
+    assert "run the command in its container" in apart(shell.home, lambda: shell("group list", REFUSED)).stderr
+    assert "unset the variable" in shell("user add ann", UNREACHABLE, HERALD_DATA="/mnt/absent").stderr
     assert "cannot connect to /mnt/control.sock" in shell("user add ann --data /mnt", UNREACHABLE).stderr
     (data / "control.sock").chmod(0)
-    for line, status in ("group list", USAGE), ("user add ann", REFUSED), ("user delete ann", USAGE), ("file usage", USAGE):
-        assert "with sudo" in shell(line, status, under=("setpriv", "--bounding-set=-dac_override")).stderr
+    for line in "group list", "user add ann", "user delete ann", "file usage":
+        assert f"sudo herald {line}" in shell(line, REFUSED, under=("setpriv", "--bounding-set=-dac_override")).stderr
 
 
 @isolated

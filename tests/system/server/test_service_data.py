@@ -80,9 +80,9 @@ def test_the_command_reads_the_file_as_the_server_does(host):
 
 def test_an_unclear_file_is_refused_instead_of_using_the_default(host, home):
     def check():
-        for words, status in (["admin", "link"], USAGE), (["restore", "-"], REFUSED), (["shrink"], REFUSED):
+        for words in ["admin", "link"], ["restore", "-"], ["shrink"]:
             done = herald_run(home, *words, under=host.under)
-            assert done.returncode == status and CONF in done.stderr and "--data DIR" in done.stderr, done.stderr
+            assert done.returncode == USAGE and CONF in done.stderr and "--data DIR" in done.stderr, done.stderr
     for text in "data =", "data = /absent/1\ndata = /absent/2", "data = /" + "x" * 5000:
         save(host.conf, text)
         check()

@@ -122,13 +122,13 @@ def test_an_admins_password_is_not_taken_for_a_client_secret(provider, app, home
     assert works(provider, app.name, app.secret)
 
 
-def test_unused_credentials_are_refused_or_get_a_warning(provider, home):
-    for words, name in ((["status", "--secret", SECRET], "the password"), (["cluster", "token", "--user", "ann"], "--user"),
-                        (["cluster", "token", "--code", "123456"], "--code"),
-                        (["cluster", "token", "--tls"], "the options for TLS"),
-                        (["status", "--token-file", "token"], "--token-file")):
+def test_no_credential_is_ignored_beside_the_control_socket(provider, home):
+    for words, cause in ((["status", "--secret", SECRET], "needs a user"), (["cluster", "token", "--user", "ann"], "--password-file"),
+                         (["cluster", "token", "--code", "123456"], "needs a user"),
+                         (["cluster", "token", "--tls"], "remove the options for TLS"),
+                         (["status", "--token-file", "token"], "--token-file")):
         done = herald_run(home, *words, "--data", provider.server.directory)
-        assert (done.returncode, done.stdout) == (2, "") and f"control socket on this machine; remove {name}" in done.stderr
+        assert (done.returncode, done.stdout) == (2, "") and cause in done.stderr, done
     done = herald_run(home, "app", "list", "--server", url(provider.server), "--token-file", "token",
                       "--user", provider.chief.login, "--password", provider.chief.password)
-    assert done.returncode == 0 and "--token-file is ignored" in done.stderr
+    assert done.returncode == 2 and "--token-file: cannot be combined" in done.stderr

@@ -288,7 +288,7 @@ static void an_access_token_never_becomes_an_anonymous_post(void **state) {
     (void)state;
     for (enum default_token token = GIVEN_TOKEN; token <= SAVED_ACCESS_TOKEN; token++) {
         const struct probes probes = {.token = token};
-        assert_refused("herald post x --server a:1", &probes, "a token works only with the HTTP API");
+        assert_refused("herald post x --server a:1", &probes, "works only with the HTTP API");
         assert_accepted("herald post x --server a:1 -u anonymous", &probes);
     }
 }
