@@ -6,6 +6,7 @@
 //   text     content, contentMap, summary content, summary
 #include "render/activity.h"
 
+#include "render/excerpt.h"
 #include "render/plain.h"
 
 #include <string.h>
@@ -96,9 +97,9 @@ static struct str in_language(const struct activity_reader *reader, const struct
 
 static int append_html(struct activity_reader *reader, struct str html, bool is_html, struct buf *out) {
     if (reader->verbatim) return is_html ? plain_html(out, html) : buf_append_str(out, html);
-    if (!is_html) return plain_append(out, html);
+    if (!is_html) return excerpt_append_whole(out, html);
     reader->scratch.len = 0;
-    return plain_html(&reader->scratch, html) || plain_append(out, buf_str(&reader->scratch)) ? -1 : 0;
+    return plain_html(&reader->scratch, html) || excerpt_append_whole(out, buf_str(&reader->scratch)) ? -1 : 0;
 }
 
 // What is behind a warning is not for everybody who reads along.

@@ -11,7 +11,7 @@
 struct activity_reader {
     // The language to pick from nameMap, contentMap and summaryMap, such as "de" or "pt-BR"; "" for none.
     char language[ACTIVITY_LANGUAGE_SIZE];
-    // Content keeps its line breaks and control characters. The caller sanitizes it before showing it.
+    // Content keeps its Markdown, line breaks and control characters. The caller sanitizes it before showing it.
     bool verbatim;
     struct buf scratch;
 };

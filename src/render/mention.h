@@ -1,18 +1,16 @@
 // Finds the users that a message mentions: by `@login` or `@all` in its text, or by a tag of the type Mention,
-// which a reply has. Code, links and a backslash hide an @ sign. In a message that is shown as its fields, only
+// which a reply has. Code, addresses and a backslash hide an @ sign. In a message that is shown as its fields, only
 // the name or title counts as text, because programs forward data that anyone can write.
 //
 // `@channel`, `@everyone` and `@here` count as `@all` throughout. A user with such a login does not change that,
 // because anybody could otherwise turn the word off by registering it. A tag still mentions only that user.
 //
-// src/web/chat/chat_format.js has the same rules, and tests/data/mentions.json has the cases for both. Unlike the
-// web UI, this module does not parse bold, italic and strikethrough marks, which are punctuation to it.
+// src/web/chat/chat_markdown.js has the same rules, and tests/data/mentions.json has the cases for both.
 #pragma once
 
 #include "wire/value.h"
 
-#define MENTION_TEXT_MAX 20000 // UTF-16 code units. The web UI finds no mentions in a longer text either.
-#define MENTION_TAGS_MAX 100   // tags of one message that are examined
+#define MENTION_TAGS_MAX 100 // tags of one message that are examined
 #define MENTION_NAMES_MAX                                                                                    \
     500 // possible logins in a text that are examined. `@ann, hi` has two: `ann,` and `ann`.
 
@@ -40,5 +38,3 @@ int mentions_everyone(struct str text);
 // for a mention. The text then looks the same in every client and to a search, which a backslash would not achieve.
 // Returns -1 if out of memory, and the text may then be incomplete.
 int mentions_silence_everyone(struct buf *text);
-// Returns whether the chat ends a link before this character.
-bool mention_ends_link(uint32_t character);

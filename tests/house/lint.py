@@ -44,7 +44,7 @@ DOORS = {
     "yyjson.h": "wire", "uv.h": "net", "idn2.h": "net",
     "sqlite3.h": "store", "libdeflate.h": "store", "raft.h": "cluster", "llhttp.h": "http", "wslay/wslay.h": "http",
     "qrencode.h": "http", "lber.h": "ldap", "ini.h": "daemon", "ares.h": "client", "histedit.h": "cli", "editline/readline.h": "cli",
-    "seccomp.h": "daemon",
+    "seccomp.h": "daemon", "md4c.h": "render",
 }
 DOOR_FOLDERS = {"openssl/": {"net"}, "curl/": {"net"}, "nghttp2/": {"bench"}}
 

@@ -12,7 +12,7 @@
 //      instrument, text, choices. Of events of GitHub: render/activity.h.
 //   4. What says nothing of this is shown as its JSON, or with a type as its fields (wire/activity_fields.h).
 //   5. When it was published is told if that was not about when it was said.
-//   6. Whatever is not plain text is made so (render/plain.h).
+//   6. Whatever is not plain text is made so (render/plain.h), and Markdown loses its marks (render/excerpt.h).
 #pragma once
 
 #include "base/buf.h"

@@ -5,6 +5,7 @@
 #include "base/scan.h"
 #include "base/script.h"
 #include "render/emoji_codes.h"
+#include "render/markdown.h"
 #include "render/mention.h"
 
 #include <string.h>
@@ -58,7 +59,7 @@ static void separate_reference(struct slack_text *text) {
     text->reference_end = 0;
     if (end >= out->len) return;
     uint32_t next = glyph_next(str_skip(buf_str(out), end)).character;
-    if (text->reference_is_link ? mention_ends_link(next) : !is_word_character(next) && next != '@') return;
+    if (text->reference_is_link ? markdown_ends_link(next) : !is_word_character(next) && next != '@') return;
     if (buf_append_text(out, " ") != 0) {
         text->failed = true;
         return;

@@ -72,6 +72,16 @@ static void rule_2_of_a_note_the_text_is_shown(void **state) {
     assert_shown("{\"type\":\"Note\",\"name\":\"Gate\",\"content\":\"opens\"}", "alice: Gate: opens");
 }
 
+static void markdown_becomes_readable_text_with_whole_addresses(void **state) {
+    (void)state;
+    assert_shown("{\"type\":\"Note\",\"content\":\"# [Build 7](https://ci.example/7) **failed**\\n"
+                 "| Job | State |\\n|---|---|\\n| lint | `a|b` |\\n\\n- [x] ask @ann\\n```sh\\nls *a*\\n```\"}",
+                 "alice: Build 7 (https://ci.example/7) failed Job | State; lint | `a|b` - [x] ask @ann "
+                 "```sh ls *a* ```");
+    assert_shown("{\"type\":\"Note\",\"content\":\"<p>**a**</p>\"}", "alice: a");
+    assert_shown("{\"pattern\":\"*a*\"}", "alice: {\"pattern\":\"*a*\"}");
+}
+
 static void the_media_type_decides_whether_content_is_html(void **state) {
     (void)state;
     assert_shown("{\"type\":\"Note\",\"content\":\"1 <b>&lt;</b> 2\"}", "alice: 1 < 2");
@@ -389,6 +399,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rule_1_the_server_s_word_stands_first),
         cmocka_unit_test(rule_2_of_a_note_the_text_is_shown),
+        cmocka_unit_test(markdown_becomes_readable_text_with_whole_addresses),
         cmocka_unit_test(the_media_type_decides_whether_content_is_html),
         cmocka_unit_test(rule_3_everything_else_begins_with_its_kind),
         cmocka_unit_test(posts_of_others_are_read_as_they_are_meant),

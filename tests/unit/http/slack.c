@@ -183,7 +183,7 @@ static void the_word_all_in_quoted_text_notifies_nobody(void **state) {
     check("{'attachments':[{'text':'**Hi** @all `R = @all` http://a/@all\n```\nR = @all\n``` @all_staff'}]}",
           "**Hi** " SILENT "all `R = @all` http://a/@all\n```\nR = @all\n``` @all_staff");
     check("{'attachments':[{'text':'**http://a/b**@all _@all_.x\nhttp://a/b_c/@all'}]}",
-          "**http://a/b**" SILENT "all _" SILENT "all_.x\nhttp://a/b_c/@all");
+          "**http://a/b**@all _" SILENT "all_.x\nhttp://a/b_c/@all");
 }
 
 static void the_sender_can_still_notify_everyone(void **state) {

@@ -2,6 +2,7 @@
 #include "render/mention.h"
 #include "base/atomic_file.h"
 #include "render/activity_text.h"
+#include "render/markdown.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -73,7 +74,7 @@ static void a_text_above_the_limit_mentions_nobody(void **state) {
     unsigned visits = 0;
     struct mention_search search = {.visit = count_visit, .context = &visits};
     struct buf text = {0};
-    assert_int_equal(buf_printf(&text, "@ann%*s", MENTION_TEXT_MAX - 4, ""), 0);
+    assert_int_equal(buf_printf(&text, "@ann%*s", MARKDOWN_TEXT_MAX - 4, ""), 0);
     assert_int_equal(mentions_find(&search, NULL, buf_str(&text)), 0);
     assert_int_equal(visits, 1);
     assert_int_equal(buf_append_text(&text, " "), 0);

@@ -1,4 +1,4 @@
-foreach name : ['excerpt', 'mention']
+foreach name : ['excerpt', 'markdown', 'mention']
   test('render ' + name,
     executable('render_' + name, name + '.c', dependencies: [render, cmocka],
       c_args: '-DTEST_DATA="' + meson.project_source_root() / 'tests/data' + '"'),
