@@ -27,6 +27,7 @@ fuzzers = [
   ['ldap_message', ldap],
   ['ldap_search', ldap],
   ['link', tree],
+  ['markdown', render],
   ['mattermost', cli],
   ['message', wire],
   ['message_search', http],
