@@ -42,6 +42,7 @@ fuzzers = [
   ['session', stream],
   ['short_password', wire],
   ['since', wire],
+  ['slack_message', render],
   ['ssh_key', wire],
   ['tls', net_tls],
   ['tls_link', net_tls],

@@ -205,6 +205,9 @@ static bool is_hidden(struct str sender, const struct value_walk *walk, const st
     struct str field = value_kind(walk->whole) == VALUE_OBJECT ? walk->name : STR("");
     if (field.len > 0 && text_has(ignored_fields, field)) return true;
     if (str_equal(field, STR("url"))) return str_starts_with(value_text(value), "/v1/files/");
+    // The colour of a card. An older signature that includes it still rules out no match.
+    if (str_equal(field, STR("color")))
+        return value_kind(value_member(walk->whole, "footer")) == VALUE_NUMBER;
     if (value_kind(value) != VALUE_OBJECT) return false;
     if (str_equal(field, STR("actor")))
         return sender.len > 0 && str_equal(value_member_text(value, "name"), sender);

@@ -12,6 +12,7 @@ from urllib.parse import urlencode, urlsplit
 
 import pytest
 from herald_harness import Http, eventually, new_name, reserve_port
+from herald_harness.command import DONE, herald_run
 from herald_harness.daemons import Daemon, code_block
 from herald_harness.http import encode_request
 from herald_harness.openid import Provider
@@ -36,6 +37,10 @@ def is_ok(response):
     return (response.status, response.body) == (200, b"ok")
 
 
+def cards_of(hook):
+    return [message["activity"]["object"].get("cards") for message in hook.messages()]
+
+
 def refusal(response):
     return response.status, response.code
 
@@ -47,7 +52,7 @@ def test_a_post_is_stored_as_a_note_of_the_bot(hook):
     assert message["author"] == hook.bot["uuid"]
     assert message["activity"] == {
         "type": "Create", "authenticated_user": hook.bot["login"], "webhook": True,
-        "object": {"type": "Note", "mediaType": "text/plain", "content": "Build 7 (https://ci.example.org/7) failed"}}
+        "object": {"type": "Note", "mediaType": "text/plain", "content": "[Build 7](https://ci.example.org/7) failed"}}
     assert hook.site.manage("GET", f"/v1/groups/{hook.group['uuid']}")["members"] == 1
 
 
@@ -86,12 +91,15 @@ def test_messages_in_the_shapes_of_common_tools_are_readable(hook):
     assert is_ok(hook.post(grafana)) and is_ok(hook.post(kuma))
     assert is_ok(hook.post(urlencode({"payload": json.dumps(gitlab)}).encode(), content_type=FORM))
     assert hook.texts() == [
-        "[FIRING:1] Disk full (https://grafana.example.org/alerting/list)\n"
+        "[[FIRING:1] Disk full](https://grafana.example.org/alerting/list)\n"
         "**Firing**\n\nValue: A=97\nLabels:\n - instance = db1\nGrafana v11.0.0",
         "Uptime Kuma Alert\n*Message*\n[Shop] [Down] timeout\n*Time (UTC)*\n2026-12-29 10:00:00\n"
-        "Visit site (https://shop.example.org)",
-        "Ida pushed to branch main (https://git.example.org/b/main) of shop (https://git.example.org/shop)\n"
-        "1a2b (https://git.example.org/c/1a2b): Fix a < b"]
+        "[Visit site](https://shop.example.org)",
+        "Ida pushed to branch [main](https://git.example.org/b/main) of [shop](https://git.example.org/shop)\n"
+        "[1a2b](https://git.example.org/c/1a2b): Fix a < b"]
+    assert cards_of(hook) == [[{"color": "#D63232", "title": 0, "text": 1, "fields": [], "footer": 6, "end": 7}],
+                              [{"color": "#e01e5a", "title": 1, "text": 1, "fields": [], "footer": 6, "end": 6}],
+                              [{"color": "#334455", "title": 1, "text": 1, "fields": [], "footer": 2, "end": 2}]]
 
 
 def test_mentions_links_authors_and_command_output_of_common_tools_arrive_whole(hook):
@@ -107,9 +115,25 @@ def test_mentions_links_authors_and_command_output_of_common_tools_arrive_whole(
         assert is_ok(hook.post(body)), body
     assert hook.texts() == [
         "@all @dba @ann @bo\n🔥 Load",
-        f"[map ({git}/map): dev ({git}/map/src/dev)] 2 new commits pushed by bo\n{git}/map\n9f ({git}/c/9f): Add a scale - Bo",
-        f"Pipeline #8 has failed in 01:10 ({git}/p/8)\nFailed jobs: lint ({git}/j/1), unit ({git}/j/2)\nBo (bo) ({git}/bo)\nmap",
+        f"[[map]({git}/map):[dev]({git}/map/src/dev)] 2 new commits pushed by bo\n{git}/map\n"
+        f"[9f]({git}/c/9f): Add a scale - Bo",
+        f"[Pipeline #8 has failed in 01:10]({git}/p/8)\nFailed jobs: [lint]({git}/j/1), [unit]({git}/j/2)\n"
+        f"[Bo (bo)]({git}/bo)\nmap",
         "du:\n9G\t/srv"]
+
+
+def test_a_search_finds_the_text_of_a_card_and_an_edit_removes_the_card(site, hook, tmp_path):
+    assert is_ok(hook.post({"attachments": [{"color": "abcdef", "title": "Firing", "text": "Disk full"}]}))
+    (message,) = hook.messages()
+    for word, count in ("disk", 1), ("abcdef", 0), ("footer", 0):
+        found = site.request("GET", f"/v1/messages?q={word}", user=(hook.reader.login, hook.reader.password))
+        assert len(found.json["messages"]) == count, word
+    site.manage("PATCH", f"/v1/identities/{hook.bot['uuid']}", {"password": "a password for a bot"})
+    site.manage("PUT", f"/v1/groups/{hook.group['uuid']}/members/{hook.bot['uuid']}", {})
+    done = herald_run(tmp_path, "message", "edit", str(message["id"]), "Resolved", "--user", hook.bot["login"],
+                      "--password", "a password for a bot", "--server", f"http://127.0.0.1:{site.server.http_port}")
+    assert done.returncode == DONE, done
+    assert (hook.texts(), cards_of(hook)) == (["Resolved"], [None])
 
 
 def test_other_routes_refuse_a_raw_line_break(hook):
@@ -159,8 +183,9 @@ def test_alertmanager_posts_one_readable_message(hook, tmp_path):
         eventually(lambda: alertmanager.logged("flushing") >= 6, "six group intervals have passed")
         assert (alertmanager.logged("Notify success"), alertmanager.logged("failed")) == (1, 0)
     assert hook.texts() == [
-        "[FIRING:1]  (DiskFull db1) (http://alerts.example.org/#/alerts?receiver=herald)\nThe disk is 97% full\n"
-        "Silence (http://alerts.example.org/?filter=a=%22b%22)"]
+        "[[FIRING:1]  (DiskFull db1)](http://alerts.example.org/#/alerts?receiver=herald)\nThe disk is 97% full\n"
+        "[Silence](http://alerts.example.org/?filter=a=%22b%22)"]
+    assert cards_of(hook) == [[{"color": "#d00000", "title": 0, "text": 1, "fields": [], "footer": 2, "end": 3}]]
 
 
 def test_a_body_without_text_or_with_a_mistake_is_refused(hook):

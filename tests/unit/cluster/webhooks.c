@@ -155,7 +155,7 @@ static void a_client_cannot_imitate_the_activity_of_a_webhook(void **state) {
     struct buf genuine = {0}, frame = {0};
     struct message message = {0};
     struct err err;
-    assert_int_equal(webhook_write_activity(&genuine, STR("hello"), "bot"), 0);
+    assert_int_equal(webhook_write_activity(&genuine, STR("hello"), STR("[]"), "bot"), 0);
     assert_true(webhook_wrote_activity(buf_str(&genuine)));
     assert_int_equal(activity_parse(parser, buf_str(&genuine), &message, &err), 0);
     assert_int_equal(activity_encode(parser, &message, STR("bot"), &frame), 0);

@@ -11,17 +11,19 @@
 
 // To keep the cases readable, ' stands for " in `body`. A NULL `expected` means that the body is refused.
 static void check_as(enum slack_media media, const char *body, const char *expected) {
-    struct buf input = {0}, text = {0};
+    struct buf input = {0};
+    struct slack_message message = {0};
     struct err err = {0};
     for (const char *at = body; *at != '\0'; at++)
         assert_int_equal(buf_append(&input, *at == '\'' ? "\"" : at, 1), 0);
-    int rc = slack_to_text(buf_str(&input), media, &text, &err);
+    int rc = slack_read_body(buf_str(&input), media, &message, &err);
+    const struct buf text = message.text;
     if (expected == NULL ? rc == 0 || err.code != ERR_INVALID
                          : rc != 0 || !str_equal_text(buf_str(&text), expected))
         fail_msg("%s gives \"%.*s\" and the error \"%s\"", body, (int)text.len, text.len > 0 ? text.data : "",
                  err.text);
     buf_free(&input);
-    buf_free(&text);
+    slack_message_fini(&message);
 }
 
 static void check(const char *body, const char *expected) {
@@ -31,9 +33,9 @@ static void check(const char *body, const char *expected) {
 static void links_mentions_and_escapes_become_text(void **state) {
     (void)state;
     check("{'text':'<https://a.example/?x=1&amp;y=2|A &lt; B> and <http://b.example>'}",
-          "A < B (https://a.example/?x=1&y=2) and http://b.example");
+          "[A < B](https://a.example/?x=1&y=2) and http://b.example");
     check("{'text':'<http://a|http://a> <http://a|> <mailto:ida@example.org|Ida>'}",
-          "http://a http://a Ida (mailto:ida@example.org)");
+          "http://a http://a [Ida](mailto:ida@example.org)");
     check("{'text':'<!channel> <!here|here> <@ida> <@U1|bob> <#C1|ops> <!date^1^{date}|today>'}",
           "@all @all @ida @bob #ops today");
     check("{'text':'https://ci/7,<@ida> (www.ci/7)<!channel> (<@bo>)'}",
@@ -44,7 +46,7 @@ static void links_mentions_and_escapes_become_text(void **state) {
 static void angle_brackets_that_are_no_link_stay(void **state) {
     (void)state;
     check("{'text':'List<String> <std::vector> <> <|x> <@> <!x> a<b <http://a|c> d>e <'}",
-          "List<String> <std::vector> <> <|x> <@> <!x> a<b c (http://a) d>e <");
+          "List<String> <std::vector> <> <|x> <@> <!x> a<b [c](http://a) d>e <");
 }
 
 static void each_part_of_a_block_is_a_line(void **state) {
@@ -55,7 +57,7 @@ static void each_part_of_a_block_is_a_line(void **state) {
           "{'type':'context','elements':[{'type':'mrkdwn','text':'by Ida'}]},"
           "{'type':'actions','elements':[{'type':'button','text':{'text':'Works only in Slack'}}]},"
           "{'type':'image','alt_text':'Graph','image_url':'http://g'},{'type':'future'},7]}",
-          "Deployed\nv2\na\nb\nOpen (http://o)\nby Ida\nGraph (http://g)");
+          "Deployed\nv2\na\nb\n[Open](http://o)\nby Ida\n[Graph](http://g)");
 }
 
 static void rich_text_shares_a_line(void **state) {
@@ -65,7 +67,7 @@ static void rich_text_shares_a_line(void **state) {
         "{'type':'rich_text_section','elements':[{'type':'text','text':'See <this> ','style':{'bold':true}},"
         "{'type':'link','url':'http://a','text':'A'},{'type':'emoji','name':'tada'},{'type':'broadcast'}]},"
         "{'type':'rich_text_section','elements':[{'type':'text','text':'next'}]}]}]}]}]}",
-        "See <this> A (http://a) 🎉@all\nnext");
+        "See <this> [A](http://a)🎉@all\nnext");
 }
 
 static void a_block_that_repeats_the_text_is_dropped(void **state) {
@@ -81,7 +83,7 @@ static void an_attachment_gives_its_parts_or_else_its_fallback(void **state) {
           "v>'},{'title':'T'}],"
           "'text':'Body\\n','title':'Title','title_link':'http://"
           "t','pretext':'Before','fallback':'Unused','image_url':'http://i'}]}",
-          "Before\nTitle (http://t)\nBody\nLoad: 7.5\nhttp://v\nT\nhttp://i\nEnd");
+          "Before\n[Title](http://t)\nBody\nLoad: 7.5\nhttp://v\nT\nhttp://i\nEnd");
     check("{'text':'Two','attachments':[{'fallback':'First','title_link':'http://"
           "t'},{'pretext':'Same','fallback':'Same'}]}",
           "Two\nFirst\nSame");
@@ -99,24 +101,24 @@ static void a_mention_is_separated_from_its_neighbours(void **state) {
 static void a_link_is_separated_from_its_neighbours(void **state) {
     (void)state;
     check("{'text':'[<http://a/r|r>:<http://a/m|m>] [<http://a/r|r>:old]'}",
-          "[r (http://a/r): m (http://a/m)] [r (http://a/r): old]");
+          "[[r](http://a/r):[m](http://a/m)] [[r](http://a/r):old]");
     check("{'text':'see<http://a/><http://b/>|<http://c/|c><@ida>'}",
-          "see http://a/ http://b/ |c (http://c/) @ida");
+          "see http://a/ http://b/ |[c](http://c/)@ida");
     check("{'text':'<http://a/>* ~<http://b/>~ <http://c/>&amp;'}", "http://a/ * ~http://b/ ~ http://c/ &");
     check("{'text':'*<http://a|a>*, ~~<http://b>~~ `<http://c>` <http://d>。<http://e>.'}",
-          "*a (http://a)*, ~~http://b~~ `http://c` http://d。http://e.");
+          "*[a](http://a)*, ~~http://b~~ `http://c` http://d。http://e.");
 }
 
 static void characters_that_would_end_a_link_are_encoded(void **state) {
     (void)state;
     check("{'text':'<http://a/?f=\\'b c\\'&amp;g=(d&gt;1)|A> <http://a is down>'}",
-          "A (http://a/?f=%22b%20c%22&g=%28d%3E1%29) <http://a is down>");
+          "[A](http://a/?f=%22b%20c%22&g=%28d%3E1%29) <http://a is down>");
 }
 
 static void common_emoji_are_converted_outside_of_code_and_words(void **state) {
     (void)state;
     check("{'text':':white_check_mark::+1: *:x:Down* <http://a/-:x:|:fire:> :our_logo: :x'}",
-          "✅👍 *❌Down* 🔥 (http://a/-:x:) :our_logo: :x");
+          "✅👍 *❌Down* [🔥](http://a/-:x:) :our_logo: :x");
     check("{'text':'root:x:0 a::lock::b http://a/:key: `:x:` ```\\n:x:\\n``` :x:'}",
           "root:x:0 a::lock::b http://a/:key: `:x:` ```\n:x:\n``` ❌");
     check("{'text':':ship: :large_green_circle::octagonal_sign: :man-shrugging: list[:1:2]'}",
@@ -142,7 +144,7 @@ static void an_attachment_keeps_its_author_its_link_buttons_and_any_value(void *
     check("{'attachments':[{'author_name':'Ida','author_link':'http://i','fallback':'Failed','actions':["
           "{'type':'button','text':'Log','url':'http://l'},{'type':'button','text':'Ack'},"
           "{'type':'select','text':'Assign'}]}]}",
-          "Failed\nLog (http://l)\nIda (http://i)");
+          "Failed\n[Log](http://l)\n[Ida](http://i)");
     check("{'attachments':[{'fields':[{'title':'A','value':false},{'title':'B','value':[1,'x']},"
           "{'title':'C','value':null},{'title':'D','value':0}]}]}",
           "A: false\nB: [1,\"x\"]\nC\nD: 0");
@@ -165,7 +167,7 @@ static void titles_of_blocks_and_references_in_rich_text_are_kept(void **state) 
           "{'type':'user','user_id':'ida'},{'type':'usergroup','usergroup_id':'ops'},"
           "{'type':'date','fallback':'today'},{'text':' in '},{'type':'channel','channel_id':'C1'},"
           "{'type':'emoji','name':'our_logo'}]}]}",
-          "Demo (http://v)\nShort\n@ida @ops today in #C1:our_logo:");
+          "[Demo](http://v)\nShort\n@ida @ops today in #C1:our_logo:");
 }
 
 #define SILENT "@\u200c"
@@ -177,7 +179,7 @@ static void the_word_all_in_quoted_text_notifies_nobody(void **state) {
     check("{'attachments':[{'text':'@here, @Channel _@everyone_ @c㏊nnel @channels'}]}",
           SILENT "here, " SILENT "Channel _" SILENT "everyone_ " SILENT "c㏊nnel @channels");
     check("{'attachments':[{'text':'@all.@all'}]}", SILENT "all." SILENT "all");
-    check("{'text':'Opened <http://a|#1 @all>'}", "Opened #1 " SILENT "all (http://a)");
+    check("{'text':'Opened <http://a|#1 @all>'}", "Opened [#1 " SILENT "all](http://a)");
     check("{'attachments':[{'text':'C:\\\\@all @a<!x|ll>'}]}", "C:\\" SILENT "all " SILENT "all");
     check("{'attachments':[{'text':'`R = @all` http://a/@all'}]}", "`R = @all` http://a/@all");
     check("{'attachments':[{'text':'**Hi** @all `R = @all` http://a/@all\n```\nR = @all\n``` @all_staff'}]}",
@@ -186,25 +188,33 @@ static void the_word_all_in_quoted_text_notifies_nobody(void **state) {
           "**http://a/b**@all _" SILENT "all_.x\nhttp://a/b_c/@all");
 }
 
+static void an_address_that_ends_in_all_is_kept(void **state) {
+    (void)state;
+    check("{'attachments':[{'title':'A','title_link':'http://a/@all','text':'<http://b/@here> "
+          "<http://c/@all|C>'}]}",
+          "[A](http://a/@all)\nhttp://b/@here [C](http://c/@all)");
+}
+
 static void the_sender_can_still_notify_everyone(void **state) {
     (void)state;
     check("{'attachments':[{'pretext':'<!everyone>'}]}", "@all");
-    check("{'text':'<http://a|a>@all'}", "a (http://a) @all");
+    check("{'text':'<http://a|a>@all'}", "[a](http://a)@all");
     check("{'blocks':[{'text':{'text':'@all'}}]}", "@all");
     check("@all", "@all");
     check("@everyone", "@everyone");
 }
 
 static void many_other_names_do_not_hide_a_quoted_all(void **state) {
-    struct buf body = {0}, text = {0};
+    struct buf body = {0};
+    struct slack_message message = {0};
     (void)state;
     int rc = buf_append_text(&body, "{\"attachments\":[{\"text\":\"");
     for (int i = 0; i < MENTION_NAMES_MAX; i++) rc |= buf_append_text(&body, "@o'neil ");
     assert_int_equal(rc | buf_append_text(&body, "@all\"}]}"), 0);
-    assert_int_equal(slack_to_text(buf_str(&body), SLACK_MEDIA_JSON, &text, NULL), 0);
-    assert_non_null(memmem(text.data, text.len, SILENT "all", strlen(SILENT "all")));
+    assert_int_equal(slack_read_body(buf_str(&body), SLACK_MEDIA_JSON, &message, NULL), 0);
+    assert_non_null(memmem(message.text.data, message.text.len, SILENT "all", strlen(SILENT "all")));
     buf_free(&body);
-    buf_free(&text);
+    slack_message_fini(&message);
 }
 
 static void a_form_has_the_json_in_its_field_payload(void **state) {
@@ -276,6 +286,7 @@ int main(void) {
         cmocka_unit_test(each_row_of_a_table_is_a_line),
         cmocka_unit_test(titles_of_blocks_and_references_in_rich_text_are_kept),
         cmocka_unit_test(the_word_all_in_quoted_text_notifies_nobody),
+        cmocka_unit_test(an_address_that_ends_in_all_is_kept),
         cmocka_unit_test(the_sender_can_still_notify_everyone),
         cmocka_unit_test(many_other_names_do_not_hide_a_quoted_all),
         cmocka_unit_test(a_form_has_the_json_in_its_field_payload),
