@@ -83,7 +83,7 @@ static int read_lines(struct reading *reading, bool converts, struct err *err) {
     if (export_rewind(&reading->export, err) != 0) return -1;
     while ((more = export_next(&reading->export, &type, &content, err)) == 1) {
         if (converts ? posts_convert(&reading->converter, type, content, err)
-                     : catalog_add_line(&reading->catalog, reading->export.line, type, content, err))
+                     : catalog_add_line(&reading->catalog, &reading->export, type, content, err))
             return -1;
     }
     return more;

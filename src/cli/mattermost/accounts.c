@@ -25,9 +25,9 @@ static int compare(struct store *store, struct comparison *found, struct err *er
     struct account *account = &found->account;
     struct login login;
     struct email wanted, stored;
-    found->result = login_parse(user->username, &login, NULL) != 0                  ? BAD_LOGIN
-                    : email_parse_stored(buf_str(&user->email), &wanted, NULL) != 0 ? BAD_ADDRESS
-                                                                                    : MATCHES;
+    found->result = login_parse(user->username, &login, NULL) != 0 || login_is_anonymous(&login) ? BAD_LOGIN
+                    : email_parse_stored(buf_str(&user->email), &wanted, NULL) != 0              ? BAD_ADDRESS
+                                                                                                 : MATCHES;
     if (found->result != MATCHES) return 0;
     int exists = store_find(store, login.fold, account, NULL, err);
     if (exists == 0) {
@@ -80,8 +80,9 @@ static int add_remedy(struct buf *out, const struct comparison *found) {
     case BAD_LOGIN:
         return buf_append_text(out, "the username is not a valid login: rename the user, and export again");
     case BAD_ADDRESS:
-        return buf_append_text(out, "the user has no valid e-mail address: add one, or give mmetl the option "
-                                    "--default-email-domain users.invalid, and export again");
+        return buf_append_text(
+            out, "the user has no valid e-mail address: add or correct it, or give mmetl the option "
+                 "--default-email-domain users.invalid, and export again");
     case NO_ACCOUNT: return buf_append_text(out, "no account has this login: ") || add_command(out, found);
     case OTHER_LOGIN:
     case OTHER_ADDRESS:
@@ -161,6 +162,10 @@ int accounts_match(struct history_job *job) {
             assign(user, &found.account, &job->err) != 0)
             return -1;
         if (user->has_account || !is_active) continue;
+        // An account may have an address from an earlier release that no command would accept today.
+        if ((found.result == NO_ACCOUNT || found.result == OTHER_ADDRESS) &&
+            email_parse(buf_str(&user->email), &(struct email){0}, NULL) != 0)
+            found.result = BAD_ADDRESS;
         if (say_mismatch(&found, &job->err) != 0) return -1;
         unmatched++;
         has_conflict |= found.result >= OTHER_LOGIN;

@@ -1,7 +1,6 @@
 // Collects the users, teams and channels of a bulk export. See catalog.h.
 #include "cli/mattermost/catalog.h"
 
-#include "cli/mattermost/export_file.h"
 #include "cli/mattermost/post_text.h"
 #include "wire/preference_change.h"
 
@@ -275,7 +274,19 @@ static int refuse_repeat(const char *what, uint64_t first_line, struct err *err)
                    first_line, what);
 }
 
-static int add_channel(struct catalog *catalog, uint64_t line, const struct value *channel, struct err *err) {
+// Returns 1 if the topic was cut, 0 if not, or -1.
+static int set_topic(struct chat_place *place, struct export_file *export, const struct value *channel) {
+    struct str header = value_member_text(channel, "header");
+    struct slack_message topic = {0};
+    int rc =
+        export_convert(export, header.len > 0 ? header : value_member_text(channel, "purpose"), NULL, &topic);
+    if (rc == 0) rc = text_append_line(&place->topic, buf_str(&topic.text), TOPIC_MAX);
+    slack_message_fini(&topic);
+    return rc;
+}
+
+static int add_channel(struct catalog *catalog, struct export_file *export, const struct value *channel,
+                       struct err *err) {
     struct team *team = NULL;
     struct chat_place *place = NULL;
     int64_t deleted_ms;
@@ -286,12 +297,10 @@ static int add_channel(struct catalog *catalog, uint64_t line, const struct valu
         return -1;
     if (place->kind == PLACE_CHANNEL) return refuse_repeat("channel", place->line, err);
     place->kind = PLACE_CHANNEL;
-    place->line = line;
+    place->line = export->line;
     place->is_public = str_equal_text(value_member_text(channel, "type"), "O");
     place->is_archived = deleted_ms > 0;
-    struct str topic = value_member_text(channel, "header");
-    if (topic.len == 0) topic = value_member_text(channel, "purpose");
-    int is_cut = text_append_line(&place->topic, topic, TOPIC_MAX);
+    int is_cut = set_topic(place, export, channel);
     if (is_cut < 0 ||
         text_append_line(&place->title, value_member_text(channel, "display_name"), DETAIL_MAX) < 0)
         return out_of_memory(err);
@@ -373,10 +382,11 @@ static void count_conversation(struct catalog *catalog, const struct value *conv
     catalog->omitted[OMITTED_HEADER] += value_member_text(conversation, "header").len > 0;
 }
 
-int catalog_add_line(struct catalog *catalog, uint64_t line, struct str type, const struct value *content,
-                     struct err *err) {
+int catalog_add_line(struct catalog *catalog, struct export_file *export, struct str type,
+                     const struct value *content, struct err *err) {
     struct team *team = NULL;
     struct tally *tally = &catalog->tally;
+    uint64_t line = export->line;
     bool is_direct = str_starts_with(type, "direct_");
     tally->has_conversations |= is_direct;
     if (str_equal_text(type, "post") || str_equal_text(type, "direct_post")) {
@@ -386,7 +396,7 @@ int catalog_add_line(struct catalog *catalog, uint64_t line, struct str type, co
     }
     if (str_equal_text(type, "user")) return add_user(catalog, line, content, err);
     if (str_equal_text(type, "bot")) return add_bot(catalog, line, content, err);
-    if (str_equal_text(type, "channel")) return add_channel(catalog, line, content, err);
+    if (str_equal_text(type, "channel")) return add_channel(catalog, export, content, err);
     if (str_equal_text(type, "team"))
         return require(find_team(catalog, value_member_text(content, "name"), &team, err), "name", err);
     if (str_equal_text(type, "direct_channel"))

@@ -5,8 +5,8 @@
 
 #include "base/buf.h"
 #include "base/uuid.h"
+#include "cli/mattermost/export_file.h"
 #include "cli/mattermost/omissions.h"
-#include "wire/value.h"
 
 #define CATALOG_NAME_MAX    256     // bytes of a username, or of the name of a team or channel
 #define CATALOG_ENTRIES_MAX 5000000 // authors, teams, places and memberships together
@@ -87,10 +87,10 @@ const struct author *place_peer_of(const struct chat_place *place, const struct 
 bool place_is_open(const struct chat_place *place); // It is a public channel of an open team.
 void catalog_fini(struct catalog *catalog);         // A zeroed catalog is empty.
 
-// Adds a line of the export, and only counts the lines of messages. It refuses a line that leaves doubt about access, such
+// Adds the current line of the export, and only counts the lines of messages. It refuses a line that leaves doubt about access, such
 // as a second user with the same name. Returns 0 or -1.
-int catalog_add_line(struct catalog *catalog, uint64_t line, struct str type, const struct value *content,
-                     struct err *err);
+int catalog_add_line(struct catalog *catalog, struct export_file *export, struct str type,
+                     const struct value *content, struct err *err);
 
 // The remaining functions return 1, 0 if the value is invalid or names nothing, or -1.
 

@@ -47,8 +47,13 @@ int export_open(struct export_file *export, int fd, struct err *err) {
     export->lines = found.entries[is_enclosed];
     export->size = export->lines.size;
     export->parser = parser_open(EXPORT_LINE_MAX, PARSER_DEPTH_MAX);
-    if (export->parser == NULL || buf_printf(&export->path, "%sdata/", is_enclosed ? found.folder : "") != 0)
+    const char *folder = is_enclosed ? found.folder : "";
+    if (export->parser == NULL || buf_printf(&export->path, "%swarnings.txt", folder) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
+    // A damaged entry of that name does not concern the import.
+    export->has_warnings = zip_find(export->zip, buf_str(&export->path), &(struct zip_entry){0}, NULL) != 0;
+    buf_truncate(&export->path, strlen(folder));
+    if (buf_append_text(&export->path, "data/") != 0) return err_set(err, ERR_MEMORY, "out of memory");
     export->folder_len = export->path.len;
     return 0;
 }
@@ -156,6 +161,12 @@ int export_next(struct export_file *export, struct str *type, const struct value
     }
     if (more == 0) export->line = 0;
     return more == 0 && !export->has_version ? refuse_format(err) : more;
+}
+
+int export_convert(struct export_file *export, struct str text, const struct value *props,
+                   struct slack_message *out) {
+    return slack_message_convert(export->is_from_server ? SLACK_MATTERMOST : SLACK_MMETL, text,
+                                 export->parser, props, out);
 }
 
 bool export_time(const struct value *object, const char *name, int64_t *ms) {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "lists/zip.h"
-#include "wire/value.h"
+#include "render/slack_message.h"
 
 #define EXPORT_LINE_MAX ((size_t)64 << 20) // A line has a whole thread.
 
@@ -11,6 +11,7 @@ struct export_file {
     uint64_t line;       // the number of the line that was read last, or 0
     uint64_t done, size; // the bytes of the lines: those that this pass has read, and all
     bool is_from_server; // The version line names Mattermost's server as its generator, and not a converter.
+    bool has_warnings;   // Mattermost has put warnings.txt beside the lines.
     // The remaining fields are private.
     struct zip *zip;
     struct zip_entry lines;
@@ -36,6 +37,10 @@ int export_next(struct export_file *export, struct str *type, const struct value
 // Finds the attachment with this path. Returns 1, 0 or -1.
 int export_find_attachment(struct export_file *export, struct str path, struct zip_entry *entry,
                            struct err *err);
+
+// Converts a text of the current line, and the cards in `props`, which may be NULL. See slack_message_convert.
+int export_convert(struct export_file *export, struct str text, const struct value *props,
+                   struct slack_message *out);
 
 // Reads a field with milliseconds since 1970. A missing field and null are 0. Returns false for any other value.
 bool export_time(const struct value *object, const char *name, int64_t *ms);

@@ -3,8 +3,8 @@
 
 #include "base/clock.h"
 #include "base/size_text.h"
-#include "cli/mattermost/job.h"
 #include "cli/connect/stopped_server.h"
+#include "cli/mattermost/job.h"
 #include "store/files/file_volume.h"
 #include "store/files/imported_files.h"
 #include "store/messages/messages.h"
@@ -44,7 +44,7 @@ static int read_lines(struct history_job *job, struct post_converter *converter)
         job->line = export->line;
         if (more != 1) break;
         int rc = converter != NULL ? posts_convert(converter, type, content, &job->err)
-                                   : catalog_add_line(&job->catalog, export->line, type, content, &job->err);
+                                   : catalog_add_line(&job->catalog, export, type, content, &job->err);
         if (rc != 0 || job_continue(job, export->done, export->line) != 0) more = -1;
     }
     progress_hide(&job->progress);

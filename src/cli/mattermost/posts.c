@@ -1,6 +1,7 @@
 // Converts posts into messages. See posts.h.
 #include "cli/mattermost/posts.h"
 
+#include "base/scan.h"
 #include "cli/mattermost/post_text.h"
 #include "render/emoji_codes.h"
 #include "wire/json_writer.h"
@@ -80,8 +81,10 @@ static int find_author(struct draft *draft) {
     if (!is_from_webhook(props)) return 1;
     struct author *webhook;
     found = catalog_webhook(catalog, value_member_text(props, "override_username"), &webhook, draft->err);
-    if (found == 0) found = catalog_webhook(catalog, STR("webhook"), &webhook, draft->err);
-    if (found != 1) return -1;
+    if (found == 0)
+        found =
+            catalog_webhook(catalog, value_member_text(props, "webhook_display_name"), &webhook, draft->err);
+    if (found != 1) return found < 0 ? -1 : 1; // The response to a user's slash command has neither name.
     draft->actor = buf_str(&webhook->login);
     // A direct room is defined by its two users, so the webhook's owner remains the author there.
     if (draft->place->kind != PLACE_DIRECT) draft->author = webhook;
@@ -103,40 +106,23 @@ static int find_time(struct draft *draft, int64_t root_ms) {
 
 // --- the text and the files ----------------------------------------------------------------------------------
 
-static int add_paragraph(struct buf *text, struct str paragraph) {
-    if (paragraph.len == 0) return 0;
-    return buf_append(text, "\n", text->len > 0) || text_append_message(text, paragraph);
+// mmetl puts Slack's ID of a file before its name, as in F09CL92N3B2_plan.png.
+static struct str without_file_id(struct str name) {
+    const size_t id_min = 9;
+    size_t len = 0;
+    while (len < name.len && character_is_in((uint8_t)name.ptr[len], "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ"))
+        len++;
+    bool has_id = len >= id_min && len + 1 < name.len && name.ptr[0] == 'F' && name.ptr[len] == '_';
+    return has_id ? str_skip(name, len + 1) : name;
 }
 
-// Integrations post cards, which Mattermost also calls attachments. `fallback` is often only a placeholder.
-static int add_card(struct buf *text, const struct value *card) {
-    struct value_walk fields = value_walk(value_member(card, "fields"));
-    size_t before = text->len;
-    int status = add_paragraph(text, value_member_text(card, "pretext")) ||
-                 add_paragraph(text, value_member_text(card, "title")) ||
-                 add_paragraph(text, value_member_text(card, "text"));
-    for (const struct value *field; status == 0 && (field = value_next(&fields)) != NULL;)
-        status = add_paragraph(text, value_member_text(field, "title")) ||
-                 add_paragraph(text, value_member_text(field, "value"));
-    return status != 0 || text->len > before ? status
-                                             : add_paragraph(text, value_member_text(card, "fallback"));
-}
-
-static int write_text(struct buf *text, const struct value *post) {
-    struct value_walk cards = value_walk(value_member(value_member(post, "props"), "attachments"));
-    int status = add_paragraph(text, value_member_text(post, "message"));
-    for (const struct value *card; status == 0 && (card = value_next(&cards)) != NULL;)
-        status = add_card(text, card);
-    return status;
-}
-
-static int name_file(struct str path, char name[FILE_NAME_MAX + 1]) {
+static int name_file(const struct export_file *export, struct str path, char name[FILE_NAME_MAX + 1]) {
     struct buf line = {0};
     size_t start = path.len;
     while (start > 0 && path.ptr[start - 1] != '/' && path.ptr[start - 1] != '\\') start--;
-    int is_cut = path.len > 0 ? text_append_line(&line, (struct str){path.ptr + start, path.len - start},
-                                                 FILE_NAME_MAX)
-                              : 0;
+    if (start > 0) path = str_skip(path, start);
+    int is_cut =
+        text_append_line(&line, export->is_from_server ? path : without_file_id(path), FILE_NAME_MAX);
     (void)str_copy(line.len > 0 ? buf_str(&line) : STR("file"), name, FILE_NAME_MAX + 1);
     buf_free(&line);
     return is_cut;
@@ -145,7 +131,7 @@ static int name_file(struct str path, char name[FILE_NAME_MAX + 1]) {
 static int add_file(struct draft *draft, struct str path) {
     struct post_converter *converter = draft->converter;
     struct post_file file = {0};
-    int is_cut = name_file(path, file.name);
+    int is_cut = name_file(converter->export, path, file.name);
     if (is_cut < 0) return out_of_memory(draft);
     converter->catalog->omitted[OMITTED_CUT] += (uint64_t)is_cut;
     int found = export_find_attachment(converter->export, path, &file.entry, draft->err);
@@ -159,19 +145,20 @@ static int add_file(struct draft *draft, struct str path) {
     (void)skip(draft, found == 0                              ? OMITTED_FILE_MISSING
                       : file.entry.size > converter->file_max ? OMITTED_FILE_LARGE
                                                               : OMITTED_FILE_SURPLUS);
-    return buf_printf(&converter->text, "%s[file %s]", converter->text.len > 0 ? "\n" : "", file.name) == 0
-               ? 0
-               : out_of_memory(draft);
+    struct buf *text = &converter->message.text;
+    return buf_printf(text, "%s[file %s]", text->len > 0 ? "\n" : "", file.name) == 0 ? 0
+                                                                                      : out_of_memory(draft);
 }
 
 static int find_contents(struct draft *draft) {
     struct value_walk attachments = value_walk(value_member(draft->value, "attachments"));
-    struct buf *text = &draft->converter->text;
-    buf_truncate(text, 0);
-    if (write_text(text, draft->value) != 0) return out_of_memory(draft);
+    struct slack_message *message = &draft->converter->message;
+    if (export_convert(draft->converter->export, value_member_text(draft->value, "message"),
+                       value_member(draft->value, "props"), message) != 0)
+        return out_of_memory(draft);
     for (const struct value *attachment; (attachment = value_next(&attachments)) != NULL;)
         if (add_file(draft, value_member_text(attachment, "path")) != 0) return -1;
-    return text->len == 0 && draft->post.file_count == 0 ? skip(draft, OMITTED_EMPTY) : 1;
+    return message->text.len == 0 && draft->post.file_count == 0 ? skip(draft, OMITTED_EMPTY) : 1;
 }
 
 // A preview reads no file, so the name must decide.
@@ -200,6 +187,7 @@ static void describe_file(struct json_writer *json, const struct post_file *file
 }
 
 static int write_activity(struct buf *out, const struct draft *draft) {
+    const struct slack_message *message = &draft->converter->message;
     struct json_writer json = json_begin(out);
     json_put_text(&json, "@context", "https://www.w3.org/ns/activitystreams");
     json_put_text(&json, "type", "Create");
@@ -211,7 +199,8 @@ static int write_activity(struct buf *out, const struct draft *draft) {
     json_begin_object(&json, "object");
     json_put_text(&json, "type", "Note");
     json_put_text(&json, "mediaType", "text/plain");
-    json_put_str(&json, "content", buf_str(&draft->converter->text));
+    json_put_str(&json, "content", buf_str(&message->text));
+    if (message->cards.len > 0) json_put_raw(&json, "cards", buf_str(&message->cards));
     if (draft->post.file_count > 0) {
         json_begin_array(&json, "attachment");
         for (size_t i = 0; i < draft->post.file_count; i++) describe_file(&json, &draft->files[i]);
@@ -255,7 +244,7 @@ static int emit(struct draft *draft) {
     if (write_activity(block, draft) != 0) return out_of_memory(draft);
     if (block->len - start > STORED_MESSAGE_MAX) return skip(draft, OMITTED_LONG);
     post->body_len = (uint32_t)(block->len - start);
-    post->text_len = (uint32_t)converter->text.len;
+    post->text_len = (uint32_t)converter->message.text.len;
     for (size_t i = 0; i < post->file_count; i++)
         post->text_len += (uint32_t)strlen(draft->files[i].name) + 1;
     post->line = converter->export->line;
@@ -267,10 +256,24 @@ static int emit(struct draft *draft) {
     return converter->emit(converter->context, (const void *)block->data, draft->err) == 0 ? 1 : -1;
 }
 
+// mmetl gives Slack's notices no type, so only their text shows what they are.
+static bool is_event(const struct draft *draft) {
+    struct str text = value_member_text(draft->value, "message"),
+               user = value_member_text(draft->value, "user");
+    if (str_starts_with(value_member_text(draft->value, "type"), "system_")) return true;
+    if (draft->converter->export->is_from_server ||
+        value_count(value_member(draft->value, "attachments")) > 0 || !str_take_prefix(&text, "@") ||
+        text.len < user.len || !str_equal((struct str){text.ptr, user.len}, user))
+        return false;
+    text = str_skip(text, user.len);
+    return (str_take_prefix(&text, " has joined the ") || str_take_prefix(&text, " has left the ")) &&
+           (str_equal_text(text, "channel") || str_equal_text(text, "group"));
+}
+
 static int convert(struct draft *draft, const struct value *value, uint32_t thread, int64_t root_ms) {
     draft->value = value;
     draft->post = (struct post){.thread = thread};
-    if (str_starts_with(value_member_text(value, "type"), "system_")) return skip(draft, OMITTED_EVENT);
+    if (is_event(draft)) return skip(draft, OMITTED_EVENT);
     int rc = find_author(draft);
     if (rc == 1) rc = find_time(draft, root_ms);
     if (rc == 1) rc = find_contents(draft);
@@ -312,5 +315,5 @@ int posts_convert(struct post_converter *converter, struct str type, const struc
 
 void posts_fini(struct post_converter *converter) {
     buf_free(&converter->block);
-    buf_free(&converter->text);
+    slack_message_fini(&converter->message);
 }

@@ -45,7 +45,8 @@ struct post_converter {
     void *context;
     // Zero the remaining fields.
     uint32_t threads; // the highest number so far
-    struct buf block, text;
+    struct buf block;
+    struct slack_message message;
 };
 // Converts one line, and ignores the lines of other types. Returns 0 or -1.
 int posts_convert(struct post_converter *converter, struct str type, const struct value *content,

@@ -257,6 +257,9 @@ static void print_totals(struct report *report) {
                   "public channel");
         add_text(report, ". --open TEAM lets every user join the public channels of a team.\n");
     }
+    if (job->export.has_warnings)
+        add_text(report, "Warning: the archive has a file warnings.txt. Read it, because the files that it "
+                         "names may be empty.\n");
     print_disk_space(report);
     if (job->is_preview)
         add_text(report, "This was a preview, and nothing has changed. To import, add --yes.\n");

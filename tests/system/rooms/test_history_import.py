@@ -180,20 +180,60 @@ def test_bots_webhooks_and_leavers_get_names_that_no_account_has(start, tmp_path
     hook = {"from_webhook": "true", "override_username": "bob",
             "attachments": [{"fallback": "Build :x:"}, {"fallback": "[no preview]", "title": "Log", "text": "ok"},
                             {"fields": [{"title": "Branch", "value": "main"}]}]}
-    export.post("town", "ci", "built").post("town", "ann", "", props=hook).post("town", "ann", "ping",
-                                                                                props={"from_webhook": "true"})
+    export.post("town", "ci", "built").post("town", "ann", "", props=hook | {"webhook_display_name": "Unused"})
+    export.post("town", "ann", "ping", props={"from_webhook": "true", "webhook_display_name": "Pager"})
     export.direct(["ann", "bob"], "ann", "", props=hook).direct(["gone", "bob"], "gone", "farewell")
     move = Move(start, tmp_path, export)
     export.user("gone", delete_at=5)
     authors = dict(re.findall(r"^  (\w+ \(imported\)) .* (\S{36})$", move.run("--yes").stdout, re.M))
     *in_rooms, by_webhook, farewell = move.serve().messages("bob")
     assert {one["activity"]["authenticated_user"]: one["author"] for one in [*in_rooms, farewell]} == authors
-    assert sorted(authors) == ["bob (imported)", "ci (imported)", "gone (imported)", "webhook (imported)"]
+    assert sorted(authors) == ["Pager (imported)", "bob (imported)", "ci (imported)", "gone (imported)"]
     assert (by_webhook["with"], by_webhook["activity"]["actor"]["name"]) == ("ann", "bob (imported)")
     assert move.get("bob", f"/v1/read?with={authors['gone (imported)']}")["rooms"][0]["name"] == "gone (imported)"
     purge = herald_run(tmp_path, "message", "purge", "--yes", "--by", authors["ci (imported)"], "--data", move.data)
-    cards = "Build ❌\nLog\nok\nBranch\nmain"
+    cards = "Build ❌\nLog\nok\nBranch: main"
     assert purge.returncode == DONE and move.texts("bob") == [cards, "ping", cards, "farewell"]
+
+
+def test_a_post_of_mattermost_keeps_its_cards_its_code_and_its_author(start, tmp_path):
+    export = Export().channel("town", header=":tada: Q&amp;A").user("ann", "town")
+    build = {"color": "good", "title": "Build 7", "title_link": "https://ci.example.org/7", "text": "@all pass\0ed",
+             "fields": [{"title": "Cached", "value": True}], "author_name": "Bo", "footer": "CI"}
+    export.post("town", "ann", "a &lt; b `&lt;`", attachments=[export.file("F09CL92N3B2_a.txt", b"a"), {"path": "lost.txt"}],
+                props={"from_webhook": "true", "attachments": [build, {"image_url": "https://ci.example.org/7.png"}]},
+                reactions=reactions(("ann", "flag-br"), ("ann", "male-technologist_dark_skin_tone")))
+    export.post("town", "ann", "@ann has joined the channel")
+    move = Move(start, tmp_path, export)
+    assert "warnings.txt" not in move.run().stdout
+    archive = write_zip(tmp_path / "warned.zip", export.entries() | {"warnings.txt": b"a.txt"})
+    assert "Warning: the archive has a file warnings.txt" in move.run("--yes", archive=archive).stdout
+    assert move.serve().texts("ann") == [
+        "a < b `&lt;`\n[Build 7](https://ci.example.org/7)\n@all passed\nCached: true\nBo\nCI\n"
+        "https://ci.example.org/7.png\n[file lost.txt]", "@ann has joined the channel"]
+    message = move.messages("ann")[0]
+    assert message["activity"]["object"]["cards"] == [
+        {"color": "#2eb886", "title": 1, "text": 2, "fields": [3], "footer": 4, "end": 6},
+        {"title": 6, "text": 6, "fields": [], "footer": 6, "end": 7}]
+    assert (message["author"], message["files"][0]["name"]) == (move["ann"].uuid, "F09CL92N3B2_a.txt")
+    assert {one["emoji"] for one in message["reactions"]} == {"🇧🇷", "👨🏿\u200d💻"}
+    assert room_of(move, "ann", "@Town")["topic"] == "🎉 Q&A" and move.unread("ann") == {}
+
+
+def test_an_export_of_slack_loses_its_escapes_its_notices_and_the_prefixes_of_its_files(start, tmp_path):
+    export = Export().channel("town", header="<https://example.org/?a&amp;b|Rules>").user("ann", "town").user("bob", "town")
+    del export.lines[0]["info"]
+    files = [export.file(name, b"a") for name in ("F09CL92N3B2_plan_B.png", "FAQ_2.txt", "F09CL92N3B2_")]
+    export.post("town", "ann", "@ann has joined the channel", ("bob", "`x &lt;- 1` <https://example.org/?a&amp;b>"))
+    export.post("town", "bob", "@bob has left the channel").post("town", "bob", "@ann has joined the channel")
+    export.post("town", "bob", "@bob has left the channel now")
+    export.post("town", "ann", "@ann has left the channel", attachments=files)
+    move = Move(start, tmp_path, export)
+    only(omissions(move.run("--yes").stdout), record_an_event=2)
+    assert move.serve().texts("ann") == ["`x <- 1` https://example.org/?a&b", "@ann has joined the channel",
+                                         "@bob has left the channel now", "@ann has left the channel"]
+    assert [file["name"] for file in move.messages("ann")[-1]["files"]] == ["plan_B.png", "FAQ_2.txt", "F09CL92N3B2_"]
+    assert room_of(move, "ann", "@Town")["topic"] == "[Rules](https://example.org/?a&b)"
 
 
 def test_a_used_server_keeps_its_unread_messages_and_its_deletions(start, tmp_path):

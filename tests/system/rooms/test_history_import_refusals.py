@@ -193,6 +193,9 @@ def test_active_users_without_an_account_are_listed_with_commands_that_work(move
     move.export.user("two words").user("mailless", email="").user("left", email="", delete_at=5)
     error = move.refuses()
     assert "not a valid login" in error and "--default-email-domain users.invalid" in error and "2 active users" in error
+    move.export.user("anonymous").user("local", email="local@my_host.lan")
+    error = move.refuses()
+    assert (error.count("not a valid login"), error.count("no valid e-mail"), error.count("herald user add")) == (2, 2, 0)
 
 
 def test_an_account_that_only_has_the_address_gets_the_advice_for_another_person(move):
