@@ -1,5 +1,6 @@
 # Measurements, not tests: scripts/bench runs them. Here and not in their folders, so that they are build-bench/bench/NAME.
 executable('bench_hash', 'parts/hash.c', dependencies: base)
+executable('bench_markdown', 'parts/markdown.c', dependencies: render)
 executable('limit', 'stream/limit.c', 'shared/door.c')
 executable('limit_lookup', 'identity/limit_lookup.c', 'identity/record.c', 'shared/door.c', dependencies: base)
 measuring = static_library('measuring', 'shared/argument.c', 'shared/connections.c', 'shared/gauge.c', 'shared/histogram.c',

@@ -21,6 +21,7 @@ from history_import import import_runs
 from identity import identity, site_file, user_list
 from ldap_searches import ldap_runs
 from organization import organization_runs
+from parts import markdown
 from rooms import push_fanout, reconnect, stored_rooms
 from shared.common import BUILD, QUIET, ROOT, Failed, build, describe, run_load, say, stoppable, urgency
 from shared.servers import heraldds
@@ -129,7 +130,7 @@ def main():
     pages = {"backup": backup, "cluster": cluster, "fanout": fanout, "files": file_runs,
              "forward": forward_auth, "identity": identity, "replicas": replicas, "reconnect": reconnect, "rooms": stored_rooms,
              "signin": sign_in, "organization": organization_runs, "push": push_fanout, "web": visits, "year": year_runs,
-             "ldap": ldap_runs, "users": user_list, "apply": site_file, "import": import_runs, "links": links}
+             "ldap": ldap_runs, "users": user_list, "apply": site_file, "import": import_runs, "links": links, "markdown": markdown}
     if words and words[0] in pages:
         return pages[words[0]].main(words[1:])
     cut = words.index("--") if "--" in words else len(words)
