@@ -224,7 +224,8 @@ static size_t cast_hashes(struct casting *casting, size_t i) {
     struct span text = casting->text;
     size_t end = end_of_run(text, i);
     bool is_indented = i >= 4 && has_prefix(text, i - 4, "    ", false);
-    return is_space(at(text, i - 1)) && is_space(at(text, end)) && !is_indented
+    bool is_alone = i == casting->line && at(text, end) == '\n';
+    return is_space(at(text, i - 1)) && is_space(at(text, end)) && !is_indented && !is_alone
                ? keep(casting, i, end, MARKDOWN_MARK)
                : mask(casting, i, end, MARKDOWN_TEXT);
 }

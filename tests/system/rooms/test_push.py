@@ -65,6 +65,13 @@ def problems(server):
     return {one["name"]: one for one in control(server, command="status")["status"]["problems"]}
 
 
+def test_a_push_shows_markdown_as_readable_text(start, service):
+    school = School(start(push_origins=service.origin), {}, "ann", "bo")
+    [phone] = subscribe(school, service, "bo")
+    say(school, "ann", "with=bo", "# [Build 7](https://ci.example/7)\n| Job | State |\n|---|---|\n| lint | **failed** |\n- [ ] retry")
+    assert phone.wait()[0]["body"] == "Build 7 (ci.example) Job | State; lint | failed - [ ] retry"
+
+
 @pytest.mark.long
 def test_a_push_shows_the_fields_of_an_unknown_type(start, service):
     school = School(start(push_origins=service.origin), {}, "ann", "bo")

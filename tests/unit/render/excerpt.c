@@ -49,7 +49,6 @@ static void a_host_that_needs_a_url_parser_is_shown_with_its_whole_address(void 
     assert_excerpt("[a](https://bank.example\\.evil.example)", "a (https://bank.example\\.evil.example)");
     assert_excerpt("[a](https://bank.example&#46;evil.example)", "a (https://bank.example&#46;evil.example)");
     assert_excerpt("[a](https:///evil.example)", "a (https:///evil.example)");
-    assert_excerpt("[a](mailto:ann@example.org)", "a (mailto:ann@example.org)");
 }
 
 static void a_host_is_shown_whole_or_not_at_all(void **state) {

@@ -31,6 +31,7 @@ static void only_marks_that_format_are_marks(void **state) {
     check("(*.a*) ('*a) *b*", ".............m.m");
     check("* *a\n* b*", ".........");
     check("## a #\n#b # c\n    # d", "mm...m...............");
+    check("#\na", "...");
     check("a\n--\n<b> &lt; [c]: d", "....................");
 }
 
@@ -77,6 +78,8 @@ static void a_table_keeps_all_its_cells(void **state) {
     (void)state;
     check("a\n|#|b|\n|-|-|\n|`|`|*c*|d|\ne", "..m.|.mmmmmmm;mkck|m.m|.m..");
     check("> a|b\n> -|-\n> *c|d*", "...|.mmmmmm;....|..");
+    check("a\\|b|c\n-|-", ".m..|.mmmm");
+    check("|[a](mailto:\\|)\n|-", "ml.aaaaaaaaaaaammm");
     check("a|b\nc|d\n---", "...........");
 }
 
