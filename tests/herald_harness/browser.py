@@ -48,7 +48,7 @@ FLAGS = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first
 # What is seen, and reaches beyond the page to a side, whether that scrolls or not; but for what scrolls in a box of its own.
 BEYOND = """
     const all = Array.from(document.querySelectorAll('body *'));
-    const clipped = '.unseen, svg, .scroll > *, .cut-short *, a.message-quote *';
+    const clipped = '.unseen, svg, .scroll > *, .table > *, .aligned > *, .cut-short *, a.message-quote *';
     return all.filter((one) => one.checkVisibility() && !one.closest(clipped)).filter((one) => {
         const box = one.getBoundingClientRect();
         return box.width > 0 && (box.right > innerWidth + 1 || box.left < -1);

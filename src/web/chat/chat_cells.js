@@ -1,6 +1,6 @@
 // Turns cells that were copied from a spreadsheet into a code block with aligned columns. On the clipboard, tabs separate the
 // cells, and a cell with line breaks is in quotes. Other cells are verbatim, even if they start with a quote.
-import { FORMATTED_MAX } from "./chat_format.js";
+import { FORMATTED_MAX } from "./chat_markdown.js";
 
 const CELL = /(?:"((?:[^"\t\n]|"")*\n(?:[^"\t]|"")*)"|([^\t\n]*))([\t\n])/g;
 const NUMBER = /^[-−+(\p{Sc}\s]*\d[\d.,'’%)\p{Sc}\s]*$/u;

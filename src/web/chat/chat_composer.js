@@ -100,8 +100,12 @@ export class Composer {
     this.#restriction,
     this.#problem,
     this.#form,
-    make("p", "composer-hint", t("**bold**  _italic_  `code`  ```code block```  @mention  :emoji:  ·  Shift+Enter adds a line")),
-    this.#help,
+    make(
+      "div",
+      "composer-hints",
+      make("p", {}, t("**bold**  _italic_  `code`  ```code block```  @mention  :emoji:  ·  Shift+Enter adds a line")),
+      this.#help,
+    ),
   );
 
   /** @param {ChatState} state @param {Room} room @param {ComposerHost} host */
@@ -424,7 +428,7 @@ export class Composer {
     if (text === message.caption) return this.#cancel();
     const { herald } = this.#state,
       { activity } = message,
-      content = { mediaType: "text/plain", content: text, contentMap: undefined };
+      content = { mediaType: "text/plain", content: text, contentMap: undefined, cards: undefined };
     const edited = activity.object ? { ...activity, object: { ...activity.object, ...content } } : { ...activity, ...content };
     const version = ++this.#version,
       isWanted = () => version === this.#version && this.element.isConnected;

@@ -1,5 +1,5 @@
 // Finds emoji by their names in English and in the page's language, for the reaction picker and the message field.
-import { format, FORMATTED_MAX } from "./chat_format.js";
+import { isFormatted, parse } from "./chat_markdown.js";
 import { fold } from "./chat_people.js";
 import { QUICK_EMOJI } from "./chat_reactions.js";
 import { make } from "../dom.js";
@@ -118,14 +118,15 @@ export function findEmoji(text) {
 }
 
 // Replaces the matches of a pattern, except in code and links. Each match gets a unique character, which shows where the
-// formatter puts it. A text that is too long to be formatted stays as it is.
+// parser puts it. A text that is not formatted stays as it is.
 /** @param {string} text @param {RegExp} pattern @param {(match: string) => string} replacement */
 function replaceInProse(text, pattern, replacement) {
-  if (text.length > FORMATTED_MAX) return text;
+  if (!isFormatted(text)) return text;
   let next = PRIVATE_USE;
   const marked = text.replace(pattern, (match) => `:${String.fromCharCode(next++)}${match.slice(2)}`),
-    elements = make("div", {}, ...format(marked, () => null)).querySelectorAll("code, a"),
-    literal = Array.from(elements, ({ textContent }) => textContent).join();
+    literal = parse(marked, () => null)
+      .map((token) => (token.type === "link_open" ? token.attrGet("href") : token.type === "text" ? "" : token.content))
+      .join();
   next = PRIVATE_USE;
   return text.replace(pattern, (match) => (literal.includes(String.fromCharCode(next++)) ? match : replacement(match)));
 }

@@ -1,4 +1,4 @@
-// The dialog that explains the marks which format a message. A phone has no room for the hints below the message field.
+// The dialog that explains the marks which format a message.
 import { format } from "./chat_format.js";
 import { popup } from "./chat_popup.js";
 import { closer, make } from "../dom.js";
@@ -9,9 +9,13 @@ const EXAMPLES = [
   `_${t("italic")}_`,
   `~~${t("deleted")}~~`,
   `\`${t("code")}\``,
-  `\`\`\`${t("code block")}\`\`\``,
+  `\`\`\`sh\n${t("code block")}\n\`\`\``,
+  `[${t("link")}](https://example.org)`,
+  `## ${t("heading")}`,
   `> ${t("quotation")}`,
   `- ${t("list item")}`,
+  `- [x] ${t("task")}`,
+  "| A | B |\n|---|---|\n| 1 | 2 |",
 ];
 const DESCRIBED = [
   ["@", t("Mentions a user")],

@@ -1,5 +1,6 @@
 // The header of the open conversation: its name, its topic and other details, and the menu that opens from the name.
 import { formatInline } from "./chat_format.js";
+import { guardHosts } from "./chat_links.js";
 import { PRESENCE_LABELS } from "./chat_members.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
@@ -20,7 +21,11 @@ import { t, tn } from "../language.js";
 export const memberCount = (count) => tn("{count} member", "{count} members", count);
 
 /** @param {string} topic */
-export const formatTopic = (topic) => make("bdi", { className: "topic", translate: false }, ...formatInline(topic));
+export function formatTopic(topic) {
+  const element = make("bdi", { className: "topic", translate: false }, ...formatInline(topic));
+  guardHosts(element.querySelectorAll(".host"));
+  return element;
+}
 
 // Returns the short facts that follow the name. Falsy values stand for facts that do not apply.
 /** @param {Room} room @param {About} about @param {string} presence */

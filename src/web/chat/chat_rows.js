@@ -278,7 +278,7 @@ export class Rows {
 
   /** @param {Element | null} row */
   exposeControls(row) {
-    for (const control of this.element.querySelectorAll("[data-key] [tabindex='0']:not(pre)"))
+    for (const control of this.element.querySelectorAll("[data-key] [tabindex='0']:not(pre, .table)"))
       control.setAttribute("tabindex", "-1");
     for (const control of row?.querySelectorAll(CONTROLS) ?? []) control.setAttribute("tabindex", "0");
   }

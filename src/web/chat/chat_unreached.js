@@ -1,6 +1,7 @@
 // Tells a sender which mentions in a message have notified nobody. It never reveals a user's blocks or notification levels.
 import { meansEveryone } from "./chat_everyone.js";
-import { format, isEveryone, mentionedLogins } from "./chat_format.js";
+import { isEveryone, mentionedLogins } from "./chat_format.js";
+import { parse } from "./chat_markdown.js";
 import { displayName, selectMembers, usersQuery } from "./chat_people.js";
 import { language, t, tn } from "../language.js";
 
@@ -16,11 +17,10 @@ const list = (names) => new Intl.ListFormat(language).format(names);
 function unknownWords(text, isKnown) {
   /** @type {Set<string>} */
   const words = new Set();
-  format(text, (word) => {
-    if (isKnown(word)) return new Text();
-    if (/[^\p{L}\p{N}\p{M}](@|$)/u.test(word) || mentionedLogins(`@${word}`, isKnown).size > 0) return null;
-    words.add(`@${word}`);
-    return new Text();
+  parse(text, (word) => {
+    if (isKnown(word)) return true;
+    if (/[^\p{L}\p{N}\p{M}](@|$)/u.test(word) || mentionedLogins(`@${word}`, isKnown).size > 0) return false;
+    return words.add(`@${word}`);
   });
   return [...words];
 }

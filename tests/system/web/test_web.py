@@ -14,7 +14,7 @@ from herald_harness.browser import Driver
 from herald_harness.http import Http, admin
 from herald_harness.server import ROOT
 
-FIRST_LOAD_MOST = 110_000  # The bytes of an admin's page and its files, as they are sent.
+FIRST_LOAD_MOST = 120_000  # The bytes of an admin's page and its files, as they are sent.
 OLDEST_BROWSERS = "chrome100,firefox98,safari15.4"  # For signing in, as docs/faq.md says.
 PACK = [sys.executable, "-B", ROOT / "src/web/pack.py", "esbuild"]
 VERSION = re.compile(r"\.[0-9a-f]{16}(?=\.)")

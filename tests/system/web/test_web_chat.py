@@ -226,13 +226,13 @@ FORMATS = {
     "**bold** *one* _two_ ~~gone~~ `a *b*`": "<strong>bold</strong> <em>one</em> <em>two</em> <s>gone</s> <code>a *b*</code>",
     "**bold _and_ more**": "<strong>bold <em>and</em> more</strong>",
     "2*3*4, snake_case_name, a * b * c, __init__": "2*3*4, snake_case_name, a * b * c, __init__",
-    "```py\n    if a:\n        b\n```": "<pre><code>    if a:\n        b</code></pre>",
+    "```text\n    if a:\n        b\n```": "<small>text</small><pre><code>    if a:\n        b</code></pre>",
     "    indented\n    code": "    indented\n    code",
-    "> quoted\nanswer": "<blockquote>&gt; quoted</blockquote>answer",
+    "> quoted\nanswer": "<blockquote>quoted</blockquote>answer",
     "(www.example.org/a_b_c).": '(<a href="https://www.example.org/a_b_c">www.example.org/a_b_c</a>).',
     'javascript:alert(1) http://a.example/"onclick="x':
         'javascript:alert(1) <a href="http://a.example/">http://a.example/</a>"onclick="x',
-    "[bank](http://a.example)": '[bank](<a href="http://a.example">http://a.example</a>)',
+    "[bank](http://a.example)": '<a href="http://a.example">bank a.example</a>',
     "<img src=x onerror=alert(1)> **<b>&amp;**": "&lt;img src=x onerror=alert(1)&gt; <strong>&lt;b&gt;&amp;amp;</strong>",
     "`@ann` ann@ann.example @annabel": "<code>@ann</code> ann@ann.example @annabel",
 }
@@ -241,12 +241,13 @@ FORMATS = {
 def test_text_is_formatted_but_never_becomes_markup(team, browse):
     name = "<img/src=x/onerror=alert(1)>"
     team.change("bob", name=name)
-    team.post("bob", "7b", *FORMATS, "שלום!", "top" + "\n" * 500 + "bottom", "after")
+    team.post("bob", "7b", *FORMATS, "שלום!", "top" + "\n." * 500 + "bottom", "after")
     ann = browse(team).visit("ann", "7b")
     ann.receives("after")
     markup = ann.run("return Array.from(document.querySelectorAll('.message-text'), (one) => one.innerHTML)")
     assert all('rel="noopener noreferrer"' in one for one in markup if "<a " in one)
-    bare = [re.sub(r'</?p( [^>]*)?>| (dir|rel|target|tabindex)="[^"]*"', "", one) for one in markup]
+    frame = r'</?(p|div|span|bdi)( [^>]*)?>|<button.*?</button>| (class|dir|rel|target|tabindex|title|translate)="[^"]*"'
+    bare = [re.sub(frame, "", one) for one in markup]
     assert bare[:len(FORMATS)] == [*FORMATS.values()]
     assert ann.run("return document.querySelector('.message-author').textContent") == name
     assert ann.run("return document.querySelectorAll('.chat img, .mentioned').length") == 0

@@ -17,6 +17,8 @@ FORMAT = """const [texts, logins] = arguments;
     return import("/web/chat_format.js").then(({ format }) => texts.map((text) =>
         format(text, (login) => (logins.includes(login) ? new Text(`[${login}]`) : null))
             .map((one) => one.outerHTML).join("")));"""
+# The parts of the result that the expected texts leave out.
+FRAME = r'</?(p|div|span|bdi)( [^>]*)?>|<button.*?</button>| [\w-]+="[^"]*"'
 READ = """return import("/web/activity.js").then(({ read }) => arguments[0].map((note) => read(note, "anonymous", 0).text));"""
 # Returns the users whom each note mentions in a room.
 MENTIONED = """const [users, notes] = arguments, people = { named: (login) => users.includes(login) };
@@ -117,47 +119,66 @@ FORMATTED = {
     "**see https://example.org/** *https://example.org/* ~~www.example.org/~~":
         "<strong>see <a>https://example.org/</a></strong> <em><a>https://example.org/</a></em> <s><a>www.example.org/</a></s>",
     "**/etc/hosts** **.env** **:warning: down** (a)**b**":
-        "<strong>/etc/hosts</strong> <strong>.env</strong> <strong>:warning: down</strong> (a)<strong>b</strong>",
+        "<strong>/etc/hosts</strong> <strong>.env</strong> <strong>:warning: down</strong> (a)**b**",
     "@田中様 @민수님 @all!": "[田中]様 [민수]님 [all]!",
     "「www.example.org」 https://example.org/a، https://example.org/b।":
         "「<a>www.example.org</a>」 <a>https://example.org/a</a>، <a>https://example.org/b</a>।",
     "https://example.org/wiki/中文 https://example.org/Bose–Einstein_(x)":
         "<a>https://example.org/wiki/中文</a> <a>https://example.org/Bose–Einstein_(x)</a>",
     "[https://example.org/a](https://example.org/a) [www.example.org](www.example.org).":
-        "[<a>https://example.org/a</a>](<a>https://example.org/a</a>) [<a>www.example.org</a>](<a>www.example.org</a>).",
+        "<a>https://example.org/a</a> [<a>www.example.org</a>](<a>www.example.org</a>).",
     "[a](https://example.org/?y=(1)b),[c](https://example.org/d_(e))'s":
-        "[a](<a>https://example.org/?y=(1)b</a>),[c](<a>https://example.org/d_(e)</a>)'s",
+        "<a>a example.org</a>,<a>c example.org</a>'s",
     "(see https://example.org/a_(1)?b=2) (https://example.org/a.)b https://example.org/a_((1)).":
         "(see <a>https://example.org/a_(1)?b=2</a>) (<a>https://example.org/a</a>.)b <a>https://example.org/a_((1))</a>.",
     "[https://example.org/?a[]][1] https://[::1] [https://example.org/(a](www.example.org)":
         "[<a>https://example.org/?a[]</a>][1] <a>https://[::1]</a> [<a>https://example.org/(a</a>](<a>www.example.org</a>)",
     "(https://example.org/a)@bob (www.)(https://)": "(<a>https://example.org/a</a>)@bob (www.)(https://)",
     r"\*a\* \_b\_ \~~c~~ \`d\` \@bob *e\* f*": "*a* _b_ ~~c~~ `d` @bob <em>e* f</em>",
-    r"\*\*a\*\* **b \_c\_ d\_e**": r"**a** <strong>b _c_ d\_e</strong>",
+    r"\*\*a\*\* **b \_c\_ d\_e**": r"**a** <strong>b _c_ d_e</strong>",
     r"\> no quote": "&gt; no quote",
     '"*a*" (**b**) *...c* 这是**重点**啊 **1.** *d*/*e*':
         '"<em>a</em>" (<strong>b</strong>) <em>...c</em> 这是<strong>重点</strong>啊 <strong>1.</strong> <em>d</em>/*e*',
     "```hello\nworld```": "<pre><code>hello\nworld</code></pre>",
     "```python\n```": "<pre><code>python</code></pre>",
-    "```JSON\n{}\n```": "<pre><code>{}</code></pre>",
+    "```JSON\n{}\n```": "<small>JSON</small><pre><code>{}</code></pre>",
     "```\nplain\n```": "<pre><code>plain</code></pre>",
-    "a\n- @bob\n* *b*\n\n• c\nd\n- e": "a<ul><li>- [bob]</li><li>* <em>b</em></li><li>• c</li></ul>d<ul><li>- e</li></ul>",
+    "a\n- @bob\n* *b*\n\n• c\nd\n- e": "a<ul><li>- [bob]</li></ul><ul><li>* <em>b</em></li></ul>• c\nd<ul><li>- e</li></ul>",
     "3. a\n  - b\n    1) c\n  - d\n7. e\n- f":
-        "<ol><li>3. a<ul><li>  - b<ol><li>    1) c</li></ol></li><li>  - d</li></ul></li><li>7. e</li></ol>"
+        "<ol><li>3. a</li></ol><ul><li>  - b<ol><li>    1) c</li></ol></li><li>  - d</li></ul><ol><li>7. e</li></ol>"
         "<ul><li>- f</li></ul>",
-    "- a ```\n- b```": "- a<pre><code>- b</code></pre>",
+    "- a ```\n- b```": "<ul><li>- a</li></ul><pre><code>- b</code></pre>",
+    "1. 2) a\n\n   b": "<ol><li>1. <ol><li>2) a</li></ol>b</li></ol>",
+    "- [x] a\n- [ ] @bob\n1. [X] c": "<ul><li><input>a</li><li><input>[bob]</li></ul><ol><li>1. <input>c</li></ol>",
+    "# a\n###### *b*\n\\# c\n\n---": "<h2>a</h2><h2><em>b</em></h2># c<hr>",
+    "> a\n>= 2\n- >>> b\nc": "<blockquote>a</blockquote>&gt;= 2<ul><li>- &gt;&gt;&gt; b</li></ul>c",
+    "> 5 kg\n\n>": "<blockquote>&gt; 5 kg</blockquote><blockquote>&gt;</blockquote>",
+    "| | a |\n|-|-:|\n| `b|c` | d\\|e |\n| @bob |\nf":
+        "<table><thead><tr><td></td><th>a</th></tr></thead><tbody><tr><td><code>b|c</code></td><td>d|e</td></tr>"
+        "<tr><td>[bob]</td><td></td></tr></tbody></table>f",
+    "[**a** @bob www](https://bank.example@evil.example:8/x) [b](https://аpple.example) [c](mailto:c@example.org?cc=d)":
+        "<a><strong>a</strong> @bob www evil.example:8</a> <a>b xn--pple-43d.example</a> <a>c c@example.org</a>",
+    "[https://bank.example](https://evil.example) [a](https://%) [ ](https://example.org) ![b](https://example.org/b.png)":
+        "https://bank.example (<a>https://evil.example</a>) a (<a>https://%</a>) <a>https://example.org</a> <a>b example.org</a>",
+    '[a](https://example.org "@bob")': '[a](<a>https://example.org</a> "[bob]")',
+    "https://example.org/b_ _see https://example.org/a_":
+        "<a>https://example.org/b_</a> <em>see <a>https://example.org/a</a></em>",
 }
 UNCHANGED = ["@danny @ann.smith @bob_2 @иванов x@bob bob@bob.example", "rm /srv/*/cache/*", "ls src/**/a/** *.c,*.h",
              "count(*), sum(*)", "x**2 + y**2", "(a+b)*(c+d)*(e)", 'use "*" or "*"',
              r"del C:\*.tmp \\host\_share a\b", r"¯\_(ツ)_/¯", r"grep '\<a\>'",
              r"src\_build\x", r"dir\*.txt", r"grep 'a\*b'", r"lib\@bob \~", "**/a/** **/*.c,**/*.h", '"**/a", "**/b"',
-             "(a)**2 + (b)**2", "(a)**n + (b)**n", "@田中一郎 @민수진", "npm i @all/core", "-5\n1.5 m\n2026. A year\n- \n--"]
+             "(a)**2 + (b)**2", "(a)**n + (b)**n", "@田中一郎 @민수진", "npm i @all/core", "-5\n1.5 m\n2026. A year\n- \n--",
+             "handlers[0]() [a](javascript:b) [c](/d) [e]: f", "<b>a</b> a | b #design", "#", "    a\nb\n===",
+             # markdown-it would drop text, fill thousands of cells, or take quadratic time.
+             "a|b\n-|-\n1|2|3", "`|\\\n-|-\n'a'|b", "> " * 30 + "a", "a|" * 50 + "\n" + "-|" * 50 + "\n|" * 50,
+             "**a** " + "[](" * 501]
 
 
 def test_mentions_links_and_marks_end_in_the_right_place(window, shared):
     window.go(f"http://127.0.0.1:{shared.http_port}/")
     cases = FORMATTED | {text: text.replace("<", "&lt;").replace(">", "&gt;") for text in UNCHANGED}
-    markup = [re.sub(r'</?p( [^>]*)?>| \w+="[^"]*"', "", one) for one in window.run(FORMAT, list(cases), LOGINS)]
+    markup = [re.sub(FRAME, "", one) for one in window.run(FORMAT, list(cases), LOGINS)]
     assert dict(zip(cases, markup, strict=True)) == cases
 
 

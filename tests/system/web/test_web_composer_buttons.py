@@ -49,15 +49,16 @@ def test_an_emoji_goes_to_the_draft_of_the_field_whose_button_was_pressed(team, 
     chat.wait("[...document.querySelectorAll(a[0])].map((one) => one.value).join() === ',🍕'", FIELD)
 
 
-def test_a_phone_opens_the_formatting_hints_and_keeps_the_draft(team, chat):
+def test_the_formatting_help_opens_and_keeps_the_draft(team, chat):
     chat.visit("ann", "7b").write("Hello")
-    assert not chat.run("return document.querySelector(arguments[0]).checkVisibility()", HELP)
+    chat.find(HELP)
     chat.look(*SCREENS[0])
     assert not has_loaded(chat, "chat_format_help")
     chat.click(HELP)
     chat.reads("**bold**")
-    chat.find(".format-help dd strong")
-    chat.check_screen("format-help", SCREENS[:1])
+    for result in "strong", ".code-block small", "a .host", "h2", "input:checked", "table":
+        chat.find(f".format-help dd {result}")
+    chat.check_screen("format-help")
     chat.press("Close")
     chat.find(f"{FIELD}:focus")
     chat.reach(HELP)
