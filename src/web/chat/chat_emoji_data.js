@@ -105,7 +105,7 @@ export const EMOJI_ROWS = [
   "😅|grinning face with sweat|sweat_smile|cold dejected excited mouth nervous open smiling stress stressed",
   "🤣|rolling on the floor laughing|rofl|crying face funny haha happy hehe hilarious joy laugh lmao lol roflmao tear",
   "😂|face with tears of joy|joy|crying feels funny haha happy hehe hilarious laugh lmao lol rofl roflmao tear",
-  "🙂|slightly smiling face||happy smile",
+  "🙂|slightly smiling face|simple_smile|happy",
   "🙃|upside-down face|upside_down_face|hehe smile",
   "🫠|melting face||disappear dissolve embarrassed haha heat hot liquid lol melt sarcasm sarcastic",
   "😉|winking face|wink|flirt heartbreaker sexy slide tease winks",
