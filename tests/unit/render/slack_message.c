@@ -130,6 +130,23 @@ static void a_label_cannot_end_its_link_or_start_another(void **state) {
     check(SLACK_WEBHOOK, "<http://a/é。`\\\n|b>", "[b](http://a/é%E3%80%82%60%5C%0A)");
 }
 
+static void a_link_without_a_label_keeps_its_final_punctuation(void **state) {
+    (void)state;
+    check(SLACK_WEBHOOK, "<http://a/(D.C.>. <http://a/?q=b?|http://a/?q=b?> <http://a/b_>, `<http://a/!>`",
+          "[http://a/%28D.C.](http://a/%28D.C.). [http://a/?q=b?](http://a/?q=b?) http://a/b_, `http://a/!`");
+    check_cards("", "{'image_url':'http://a/b’'}", "[http://a/b’](http://a/b’)",
+                "[{'title':0,'text':0,'fields':[],'footer':0,'end':1}]");
+    check(SLACK_WEBHOOK, "<ftp://a/b.> <http://a/?b[]=c> <http://a/]b>",
+          "ftp://a/b. http://a/?b[]=c http://a/%5Db");
+}
+
+static void a_phone_number_loses_the_link_that_slack_has_added(void **state) {
+    (void)state;
+    check(SLACK_WEBHOOK, "<tel:5550100|(555) 0100> <tel:+15550100|Call> <tel:1>",
+          "(555) 0100 Call (tel:+15550100) tel:1");
+    check(SLACK_MMETL, "[+1 555](tel:+1555) `id = [5550100](tel:5550100)`", "+1 555 `id = 5550100`");
+}
+
 static void code_of_slack_gets_back_what_was_typed(void **state) {
     (void)state;
     check(SLACK_WEBHOOK, "`f(<http://a/(b)&amp;c>+<http://d.org|d.org>) &lt; :x:` ```\n<http://e|f>\n```",
@@ -149,6 +166,8 @@ static void mmetl_keeps_links_and_loses_unresolved_references(void **state) {
     check(SLACK_MMETL,
           "[ida](@U1) [ops](#C1) [@dba](!subteam^S1) [today](!date^1^{date}) <@U2> [top](#top) [a](@U1",
           "@ida #ops @dba today @U2 [top](#top) [a](@U1");
+    check(SLACK_MMETL, "[ida](@W1) [staff](#G1) <!group> [group](!group) [a](#General) [b](@Uwe)",
+          "@ida #staff @all @all [a](#General) [b](@Uwe)");
 }
 
 static void mattermost_converts_only_outside_code(void **state) {
@@ -196,6 +215,8 @@ int main(void) {
         cmocka_unit_test(a_color_is_six_hexadecimal_digits_or_absent),
         cmocka_unit_test(too_many_cards_or_fields_remain_text),
         cmocka_unit_test(a_label_cannot_end_its_link_or_start_another),
+        cmocka_unit_test(a_link_without_a_label_keeps_its_final_punctuation),
+        cmocka_unit_test(a_phone_number_loses_the_link_that_slack_has_added),
         cmocka_unit_test(code_of_slack_gets_back_what_was_typed),
         cmocka_unit_test(mmetl_keeps_links_and_loses_unresolved_references),
         cmocka_unit_test(mattermost_converts_only_outside_code),
