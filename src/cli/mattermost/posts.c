@@ -110,8 +110,7 @@ static int find_time(struct draft *draft, int64_t root_ms) {
 static struct str without_file_id(struct str name) {
     const size_t id_min = 9;
     size_t len = 0;
-    while (len < name.len && character_is_in((uint8_t)name.ptr[len], "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ"))
-        len++;
+    while (len < name.len && character_is_in((uint8_t)name.ptr[len], SLACK_ID_CHARACTERS)) len++;
     bool has_id = len >= id_min && len + 1 < name.len && name.ptr[0] == 'F' && name.ptr[len] == '_';
     return has_id ? str_skip(name, len + 1) : name;
 }
@@ -256,18 +255,26 @@ static int emit(struct draft *draft) {
     return converter->emit(converter->context, (const void *)block->data, draft->err) == 0 ? 1 : -1;
 }
 
+// Takes a mention of the user. If the export does not list that user, mmetl keeps <@ID> and uses the ID as the username.
+static bool take_mention(struct str *text, struct str user) {
+    bool is_id = str_take_prefix(text, "<");
+    if (!str_take_prefix(text, "@") || text->len < user.len ||
+        !str_equal_caseless((struct str){text->ptr, user.len}, user))
+        return false;
+    *text = str_skip(*text, user.len);
+    return !is_id || str_take_prefix(text, ">");
+}
+
 // mmetl gives Slack's notices no type, so only their text shows what they are.
 static bool is_event(const struct draft *draft) {
-    struct str text = value_member_text(draft->value, "message"),
-               user = value_member_text(draft->value, "user");
+    struct str text = value_member_text(draft->value, "message");
     if (str_starts_with(value_member_text(draft->value, "type"), "system_")) return true;
     if (draft->converter->export->is_from_server ||
-        value_count(value_member(draft->value, "attachments")) > 0 || !str_take_prefix(&text, "@") ||
-        text.len < user.len || !str_equal((struct str){text.ptr, user.len}, user))
+        value_count(value_member(draft->value, "attachments")) > 0)
         return false;
-    text = str_skip(text, user.len);
-    return (str_take_prefix(&text, " has joined the ") || str_take_prefix(&text, " has left the ")) &&
-           (str_equal_text(text, "channel") || str_equal_text(text, "group"));
+    return take_mention(&text, value_member_text(draft->value, "user")) &&
+           (str_take_prefix(&text, " has joined the ") || str_take_prefix(&text, " has left the ")) &&
+           text_has("channel group", text);
 }
 
 static int convert(struct draft *draft, const struct value *value, uint32_t thread, int64_t root_ms) {

@@ -226,10 +226,10 @@ def test_an_export_of_slack_loses_its_escapes_its_notices_and_the_prefixes_of_it
     files = [export.file(name, b"a") for name in ("F09CL92N3B2_plan_B.png", "FAQ_2.txt", "F09CL92N3B2_")]
     export.post("town", "ann", "@ann has joined the channel", ("bob", "`x &lt;- 1` <https://example.org/?a&amp;b>"))
     export.post("town", "bob", "@bob has left the channel").post("town", "bob", "@ann has joined the channel")
-    export.post("town", "bob", "@bob has left the channel now")
+    export.post("town", "bob", "@bob has left the channel now").post("town", "u01", "<@U01> has joined the channel")
     export.post("town", "ann", "@ann has left the channel", attachments=files)
     move = Move(start, tmp_path, export)
-    only(omissions(move.run("--yes").stdout), record_an_event=2)
+    only(omissions(move.run("--yes").stdout), record_an_event=3)
     assert move.serve().texts("ann") == ["`x <- 1` https://example.org/?a&b", "@ann has joined the channel",
                                          "@bob has left the channel now", "@ann has left the channel"]
     assert [file["name"] for file in move.messages("ann")[-1]["files"]] == ["plan_B.png", "FAQ_2.txt", "F09CL92N3B2_"]
