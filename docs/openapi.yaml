@@ -9179,8 +9179,9 @@ components:
         notify: {enum: [all, mentions, none], description: Present only if the user has set it.}
         notify_default: {enum: [all, mentions, none], description: Present only if it has been set.}
         blocked: {type: boolean, description: Present only if the user has blocked the other user.}
+        conversation: {type: boolean, description: Present only for a conversation of several users.}
         participants:
-          description: The other members of a conversation of several users.
+          description: The other members of such a conversation, while it has 3 to 21 members.
           type: array
           items:
             type: object

@@ -40,7 +40,7 @@ static const char *const tables[] = {
     "SELECT * FROM webhooks ORDER BY created",
     // `generation_began` belongs to a node's position in the log, which is not replicated.
     "SELECT last_id, row_count, bytes, stored, evicted, markers, upgraded FROM history",
-    "SELECT hides_expired, expired_rows, keeps_all FROM history",
+    "SELECT hides_expired, expired_rows, keeps_all, import_end FROM history",
     "SELECT * FROM rooms ORDER BY id",
     "SELECT * FROM usage ORDER BY author",
     "SELECT * FROM purges ORDER BY number",

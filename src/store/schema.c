@@ -399,6 +399,9 @@ static const struct {
     {35, REVOKED_SECRETS_MIGRATION},
     // The column behind batch level 31.
     {36, "ALTER TABLE history ADD COLUMN keeps_all INTEGER NOT NULL DEFAULT 0;"},
+    // The column behind batch level 32.
+    {37, ROOM_KIND_MIGRATION},
+    {37, HISTORY_IMPORT_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -2,8 +2,6 @@
 //
 // The change that creates a destination also starts its cursor, so that no event falls between the two. SEND_PROGRESS
 // only updates existing cursors and never moves a cursor back, so a late change from a former coordinator is harmless.
-//
-// One cursor has no destination. It records the import of a history (store/messages/history_import.h), and must stay.
 #pragma once
 
 #include "store/store.h"

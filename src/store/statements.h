@@ -16,6 +16,7 @@
 #include "store/messages/annotations_sql.h"
 #include "store/messages/follows_sql.h"
 #include "store/messages/habits_sql.h"
+#include "store/messages/history_import_sql.h"
 #include "store/messages/markers_sql.h"
 #include "store/messages/message_statements.h"
 #include "store/messages/missed_mail_sql.h"
@@ -101,6 +102,7 @@ enum {
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
     HABIT_STATEMENTS(X)                                                                                      \
+    HISTORY_IMPORT_STATEMENTS(X)                                                                             \
     FOLLOW_STATEMENTS(X)                                                                                     \
     THREAD_STATEMENTS(X)                                                                                     \
     ANNOTATION_STATEMENTS(X)                                                                                 \

@@ -23,4 +23,6 @@ void batch_choose_new_rules(struct change *change, uint8_t level) {
     change->extension.tracks_secrets = level >= needed && change_can_track_secrets(change);
     change->extension.ignores_private =
         level >= needed && change->kind == CHANGE_CREATE && change->creator == CREATOR_SELF;
+    needed = change_extension_level(&(struct change_extension){.sets_room_kind = true});
+    change->extension.sets_room_kind = level >= needed && change->extension.room_kind != ROOM_KIND_UNKNOWN;
 }

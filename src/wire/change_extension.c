@@ -121,6 +121,13 @@ static void code_thread(struct coder *coder, struct change *change) {
     coder_require(coder, extension->mentioned.len % sizeof(struct reply_mention) == 0);
 }
 
+static void code_room_kind(struct coder *coder, struct change *change) {
+    uint64_t kind = code_natural(coder, change->extension.room_kind, 1);
+    coder_require(coder, change->kind == CHANGE_USER_ROOM_ADD || change->kind == CHANGE_USER_ROOM_MODIFY);
+    coder_require(coder, kind == ROOM_KIND_NAMED || kind == ROOM_KIND_CONVERSATION);
+    change->extension.room_kind = (enum room_kind)kind;
+}
+
 void change_extension_code(struct coder *coder, struct change *change) {
     struct change_extension *extension = &change->extension;
     code_flags(coder, extension);
@@ -150,4 +157,5 @@ void change_extension_code(struct coder *coder, struct change *change) {
         coder_require(coder, change_can_track_secrets(change));
         extension->keeps_secret = code_flag(coder, extension->keeps_secret);
     }
+    if (extension->sets_room_kind) code_room_kind(coder, change);
 }

@@ -40,6 +40,8 @@
 //   tracks_secrets  The change records the secret that it revokes, and cannot bring a revoked secret back
 //             (store/signin/revoked_secrets.h). Its field is `keeps_secret`.
 //   ignores_private  A visitor's CREATE succeeds although herald.private is on, because the option `open` has decided.
+//   sets_room_kind  A USER_ROOM_ADD, or a USER_ROOM_MODIFY that changes the name, stores `room_kind`. The flag is set for
+//             any change with a known kind, unless the cluster has an older node.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -60,7 +62,8 @@
     X(after_visit, 26)                                                                                       \
     X(remembers_login, 28)                                                                                   \
     X(tracks_secrets, 30)                                                                                    \
-    X(ignores_private, 30)
+    X(ignores_private, 30)                                                                                   \
+    X(sets_room_kind, 32)
 // clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
@@ -77,6 +80,13 @@ struct reply_mention {
     uint8_t in_text; // The text of the reply itself names the user.
 };
 
+// Whether a user room is a conversation of several users (store/messages/participants.h). The database stores these numbers.
+enum room_kind {
+    ROOM_KIND_UNKNOWN = 0, // The room got its name before batch level 32.
+    ROOM_KIND_NAMED = 1,
+    ROOM_KIND_CONVERSATION = 2, // Such a room is private, and not temporary.
+};
+
 struct change_extension {
 #define EXTENSION_FLAG(flag, level) bool flag;
     CHANGE_EXTENSIONS(EXTENSION_FLAG)
@@ -88,6 +98,7 @@ struct change_extension {
     int64_t expires_ms; // wall clock time, or 0 for never
     uint64_t thread;
     struct str mentioned; // an array of struct reply_mention, which is borrowed like change.value
+    enum room_kind room_kind;
 };
 
 struct change;

@@ -486,6 +486,15 @@ def write_revoked_secrets(site: WritingSite) -> None:
     assert files.attempt(file).stderr.count("was revoked") == (3 if site.level >= 30 else 0)
 
 
+def write_room_kinds(site: WritingSite) -> None:
+    """From level 32 on, a new conversation and a renamed one store their kinds."""
+    user, other = site.add_user(), site.add_user()
+    for new in None, new_name():
+        name = as_user(site, user, "GET", f"/v1/rooms?members={other.uuid}")["free_name"]
+        room = as_user(site, user, "POST", "/v1/rooms", {"name": name, "private": True})
+        as_user(site, user, "PATCH", f"/v1/rooms/{room['uuid']}", {"name": new or name})
+
+
 def write_workspace(site: WritingSite) -> None:
     """This has fixed names, so only its first call for a cluster writes."""
     if not tables_of(site.server)["blocks"]["account"]:
@@ -501,7 +510,7 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     18: [write_site_passwords, write_signups, write_unix_accounts, write_session_ends],
     23: [write_logouts, write_ends_of_access, write_notification_choices, write_thread],
     27: [write_follows, write_program_rooms],
-    29: [write_habits, write_revoked_secrets],
+    29: [write_habits, write_revoked_secrets, write_room_kinds],
     31: [write_job_title],
 }
 

@@ -29,6 +29,13 @@ def access_token(school: School, login: str, backend_token: str) -> str:
                       token=backend_token).json["access_token"])
 
 
+def conversations(school: School, login: str) -> dict[str, list[str]]:
+    """Returns the user's conversations of several users by their names, each with the logins of its participants."""
+    rooms = ask_as(school, login, "GET", "/v1/read").json["rooms"]
+    assert all(room["conversation"] for room in rooms if "participants" in room)
+    return {room["name"]: [user["login"] for user in room.get("participants", [])] for room in rooms if "conversation" in room}
+
+
 @dataclass
 class UserRoom:
     school: School

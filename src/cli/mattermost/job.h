@@ -7,9 +7,9 @@
 #pragma once
 
 #include "cli/args.h"
+#include "cli/manage/progress.h"
 #include "cli/mattermost/disk_need.h"
 #include "cli/mattermost/spool.h"
-#include "cli/manage/progress.h"
 #include "cli/say.h"
 #include "store/messages/history_import.h"
 
@@ -46,7 +46,7 @@ int accounts_match(struct history_job *job);
 // Creates the room of a channel or a group conversation, with its members.
 int rooms_create(struct history_job *job, struct chat_place *place);
 int rooms_create_channels(struct history_job *job);
-// Archives rooms, and marks direct conversations as read. An archived room refuses reactions, so this comes last.
+// Archives rooms, and names direct conversations and marks them as read. An archived room refuses reactions, so this comes last.
 int rooms_finish(struct history_job *job);
 
 // --- messages.c ----------------------------------------------------------------------------------------------

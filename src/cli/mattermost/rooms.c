@@ -20,6 +20,8 @@ static enum outcome apply(struct history_job *job, enum change_kind kind, const 
     struct answer answer;
     struct buf value = {0};
     if (member != NULL) change.member = *member;
+    if (kind == CHANGE_USER_ROOM_ADD)
+        change.extension.room_kind = place->kind == PLACE_GROUP ? ROOM_KIND_CONVERSATION : ROOM_KIND_NAMED;
     if (user_room_change_encode(fields, &value) != 0) {
         buf_free(&value);
         (void)err_set(&job->err, ERR_MEMORY, "out of memory");
@@ -72,7 +74,6 @@ static bool name_channel(struct history_job *job, const struct chat_place *place
     }
 }
 
-// The chat shows a private room with such a name as a conversation of its members (participants.h).
 static void name_group(struct login *name) {
     char text[16];
     (void)snprintf(text, sizeof text, "room-%u", (unsigned)(100000 + secret_random_u64() % 900000));
@@ -176,6 +177,20 @@ static int mark_read(struct history_job *job, const struct chat_place *place) {
     return 0;
 }
 
+// The name stays only if the report lists the author's UUID, with which an admin can erase it.
+static int name_authors(struct history_job *job, const struct chat_place *place) {
+    static_assert(CATALOG_NAME_MAX + sizeof " (imported)" <= IMPORTED_NAME_MAX, "every name must fit");
+    const struct place_member *member;
+    for (size_t i = 0; (member = place_member_at(place, i)) != NULL; i++) {
+        const struct author *author = member->author;
+        if (!author->has_account && author->messages > 0 &&
+            history_import_name_author(&job->database, &author->uuid, buf_str(&author->login), &job->err) !=
+                0)
+            return -1;
+    }
+    return 0;
+}
+
 int rooms_finish(struct history_job *job) {
     const struct user_room_change archive = {.sets = USER_ROOM_SETS_ARCHIVED, .archived = true};
     const struct chat_place *place;
@@ -183,7 +198,9 @@ int rooms_finish(struct history_job *job) {
     for (size_t i = 0; (place = catalog_place_at(&job->catalog, i)) != NULL; i++) {
         if (place->is_archived && apply(job, CHANGE_USER_ROOM_MODIFY, place, NULL, &archive) != OUTCOME_DONE)
             return -1;
-        if (place->kind == PLACE_DIRECT && place->messages > 0 && mark_read(job, place) != 0) return -1;
+        if (place->kind == PLACE_DIRECT && place->messages > 0 &&
+            (name_authors(job, place) != 0 || mark_read(job, place) != 0))
+            return -1;
     }
     return 0;
 }

@@ -10,6 +10,7 @@
 #include "http/messaging/history_pool.h"
 #include "http/messaging/room_name.h"
 #include "store/messages/habits.h"
+#include "store/messages/history_import.h"
 #include "store/messages/participants.h"
 #include "store/messages/room_members.h"
 #include "store/messages/room_preferences.h"
@@ -34,35 +35,21 @@ struct room_list {
     bool failed;
 };
 
-// The import gives an author without an account a name with a space, which no login has.
-static bool copy_imported_name(const struct stored_message *message, void *context) {
-    struct account *peer = context;
-    struct parser *parser = message->imported ? parser_open(STORED_MESSAGE_MAX, PARSER_DEPTH_MAX) : NULL;
-    if (parser == NULL) return false;
-    struct str name =
-        value_member_text(value_read(parser, message->body, &(struct err){0}), "authenticated_user");
-    if (name.len > 0 && name.len < sizeof peer->name && memchr(name.ptr, ' ', name.len) != NULL)
-        (void)str_copy(name, peer->name, sizeof peer->name);
-    parser_close(parser);
-    return false;
-}
-
-// Without an account, only an imported author's name is filled in. Returns 0 or -1.
-static int find_peer(struct room_list *list, const struct room_view *view, struct account *peer) {
-    struct err *err = &list->request->job.err;
-    int found = store_find_uuid(list->store, &view->ref.uuid, peer, NULL, err);
-    if (found != 0) return found < 0 ? -1 : 0;
-    struct message_query first = {.kinds = MESSAGES_HISTORY, .scan_max = 100, .author = &view->ref.uuid};
-    return store_messages_in(list->store, view, 1, &first, copy_imported_name, peer, err) < 0 ? -1 : 0;
-}
-
 static int write_title(struct room_list *list, const struct room_view *view) {
+    struct err *err = &list->request->job.err;
     struct account peer = {0};
-    if (view->ref.direct && find_peer(list, view, &peer) != 0) return -1;
+    char imported[IMPORTED_NAME_MAX + 1] = "";
+    if (view->ref.direct) {
+        int found = store_find_uuid(list->store, &view->ref.uuid, &peer, NULL, err);
+        if (found == 0) found = store_imported_author(list->store, &view->ref.uuid, imported, err);
+        if (found < 0) return -1;
+    }
     const char *title = view->number == ROOM_GENERAL ? GENERAL_NAME
                         : view->user_room            ? view->name + 1
+                        : peer.name[0] != '\0'       ? peer.name
+                        : imported[0] != '\0'        ? imported
                                                      : view->name;
-    json_put_text(&list->json, "name", peer.name[0] != '\0' ? peer.name : title);
+    json_put_text(&list->json, "name", title);
     if (peer.avatar != 0) json_put_int(&list->json, "avatar", (int64_t)peer.avatar);
     return 0;
 }
@@ -126,6 +113,7 @@ static int write_participants(struct room_list *list, const struct room_view *vi
     if (!request->name.sees_directory) return 0;
     if (store_participants(list->store, &request->name.reader, view, &others, &request->job.err) != 0)
         return -1;
+    if (others.is_conversation) json_put_bool(&list->json, "conversation", true);
     if (others.count == 0) return 0;
     json_begin_array(&list->json, "participants");
     for (const struct account *user = others.accounts; user < others.accounts + others.count; user++) {
@@ -382,8 +370,9 @@ static const char *const schemas[] = {
     "        notify: {enum: [all, mentions, none], description: Present only if the user has set it.}",
     "        notify_default: {enum: [all, mentions, none], description: Present only if it has been set.}",
     "        blocked: {type: boolean, description: Present only if the user has blocked the other user.}",
+    "        conversation: {type: boolean, description: Present only for a conversation of several users.}",
     "        participants:",
-    "          description: The other members of a conversation of several users.",
+    "          description: The other members of such a conversation, while it has 3 to 21 members.",
     "          type: array",
     "          items:",
     "            type: object",

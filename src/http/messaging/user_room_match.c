@@ -10,7 +10,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#define STEM_MAX 48u // The logins fill at most this many bytes of a name.
+// A suggested name is a stem, a hyphen and a number.
+#define STEM_MAX      48u // bytes
+#define FALLBACK_STEM "room"
+#define NUMBER_DIGITS 6
 
 static void add_user(struct room_match *match, const struct uuid *user) {
     for (unsigned i = 0; i < match->count; i++)
@@ -98,11 +101,51 @@ static int join_logins(struct store *store, const struct room_match *match, char
     return 0;
 }
 
-int room_match_free_name(struct store *store, const struct room_match *match, struct login *name,
-                         struct err *err) {
-    char stem[STEM_MAX + 1] = "", numbered[STEM_MAX + 16];
+// Returns 1 if the text is the login of `user`, or of any account if that is NULL. Otherwise returns 0 or -1.
+static int is_login(struct store *store, const struct account *user, struct str text, struct err *err) {
+    struct login login;
+    if (user != NULL) return str_equal_text(text, user->login);
+    if (login_parse(text, &login, NULL) != 0) return 0;
+    return store_find(store, login.fold, &(struct account){0}, NULL, err);
+}
+
+// Returns 1 if the stem joins several logins, of which the first passes is_login for `user`, 0 if not, or -1.
+// Logins can contain hyphens themselves.
+static int joins_logins(struct store *store, const struct account *user, struct str stem, struct err *err) {
+    bool starts_login[STEM_MAX + 1] = {true};
+    for (size_t start = 0; start < stem.len; start++) {
+        for (size_t end = start + 1; starts_login[start] && end <= stem.len; end++) {
+            if (end < stem.len ? stem.ptr[end] != '-' : start == 0) continue;
+            int found =
+                is_login(store, start == 0 ? user : NULL, (struct str){stem.ptr + start, end - start}, err);
+            if (found < 0 || (found == 1 && end == stem.len)) return found;
+            if (found == 1) starts_login[end + 1] = true;
+        }
+    }
+    return 0;
+}
+
+int room_match_is_suggestion(struct store *store, const struct account *user, const struct login *name,
+                             struct err *err) {
+    const char *hyphen = strrchr(name->name, '-');
+    if (hyphen == NULL || strlen(hyphen + 1) != NUMBER_DIGITS ||
+        strspn(hyphen + 1, "0123456789") != NUMBER_DIGITS)
+        return 0;
+    const struct str stem = {name->name + 1, (size_t)(hyphen - name->name) - 1};
+    if (str_equal_text(stem, FALLBACK_STEM)) return 1;
+    return stem.len <= STEM_MAX ? joins_logins(store, user, stem, err) : 0;
+}
+
+static bool name_with_number(const char *stem, struct login *name) {
+    char text[STEM_MAX + 16];
+    (void)snprintf(text, sizeof text, "%s-%06u", stem, (unsigned)(secret_random_u64() % 1000000));
+    return user_room_name_parse(str_of(text), name);
+}
+
+int room_match_free_name(struct store *store, const struct room_match *match, const struct account *user,
+                         struct login *name, struct err *err) {
+    char stem[STEM_MAX + 1] = "";
     if (join_logins(store, match, stem, err) != 0) return -1;
-    (void)snprintf(numbered, sizeof numbered, "%s-%06u", stem[0] != '\0' ? stem : "room",
-                   (unsigned)(secret_random_u64() % 1000000));
-    return user_room_name_parse(str_of(numbered), name);
+    int usable = name_with_number(stem, name) ? room_match_is_suggestion(store, user, name, err) : 0;
+    return usable != 0 ? usable : name_with_number(FALLBACK_STEM, name);
 }

@@ -272,7 +272,7 @@ void user_rooms_list(struct call *call) {
     query.limit = rooms.page.limit;
     int may_create = user_rooms_may_create(call, &rooms.err);
     int has_name = may_create == 1 && match.count > 0
-                       ? room_match_free_name(rooms.store, &match, &free_name, &rooms.err)
+                       ? room_match_free_name(rooms.store, &match, &call->account, &free_name, &rooms.err)
                        : 0;
     int count = may_create < 0 || has_name < 0 ? -1
                 : match.count > 0

@@ -42,10 +42,10 @@ static const char *const queries[] = {
      "'moderator', " FLAG("moderator") ", 'muted', " FLAG("muted") ", 'removed', " FLAG("removed") ") "
      "FROM user_rooms LEFT JOIN user_room_members ON room = id AND account = " OWNER " "
      "WHERE account NOT NULL OR creator = " OWNER " ORDER BY fold"),
-    (RECORD("room_join") "'room', name, 'user', " LOGIN("account") ", 'added_by', CASE WHEN kind = 1 THEN NULL "
-     "WHEN kind = 3 AND added_by IS NULL THEN '(an admin)' ELSE " LOGIN("added_by") " END, "
+    (RECORD("room_join") "'room', name, 'user', " LOGIN("account") ", 'added_by', CASE WHEN j.kind = 1 THEN NULL "
+     "WHEN j.kind = 3 AND added_by IS NULL THEN '(an admin)' ELSE " LOGIN("added_by") " END, "
      "'joined_at', " TIME("at_ms") ") "
-     "FROM room_joins JOIN user_rooms ON id = room WHERE account = ?1 OR added_by = ?1 ORDER BY revision"),
+     "FROM room_joins j JOIN user_rooms ON id = room WHERE account = ?1 OR added_by = ?1 ORDER BY revision"),
     (RECORD("session") "'client', client, 'network_address', address, 'signed_in_at', " TIME("made_ms") ", "
      "'push_notifications', " FLAG("id IN (SELECT session FROM push_subscriptions)") ") "
      "FROM sessions WHERE account = " OWNER " AND kind = 1 ORDER BY number"),

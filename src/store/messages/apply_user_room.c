@@ -322,6 +322,13 @@ static unsigned room_locks(const struct room_edit *edit, unsigned decided, bool 
     return (edit->room.locks | moderation_new_locks(edit->change, decided)) & holding;
 }
 
+// A node can rename a conversation before it learns that every node has the batch level. The kind is then unknown.
+static int save_kind(struct room_edit *edit) {
+    const struct change_extension *extension = &edit->change->extension;
+    return STORE_RUN(edit->store, STATEMENT_USER_ROOM_SET_KIND, edit->err, AS_NATURAL(edit->room.created),
+                     AS_NUMBER(extension->sets_room_kind ? extension->room_kind : ROOM_KIND_UNKNOWN));
+}
+
 // A merged room keeps no creator if the cluster lacks that account.
 static enum outcome check_creator(struct room_edit *edit) {
     const struct change *change = edit->change;
@@ -360,7 +367,8 @@ static enum outcome add_room(struct room_edit *edit) {
         return OUTCOME_FAILED;
     if (sqlite3_changes(edit->store->db) == 0)
         return refuse(edit, OUTCOME_TAKEN, TRANSLATABLE("a room has this UUID"));
-    if (STORE_RUN(edit->store, STATEMENT_USER_ROOM_ADD_HISTORY, edit->err,
+    if (save_kind(edit) != 0 ||
+        STORE_RUN(edit->store, STATEMENT_USER_ROOM_ADD_HISTORY, edit->err,
                   AS_NUMBER((int64_t)edit->room.created)) != 0 ||
         (fields->topic[0] != '\0' &&
          room_set_topic(edit->store, uuid, str_of(fields->topic), edit->err) != 0))
@@ -392,6 +400,7 @@ static enum outcome modify_room(struct room_edit *edit) {
         room->private_since = next_revision(edit);
     enum outcome outcome = renames ? exchange_names(edit) : OUTCOME_DONE;
     if (outcome != OUTCOME_DONE) return outcome;
+    if (decided & LOCK_RENAMED && save_kind(edit) != 0) return OUTCOME_FAILED;
     return outcome_of(
         STORE_RUN(edit->store, STATEMENT_USER_ROOM_MODIFY, edit->err, AS_NATURAL(room->created),
                   AS_NATURAL(next_revision(edit)), AS_TEXT_OR_NULL(renames ? fields->name.name : ""),

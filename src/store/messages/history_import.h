@@ -40,6 +40,16 @@ enum outcome history_import_apply(struct history_import *import, struct change *
 // older than every membership that the import creates, so it is not unread in those rooms.
 enum outcome history_import_message(struct history_import *import, struct change *change,
                                     struct answer *answer, struct err *err);
+
+#define IMPORTED_NAME_MAX 300 // bytes
+// Stores the name of an author without an account, as the title of that author's direct conversations. A purge of all of
+// the author's messages, which an erasure includes, deletes the name. Returns 0 or -1.
+int history_import_name_author(struct history_import *import, const struct uuid *author, struct str name,
+                               struct err *err);
+// Returns 1 after it has copied that name, 0 if there is none, or -1.
+int store_imported_author(struct store *store, const struct uuid *author, char name[IMPORTED_NAME_MAX + 1],
+                          struct err *err);
+
 // Marks a direct conversation as read up to the message `id`, for `account`, which may be disabled. The marker stops before
 // an unread message that was not imported. Returns 0 or -1.
 int history_import_mark_read(struct history_import *import, const struct uuid *account,

@@ -15,6 +15,8 @@ struct listing {
     bool starts_with_member, overflows;
 };
 
+// --- rooms of unknown kind -----------------------------------------------------------------------------------
+
 static bool ends_with_number(const char *name) {
     const char *hyphen = strrchr(name, '-');
     return hyphen != NULL && strlen(hyphen + 1) == NUMBER_DIGITS &&
@@ -28,6 +30,15 @@ static const char *find_part(const char *name, const char *part) {
         if (strncmp(before + 1, part, length) == 0 && before[1 + length] == '-') return before;
     return NULL;
 }
+
+// This excludes "@onboarding-cy-202612". Not all logins must match, because users can leave or get new logins.
+static bool looks_suggested(const struct listing *listing) {
+    const char *name = listing->room_name;
+    bool is_fallback = strlen(name) == strlen("@room-") + NUMBER_DIGITS && find_part(name, "room") != NULL;
+    return is_fallback || listing->starts_with_member || listing->named >= 2;
+}
+
+// --- listing -------------------------------------------------------------------------------------------------
 
 static bool add_member(const struct account *account, const struct membership *membership, void *context) {
     struct listing *listing = context;
@@ -43,16 +54,16 @@ static bool add_member(const struct account *account, const struct membership *m
 
 int store_participants(struct store *store, const struct uuid *reader, const struct room_view *view,
                        struct participants *others, struct err *err) {
+    bool may_be_conversation = view->kind == ROOM_KIND_UNKNOWN
+                                   ? view->is_private && !view->temporary && ends_with_number(view->name)
+                                   : view->kind == ROOM_KIND_CONVERSATION;
+    others->is_conversation = false;
     others->count = 0;
-    if (!view->is_private || view->temporary || !ends_with_number(view->name)) return 0;
-    // The suggestion is "@room-402917" if no login fits into a name.
-    bool is_fallback =
-        strlen(view->name) == strlen("@room-") + NUMBER_DIGITS && find_part(view->name, "room") != NULL;
+    if (!may_be_conversation) return 0;
     struct listing listing = {.reader = reader, .room_name = view->name, .others = others};
     if (store_room_members(store, &view->ref.uuid, 0, PARTICIPANTS_MAX + 2, add_member, &listing, err) < 0)
         return -1;
-    // This excludes "@onboarding-cy-202612". Not all logins must match, because users can leave or get new logins.
-    bool is_suggested = is_fallback || listing.starts_with_member || listing.named >= 2;
-    if (!is_suggested || listing.overflows || others->count < 2) others->count = 0;
+    others->is_conversation = view->kind == ROOM_KIND_CONVERSATION || looks_suggested(&listing);
+    if (!others->is_conversation || listing.overflows || others->count < 2) others->count = 0;
     return 0;
 }

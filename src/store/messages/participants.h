@@ -1,8 +1,10 @@
-// Recognizes a conversation of several users, which clients show by the names of its members.
+// Lists the participants of a conversation of several users, which clients show by the names of its members.
 //
-// It is a private user room that still has the name that GET /v1/rooms?members= suggested, such as
-// "@ann-bob-cy-402917". Nothing else marks it, so the rooms of earlier releases count too. Any user can choose such a
-// name, which is harmless: the participants are always all of the current members, and a room of two never counts.
+// A conversation is a private user room that was created under a name that GET /v1/rooms?members= suggested, or by an
+// import, and has not been renamed. The room stores that as its kind (enum room_kind).
+//
+// A room of unknown kind is judged by its name and members at each call. A migration cannot store that judgement,
+// because the nodes of a cluster migrate at different revisions.
 #pragma once
 
 #include "store/messages/rooms.h"
@@ -10,6 +12,7 @@
 #define PARTICIPANTS_MAX 20 // besides the reader; a larger room is shown by its name
 
 struct participants {
+    bool is_conversation; // It is also true while the room has too few or too many members to list them.
     unsigned count;
     struct account accounts[PARTICIPANTS_MAX];
 };

@@ -468,6 +468,9 @@ static int purge_author(struct store *store, const struct change *change, int64_
                         struct err *err) {
     const struct message_change *erase = &change->message;
     if (change->moderation.enforced && purge_reactions(store, change, room, until, err) != 0) return -1;
+    if (erase->scope == ERASE_AUTHOR &&
+        STORE_RUN(store, STATEMENT_IMPORTED_AUTHOR_DELETE, err, AS_ID(&erase->author)) != 0)
+        return -1;
     int rc = STORE_RUN(store, STATEMENT_PURGE_ADD, err, AS_ID(&erase->author),
                        erase->scope == ERASE_AUTHOR ? AS_NULL : AS_NUMBER(room), AS_NATURAL(until));
     return rc != 0 ? -1 : run_steps(store, try_purge, err);

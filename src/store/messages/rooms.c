@@ -27,9 +27,10 @@ enum { // the columns of every query for a room
     COLUMN_LOST,
     COLUMN_FLOOR,
     COLUMN_IMPORTED_CLOCK,
-    COLUMN_PRIVATE, // Only the queries for user rooms have the last three columns.
+    COLUMN_PRIVATE, // Only the queries for user rooms have the last four columns.
     COLUMN_ARCHIVED,
     COLUMN_TEMPORARY,
+    COLUMN_KIND,
 };
 
 static uint64_t larger(uint64_t a, uint64_t b) {
@@ -106,6 +107,7 @@ static bool copy_access(struct row *row, struct room_access *access) {
     view->is_private = view->user_room && row_number(row, COLUMN_PRIVATE) != 0;
     view->archived = view->user_room && row_number(row, COLUMN_ARCHIVED) != 0;
     view->temporary = view->user_room && row_number(row, COLUMN_TEMPORARY) != 0;
+    view->kind = view->user_room ? (enum room_kind)row_natural(row, COLUMN_KIND) : ROOM_KIND_NAMED;
     view->lost = row_natural(row, COLUMN_LOST);
     view->since = view->options.past_all ? 0 : since;
     view->floor = row_natural(row, COLUMN_FLOOR);

@@ -53,6 +53,7 @@ struct room_view {
     uint64_t members;            // It includes disabled accounts. See store_count_members.
     bool muted, moderator;
     bool user_room, is_private, archived, temporary; // Only a user room can have the last three flags.
+    enum room_kind kind;                             // of a user room
     // The account can read the messages with an ID above `floor` and a database revision of at least `since`.
     uint64_t floor, since;
     uint64_t lost; // A subscriber whose position is below this ID may have missed a message or a deletion.

@@ -13,6 +13,7 @@ enum { // USER_ROOM_COLUMNS
     COLUMN_MEMBERS,
     COLUMN_LOCKS,
     COLUMN_TEMPORARY,
+    COLUMN_KIND,
     COLUMN_END,
 };
 
@@ -24,6 +25,7 @@ static bool copy_room(struct row *row, struct user_room *room) {
                                .private_since = row_natural(row, COLUMN_PRIVATE_SINCE),
                                .archived = row_number(row, COLUMN_ARCHIVED) != 0,
                                .temporary = row_number(row, COLUMN_TEMPORARY) != 0,
+                               .kind = (enum room_kind)row_natural(row, COLUMN_KIND),
                                .members = row_natural(row, COLUMN_MEMBERS),
                                .locks = (unsigned)row_natural(row, COLUMN_LOCKS) & LOCKS_ALL};
     return row_uuid(row, COLUMN_UUID, &room->uuid) &&

@@ -22,6 +22,7 @@ struct user_room {
     uint64_t private_since;    // The revision at which the room became private, or 0 if it is open.
     bool archived;
     bool temporary; // Its moderators can delete it. This never changes, so members know it before they write.
+    enum room_kind kind;
     uint64_t members;
     unsigned locks; // LOCK_ARCHIVED, LOCK_RENAMED and LOCK_MODERATED
 };

@@ -36,23 +36,25 @@
 
 #define TEMPORARY_ROOMS_MIGRATION "ALTER TABLE user_rooms ADD COLUMN temporary INTEGER NOT NULL DEFAULT 0;"
 
+#define ROOM_KIND_MIGRATION "ALTER TABLE user_rooms ADD COLUMN kind INTEGER NOT NULL DEFAULT 0;"
+
 #define USER_ROOMS_DIGEST_QUERIES                                                                            \
     "SELECT predates_user_rooms FROM history", "SELECT * FROM user_rooms ORDER BY id",                       \
         "SELECT * FROM user_room_members ORDER BY account, room", "SELECT * FROM room_names ORDER BY freed"
 
 // The table aliases are `u` for the room and `m` for an account's row of `user_room_members`, which may be missing.
 #define USER_ROOM_COLUMNS                                                                                    \
-    "u.id, u.version, u.uuid, u.name, u.private_since, u.archived, u.members, u.locks, u.temporary "
+    "u.id, u.version, u.uuid, u.name, u.private_since, u.archived, u.members, u.locks, u.temporary, u.kind "
 #define ROOM_MEMBER_COLUMNS "m.joined, m.muted, m.moderator, m.removed, m.locks "
 #define ACCOUNT_OF_UUID     "(SELECT created FROM accounts WHERE uuid = ?1) "
 #define ROOMS_OF_MEMBER     "FROM user_room_members m CROSS JOIN user_rooms u ON u.id = m.room "
 
-// The columns of every query for a room (rooms.c), and three more. A removed user counts as muted, because a token can
+// The columns of every query for a room (rooms.c), and four more. A removed user counts as muted, because a token can
 // post on behalf of a user who is not a member.
 #define USER_ROOM_VIEW_COLUMNS                                                                               \
     "u.id, u.uuid, u.name, NULL, u.members, m.joined, m.muted OR m.removed, m.moderator, 0, 0, 1, 0, "       \
     "r.oldest_ms IS NULL, r.lost, max(r.cleared, r.expired), 0, u.private_since > 0, u.archived, "           \
-    "u.temporary "
+    "u.temporary, u.kind "
 
 #define USER_ROOM_STATEMENTS(X)                                                                              \
     X(USER_ROOM, true, "SELECT " USER_ROOM_COLUMNS "FROM user_rooms u WHERE uuid = ?1")                      \
@@ -87,6 +89,7 @@
     X(USER_ROOM_MODIFY, false,                                                                               \
       "UPDATE user_rooms SET version = ?2, name = coalesce(?3, name), fold = coalesce(?4, fold), "           \
       "private_since = ?5, archived = ?6, locks = ?7 WHERE id = ?1")                                         \
+    X(USER_ROOM_SET_KIND, false, "UPDATE user_rooms SET kind = ?2 WHERE id = ?1")                            \
     X(TEMPORARY_ROOM_LOCK, false, "UPDATE user_rooms SET locks = locks | ?2 WHERE uuid = ?1 AND temporary")  \
     X(USER_ROOM_GROW, false, "UPDATE user_rooms SET members = members + ?2 WHERE id = ?1")                   \
     X(USER_ROOM_DELETE, false, "DELETE FROM user_rooms WHERE id = ?1")                                       \

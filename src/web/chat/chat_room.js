@@ -190,11 +190,6 @@ export class Room {
     return (this.info?.with !== this.uuid && this.info?.with) || "";
   }
 
-  // Whether the room is a conversation of several users, or could become one when its members change.
-  get hasSuggestedName() {
-    return Boolean(this.info?.private && /-\d{6}$/.test(this.info.name));
-  }
-
   get isLarge() {
     return (this.info?.members ?? 0) > SMALL_ROOM_MAX;
   }

@@ -51,7 +51,8 @@ interface RoomInfo extends RoomFields {
   max_age: string | null;
   notify?: "all" | "mentions" | "none";
   notify_default?: "all" | "mentions" | "none";
-  // The other members of a conversation of several users.
+  // A conversation of several users has participants only while it has 3 to 21 members.
+  conversation?: true;
   participants?: ChatUser[];
   user_room?: true;
   private?: boolean;

@@ -20,7 +20,8 @@ from herald_harness.missed_mail import ADDRESS, MissedSite
 from herald_harness.places import WallClock
 from herald_harness.push import PushService
 from herald_harness.receiver import Receiver
-from herald_harness.replicas import await_equal_tables
+from herald_harness.replicas import await_equal_tables, tables_of
+from herald_harness.user_rooms import conversations
 
 PLAN = contents(200_000)
 DAY_MS = 86_400_000
@@ -234,6 +235,33 @@ def test_an_export_of_slack_loses_its_escapes_its_notices_and_the_prefixes_of_it
                                          "@bob has left the channel now", "@ann has left the channel"]
     assert [file["name"] for file in move.messages("ann")[-1]["files"]] == ["plan_B.png", "FAQ_2.txt", "F09CL92N3B2_"]
     assert room_of(move, "ann", "@Town")["topic"] == "[Rules](https://example.org/?a&b)"
+
+
+def test_a_conversation_keeps_the_name_of_its_imported_author_until_a_purge_or_an_erasure(start, tmp_path):
+    names, export = ["ci", "gone", "x" * 256], team()
+    for name in names:
+        export.post("town", name, "in a room").direct(["ann", name], "ann", "unanswered")
+    move = Move(start, tmp_path, export.direct(["ann", "silent"], "ann", "unanswered"))
+    authors = dict(re.findall(r"^  (\w+) \(imported\) .* (\S{36})$", move.run("--yes").stdout, re.M))
+
+    def titles():
+        return {room["name"] for room in move.get("ann", "/v1/read")["rooms"] if "with" in room}
+    assert tables_of(move.serve().server)["send_cursors"]["id"] == []
+    move.ask("DELETE", f"/v1/messages?by={authors['ci']}&to=@Town")
+    assert titles() == {"", *(f"{name} (imported)" for name in names)}
+    move.ask("DELETE", f"/v1/messages?by={authors['ci']}")
+    move.ask("POST", f"/v1/identities/{authors['gone']}/erasure")
+    assert titles() == {"", f"{names[2]} (imported)"}
+
+
+def test_only_a_group_conversation_becomes_a_conversation(start, tmp_path):
+    export = Export().channel("room-123456", display_name="room-123456").direct(["ann", "bob", "cy"], "bob", "to both")
+    for login in "ann", "bob", "cy":
+        export.user(login, "room-123456")
+    move = Move(start, tmp_path, export)
+    move.run("--yes")
+    (name, participants), = conversations(move.serve(), "ann").items()
+    assert name != "room-123456" and sorted(participants) == ["bob", "cy"] and room_of(move, "ann", "@room-123456")["private"]
 
 
 def test_a_used_server_keeps_its_unread_messages_and_its_deletions(start, tmp_path):

@@ -55,6 +55,7 @@ static bool merge_one(const struct logged *logged, void *context) {
     assert_true(advice >= 0);
     if (advice == MERGE_PROPOSE || advice == MERGE_PARTLY) {
         change.moderation.enforced = change_has_moderation_rules(&change);
+        batch_choose_new_rules(&change, BATCH_LEVEL);
         assert_true(change_encode(&change, &bytes) == 0 && change_decode(buf_str(&bytes), &change) == 0);
         whole &= try_apply(split->cluster, &change) == OUTCOME_DONE;
     }
@@ -89,6 +90,17 @@ static unsigned standing(const struct split *split, unsigned room, unsigned acco
     assert_int_equal(store_room_member(split->cluster, &first, &second, &member, NULL), 0);
     return (member.joined != 0 ? MEMBER : 0u) | (member.muted ? MUTED : 0u) |
            (member.moderator ? MODERATOR : 0u) | (member.removed ? REMOVED : 0u);
+}
+
+static void a_new_or_renamed_room_arrives_with_its_kind(void **state) {
+    struct split *split = *state;
+    apply(split->abandoned, with_kind(renaming_room(LUNCH, "plans"), ROOM_KIND_NAMED));
+    apply(split->abandoned, with_kind(creating_room(ANN, NEW, "room-222222", true), ROOM_KIND_CONVERSATION));
+    apply(split->abandoned, creating_room(ANN, OTHER, "room-333333", true));
+    merge(split, 0);
+    assert_int_equal(room_of(split, LUNCH).kind, ROOM_KIND_NAMED);
+    assert_int_equal(room_of(split, NEW).kind, ROOM_KIND_CONVERSATION);
+    assert_true(room_of(split, OTHER).created != 0 && room_of(split, OTHER).kind == ROOM_KIND_UNKNOWN);
 }
 
 static void a_new_room_arrives_in_its_final_state_with_its_members(void **state) {
@@ -341,6 +353,7 @@ static void an_admins_mute_in_a_temporary_room_that_the_cluster_deleted_is_a_con
 
 int main(void) {
     const struct CMUnitTest tests[] = {
+        SPLIT(a_new_or_renamed_room_arrives_with_its_kind),
         SPLIT(a_new_room_arrives_in_its_final_state_with_its_members),
         SPLIT(rooms_with_the_same_name_stay_apart),
         SPLIT(a_deletion_on_either_side_wins),

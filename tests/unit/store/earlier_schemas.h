@@ -13,7 +13,14 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_36(struct store *store) {
+    const char *sql = "ALTER TABLE user_rooms DROP COLUMN kind; ALTER TABLE history DROP COLUMN import_end;"
+                      "DROP TABLE imported_authors";
+    assert_int_equal(store_exec(store, sql, NULL), 0);
+}
+
 static inline void undo_migrations_after_34(struct store *store) {
+    undo_migrations_after_36(store);
     assert_int_equal(
         store_exec(store, "DROP TABLE revoked_secrets; ALTER TABLE history DROP COLUMN keeps_all", NULL), 0);
 }

@@ -1,5 +1,8 @@
 // Importing messages from an earlier release's ring buffer, or from the other side of a split cluster.
 #include "chat.h"
+#include "earlier_schemas.h"
+#include "store/messages/history_import.h"
+#include "store/send_cursors.h"
 
 #define ROOM    group_room(CLASS)
 #define SENT_US (NOW_US - 1000000)
@@ -113,6 +116,45 @@ static void the_imported_revision_decides_who_can_read(void **state) {
     assert_history(store, DAN, direct_room(ANN), "direct ");
 }
 
+static void reopen_from_schema_36(struct place *place) {
+    undo_migrations_after_36(place->store);
+    assert_int_equal(store_exec(place->store, "PRAGMA user_version = 36", NULL), 0);
+    place_reopen(place);
+}
+
+static void the_migration_moves_the_facts_of_a_history_import(void **state) {
+    enum { BOT = 700, DELETED, BROKEN, PURGED, IN_ROOM };
+    static const char *const bodies[] = {
+        "{\"authenticated_user\":\"c\\\"i (imported)\"}", "{\"authenticated_user\":\"eve\"}", "{",
+        "{\"authenticated_user\":\"old (imported)\"}", "{\"authenticated_user\":\"hook (imported)\"}"};
+    const struct uuid cursor = {{'i', 'm', 'p', 'o', 'r', 't'}};
+    struct place *place = *state;
+    char name[IMPORTED_NAME_MAX + 1];
+    uint64_t end;
+    for (unsigned author = BOT; author <= IN_ROOM; author++) {
+        struct change change = importing(place->store, author, "east.rooms", author, bodies[author - BOT]);
+        if (author != IN_ROOM) change.message.room = direct_room(ANN);
+        done(place->store, change);
+    }
+    reopen_from_schema_36(place);
+    assert_int_equal(store_import_end(place->store, &end, NULL), 0);
+
+    // This purge has not yet removed any row.
+    const char *purge =
+        "INSERT INTO purges (author, until, progress) SELECT author, id, 0 FROM messages WHERE number = 703";
+    assert_int_equal(store_exec(place->store, purge, NULL), 0);
+    assert_int_equal(send_cursor_start(place->store, &cursor, NOW_US, NULL), 0);
+    reopen_from_schema_36(place);
+    assert_int_equal(store_import_end(place->store, &end, NULL), 1);
+    assert_int_equal(end, NOW_US);
+    assert_int_equal(store_send_cursor(place->store, &cursor, &(struct send_cursor){0}, NULL), 0);
+    for (unsigned author = BOT; author <= IN_ROOM; author++) {
+        const struct uuid uuid = uuid_of(author);
+        assert_int_equal(store_imported_author(place->store, &uuid, name, NULL), author == BOT);
+    }
+    assert_string_equal(name, "c\"i (imported)");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CHAT_TEST(an_import_keeps_its_time_and_name_and_is_not_delivered_live),
@@ -120,6 +162,7 @@ int main(void) {
         CHAT_TEST(a_deletion_wins_in_either_order),
         CHAT_TEST(the_later_edit_wins_and_a_key_identifies_a_retried_message),
         CHAT_TEST(the_imported_revision_decides_who_can_read),
+        CHAT_TEST(the_migration_moves_the_facts_of_a_history_import),
     };
     return secret_init(NULL) != 0 || cmocka_run_group_tests(tests, NULL, NULL);
 }

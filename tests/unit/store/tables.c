@@ -27,6 +27,8 @@ static const char *const local_columns[] = {
     "signatures_until.*",
     // Each node unlinks the bytes of deleted files at its own pace.
     "deleted_files.*",
+    // Each node's migration takes these names from the messages that exist at that time.
+    "imported_authors.*",
 };
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
@@ -121,6 +123,8 @@ static const struct account_table {
      .not_exported = "The export has the earlier logins from the change log, until that is trimmed."},
     {"found", DELETES, NOTHING, .not_exported = "It is the search index of the login and the name."},
     {"habit_changes", DELETES, NOTHING, .not_exported = "It only names the latest changes."},
+    {"imported_authors", NOTHING, DELETES,
+     .not_exported = "The author has no account, and each message has the name."},
     {"last_active", DELETES, NOTHING},
     {"logouts", UPDATES, NOTHING, .remains = "The UUID stays until the application has got the logout."},
     {"membership", DELETES, NOTHING},

@@ -48,6 +48,12 @@ static inline struct change renaming_room(unsigned room, const char *name) {
     return changing_room(CHANGE_USER_ROOM_MODIFY, 0, room, 0, named(name));
 }
 
+static inline struct change with_kind(struct change change, enum room_kind kind) {
+    change.extension.room_kind = kind;
+    change.extension.sets_room_kind = true;
+    return change;
+}
+
 // Sets each of the flags USER_ROOM_SETS_PRIVATE and USER_ROOM_SETS_ARCHIVED that `sets` has.
 static inline struct change flagging_room(unsigned room, unsigned sets) {
     return changing_room(CHANGE_USER_ROOM_MODIFY, 0, room, 0,

@@ -3,6 +3,7 @@
 #include "earlier_schemas.h"
 #include "store/internal.h"
 #include "user_room_changes.h"
+#include "wire/batch_rules.h"
 
 enum { LUNCH = 900, MANY = 1000 };
 
@@ -57,8 +58,8 @@ static void a_room_and_the_database_have_limited_sizes(void **state) {
             store,
             "UPDATE user_rooms SET members = 100000;"
             "WITH RECURSIVE n (i) AS (SELECT 3 UNION ALL SELECT i + 1 FROM n WHERE i < 100000) "
-            "INSERT INTO user_rooms SELECT -i, 0, CAST(format('%016d', i) AS BLOB), i, i, 0, 0, 0, 0, 0, 0 "
-            "FROM n",
+            "INSERT INTO user_rooms SELECT -i, 0, CAST(format('%016d', i) AS BLOB), i, i, 0, 0, 0, 0, 0, 0, "
+            "0 FROM n",
             NULL),
         0);
     assert_int_equal(outcome_of(store, joining_room(LUNCH, BOB), "at most 100000 members"), OUTCOME_FULL);
@@ -134,6 +135,55 @@ static void the_migration_makes_no_room_temporary_and_the_digest_covers_the_flag
     assert_memory_not_equal(&before, &after, sizeof after);
 }
 
+// Applies the change as a batch of this level would carry it, and returns the kind that the room then has.
+static enum room_kind kind_after(struct store *store, struct change change, enum room_kind kind,
+                                 uint8_t level) {
+    struct buf bytes = {0};
+    struct user_room room;
+    change.extension.room_kind = kind;
+    batch_choose_new_rules(&change, level);
+    assert_true(change_extension_level(&change.extension) <= level);
+    assert_true(change_encode(&change, &bytes) == 0 && change_decode(buf_str(&bytes), &change) == 0);
+    done(store, change);
+    buf_free(&bytes);
+    assert_int_equal(store_user_room(store, &change.uuid, &room, NULL), 1);
+    return room.kind;
+}
+
+static void a_room_stores_its_kind_from_level_32_on_and_no_migration_gives_it_one(void **state) {
+    struct place *place = *state;
+    assert_int_equal(
+        kind_after(place->store, creating_room(ANN, LUNCH, "room-111111", true), ROOM_KIND_CONVERSATION, 31),
+        ROOM_KIND_UNKNOWN);
+    assert_int_equal(kind_after(place->store, renaming_room(LUNCH, "room-222222"), ROOM_KIND_NAMED, 31),
+                     ROOM_KIND_UNKNOWN);
+    const struct secret_digest before = digest_of(place->store);
+    undo_migrations_after_36(place->store);
+    assert_int_equal(store_exec(place->store, "PRAGMA user_version = 36", NULL), 0);
+    place_reopen(place);
+    const struct secret_digest after = digest_of(place->store);
+    assert_memory_equal(&before, &after, sizeof after);
+    assert_int_equal(kind_after(place->store, renaming_room(LUNCH, "lunch"), ROOM_KIND_NAMED, 32),
+                     ROOM_KIND_NAMED);
+    assert_int_equal(
+        kind_after(place->store, creating_room(ANN, MANY, "room-333333", true), ROOM_KIND_CONVERSATION, 32),
+        ROOM_KIND_CONVERSATION);
+    assert_int_equal(kind_after(place->store, renaming_room(MANY, "plans"), ROOM_KIND_NAMED, 31),
+                     ROOM_KIND_UNKNOWN);
+}
+
+static void a_change_with_an_invalid_kind_of_room_is_not_decoded(void **state) {
+    struct change change = with_kind(creating_room(ANN, LUNCH, "lunch", true), ROOM_KIND_NAMED);
+    struct buf bytes = {0};
+    (void)state;
+    assert_int_equal(change_encode(&change, &bytes), 0);
+    for (char kind = 0; kind <= 3; kind++) {
+        bytes.data[bytes.len - 1] = kind;
+        assert_int_equal(change_decode(buf_str(&bytes), &change), kind == 1 || kind == 2 ? 0 : -1);
+    }
+    buf_free(&bytes);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CHAT_TEST(an_account_creates_a_limited_number_of_rooms_until_one_is_deleted),
@@ -143,6 +193,8 @@ int main(void) {
         CHAT_TEST(an_actor_needs_current_credentials_and_cannot_act_as_another_user),
         CHAT_TEST(deleting_a_room_leaves_only_its_reserved_name),
         CHAT_TEST(the_migration_makes_no_room_temporary_and_the_digest_covers_the_flag),
+        CHAT_TEST(a_room_stores_its_kind_from_level_32_on_and_no_migration_gives_it_one),
+        cmocka_unit_test(a_change_with_an_invalid_kind_of_room_is_not_decoded),
     };
     return cmocka_run_group_tests_name("user rooms", tests, NULL, NULL);
 }
