@@ -105,6 +105,7 @@ static const utf8proc_option_t options_of[] = {
     [NORMAL_DECOMPOSED] = UTF8PROC_DECOMPOSE | UTF8PROC_STABLE,
     [NORMAL_FOLDED] = UTF8PROC_COMPOSE | UTF8PROC_STABLE | UTF8PROC_CASEFOLD,
     [NORMAL_COMPATIBLE] = UTF8PROC_COMPOSE | UTF8PROC_STABLE | UTF8PROC_COMPAT,
+    [NORMAL_LOOSE] = UTF8PROC_COMPOSE | UTF8PROC_STABLE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD,
 };
 
 // Sorts marks by their combining class, and keeps the order within each class.
@@ -138,7 +139,7 @@ int normal_write(struct str text, enum normal_form form, struct buf *out) {
     const utf8proc_uint8_t *bytes = (const utf8proc_uint8_t *)text.ptr;
     const utf8proc_option_t options = options_of[form];
     int status = -1;
-    if (normal_is_ascii(text)) return append_ascii(text, form == NORMAL_FOLDED, out);
+    if (normal_is_ascii(text)) return append_ascii(text, (options & UTF8PROC_CASEFOLD) != 0, out);
     utf8proc_ssize_t count = utf8proc_decompose(bytes, (utf8proc_ssize_t)text.len, NULL, 0, options);
     if (count < 0) return -1;
     size_t size = (2 * (size_t)count + 1) * sizeof(utf8proc_int32_t);

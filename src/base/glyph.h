@@ -37,6 +37,7 @@ enum normal_form {
     NORMAL_DECOMPOSED, // NFD
     NORMAL_FOLDED,     // NFC, without case
     NORMAL_COMPATIBLE, // NFKC
+    NORMAL_LOOSE,      // NFKC, without case
 };
 
 // Returns true for a mark whose position among adjacent marks normalization may change.

@@ -28,14 +28,16 @@ static const struct {
 };
 
 #define STANDARD_SYNTAX "SYNTAX 1.3.6.1.4.1.1466.115.121.1."
+#define STRING_DEFINITION                                                                                    \
+    "EQUALITY caseIgnoreMatch ORDERING caseIgnoreOrderingMatch SUBSTR "                                      \
+    "caseIgnoreSubstringsMatch " STANDARD_SYNTAX "15"
 
 static const struct {
     unsigned matches; // a set of enum match_kind
     const char *definition;
 } syntaxes[] = {
-    [SYNTAX_STRING] = {MATCH_EQUALITY | MATCH_ORDERING | MATCH_SUBSTRINGS,
-                       "EQUALITY caseIgnoreMatch ORDERING caseIgnoreOrderingMatch "
-                       "SUBSTR caseIgnoreSubstringsMatch " STANDARD_SYNTAX "15"},
+    [SYNTAX_STRING] = {MATCH_EQUALITY | MATCH_ORDERING | MATCH_SUBSTRINGS, STRING_DEFINITION},
+    [SYNTAX_PROSE] = {MATCH_EQUALITY | MATCH_ORDERING | MATCH_SUBSTRINGS, STRING_DEFINITION},
     [SYNTAX_DN] = {MATCH_EQUALITY, "EQUALITY distinguishedNameMatch " STANDARD_SYNTAX "12"},
     [SYNTAX_OID] = {MATCH_EQUALITY, "EQUALITY objectIdentifierMatch " STANDARD_SYNTAX "38"},
     [SYNTAX_TIME] = {MATCH_EQUALITY | MATCH_ORDERING,
@@ -293,18 +295,39 @@ static bool is_plainly_normal(struct str text) {
     return true;
 }
 
-enum normalized string_normalize(struct str text, unsigned trim, struct buf *out) {
+// Returns the length of the space with which the text starts, or 0. RFC 4518 maps all of Unicode's spaces to the plain one.
+static size_t space_length(struct str text) {
+    if ((unsigned char)text.ptr[0] < 0xc0) return text.ptr[0] == ' ';
+    struct glyph glyph = glyph_next(text);
+    return glyph.kind == GLYPH_SPACE ? glyph.len : 0;
+}
+
+static enum normalized normalize(struct str text, enum normal_form form, unsigned trim, struct buf *out) {
     size_t start = out->len, end = start;
     if (is_plainly_normal(text)) return buf_append_str(out, text) == 0 ? NORMALIZED : NORMALIZED_NO_MEMORY;
     if (!text_is_utf8(text)) return NORMALIZED_INVALID;
-    if (normal_write(text, NORMAL_FOLDED, out) != 0) return NORMALIZED_NO_MEMORY;
-    for (size_t i = start; i < out->len; i++) {
-        bool after_space = end > start ? out->data[end - 1] == ' ' : (trim & TRIM_START) != 0;
-        if (out->data[i] != ' ' || !after_space) out->data[end++] = out->data[i];
+    if (normal_write(text, form, out) != 0) return NORMALIZED_NO_MEMORY;
+    for (size_t i = start; i < out->len;) {
+        size_t space = space_length((struct str){out->data + i, out->len - i});
+        if (space == 0)
+            out->data[end++] = out->data[i++];
+        else if (end > start ? out->data[end - 1] != ' ' : (trim & TRIM_START) == 0)
+            out->data[end++] = ' ';
+        i += space;
     }
     if ((trim & TRIM_END) != 0 && end > start && out->data[end - 1] == ' ') end--;
     buf_truncate(out, end);
     return NORMALIZED;
+}
+
+enum normalized string_normalize(struct str text, unsigned trim, struct buf *out) {
+    return normalize(text, NORMAL_FOLDED, trim, out);
+}
+
+enum normalized substring_normalize(enum attribute attribute, struct str text, unsigned trim,
+                                    struct buf *out) {
+    bool is_prose = attribute < ATTRIBUTE_UNKNOWN && attributes[attribute].syntax == SYNTAX_PROSE;
+    return normalize(text, is_prose ? NORMAL_LOOSE : NORMAL_FOLDED, trim, out);
 }
 
 enum normalized attribute_normalize(enum attribute attribute, struct str value, struct buf *out) {
@@ -327,5 +350,5 @@ enum normalized attribute_normalize(enum attribute attribute, struct str value, 
         break;
     default: break;
     }
-    return string_normalize(value, TRIM_START | TRIM_END, out);
+    return substring_normalize(attribute, value, TRIM_START | TRIM_END, out);
 }

@@ -7,6 +7,9 @@
 
 enum syntax {
     SYNTAX_STRING,
+    // A person's name or title, which is compared in NFKC. Logins, addresses and group names are not, because two of them
+    // can differ only in the width of a letter, and applications grant access by them.
+    SYNTAX_PROSE,
     SYNTAX_DN,
     SYNTAX_OID,
     SYNTAX_TIME,
@@ -29,10 +32,10 @@ enum attribute_usage { USAGE_USER, USAGE_ENTRY, USAGE_SERVER };
     X(ou, "organizationalUnitName", "2.5.4.11", STRING, USER)                                                \
     X(dc, "domainComponent", "0.9.2342.19200300.100.1.25", STRING, USER)                                     \
     X(o, "organizationName", "2.5.4.10", STRING, USER)                                                       \
-    X(displayName, NULL, "2.16.840.1.113730.3.1.241", STRING, USER)                                          \
-    X(givenName, "gn", "2.5.4.42", STRING, USER)                                                             \
-    X(sn, "surname", "2.5.4.4", STRING, USER)                                                                \
-    X(title, NULL, "2.5.4.12", STRING, USER)                                                                 \
+    X(displayName, NULL, "2.16.840.1.113730.3.1.241", PROSE, USER)                                           \
+    X(givenName, "gn", "2.5.4.42", PROSE, USER)                                                              \
+    X(sn, "surname", "2.5.4.4", PROSE, USER)                                                                 \
+    X(title, NULL, "2.5.4.12", PROSE, USER)                                                                  \
     X(mail, "rfc822Mailbox", "0.9.2342.19200300.100.1.3", STRING, USER)                                      \
     X(memberOf, NULL, "1.2.840.113556.1.2.102", DN, USER)                                                    \
     X(member, NULL, "2.5.4.31", DN, USER)                                                                    \
@@ -54,7 +57,7 @@ enum attribute_usage { USAGE_USER, USAGE_ENTRY, USAGE_SERVER };
 #define UNIX_ATTRIBUTES(X)                                                                                   \
     X(uidNumber, NULL, "1.3.6.1.1.1.1.0", ID, USER)                                                          \
     X(gidNumber, NULL, "1.3.6.1.1.1.1.1", ID, USER)                                                          \
-    X(gecos, NULL, "1.3.6.1.1.1.1.2", STRING, USER)                                                          \
+    X(gecos, NULL, "1.3.6.1.1.1.1.2", PROSE, USER)                                                           \
     X(homeDirectory, NULL, "1.3.6.1.1.1.1.3", STRING, USER)                                                  \
     X(loginShell, NULL, "1.3.6.1.1.1.1.4", STRING, USER)                                                     \
     X(memberUid, NULL, "1.3.6.1.1.1.1.12", STRING, USER)                                                     \
@@ -95,9 +98,12 @@ unsigned object_class_count(bool with_unix);
 enum normalized { NORMALIZED, NORMALIZED_INVALID, NORMALIZED_NO_MEMORY };
 
 enum { TRIM_START = 1, TRIM_END = 2 };
-// Appends the text case-folded and in NFC, with each run of spaces reduced to one. `trim` names the ends at which
+// Appends the text case-folded and in NFC, with each run of any spaces reduced to a plain one. `trim` names the ends at which
 // spaces are removed.
 enum normalized string_normalize(struct str text, unsigned trim, struct buf *out);
+// Does the same for a part of the attribute's value, but in NFKC for SYNTAX_PROSE.
+enum normalized substring_normalize(enum attribute attribute, struct str text, unsigned trim,
+                                    struct buf *out);
 // Appends a form of the value that can be compared and ordered bytewise.
 enum normalized attribute_normalize(enum attribute attribute, struct str value, struct buf *out);
 

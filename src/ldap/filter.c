@@ -111,8 +111,8 @@ static enum filter_parsed parse_substrings(struct filter *filter, struct codec *
         bool initial = tag == TAG_INITIAL && first, final = tag == TAG_FINAL && pieces.len == 0;
         if (!initial && !final && tag != TAG_ANY) return FILTER_MALFORMED;
         size_t value_at = filter->values.len;
-        enum normalized result =
-            string_normalize(piece, (initial ? TRIM_START : 0) | (final ? TRIM_END : 0), &filter->values);
+        enum normalized result = substring_normalize(
+            attribute, piece, (initial ? TRIM_START : 0) | (final ? TRIM_END : 0), &filter->values);
         if (result == NORMALIZED_NO_MEMORY) return FILTER_NO_MEMORY;
         defined = defined && result == NORMALIZED;
         enum filter_type type = final ? FILTER_FINAL : FILTER_ANY;

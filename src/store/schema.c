@@ -402,6 +402,7 @@ static const struct {
     // The column behind batch level 32.
     {37, ROOM_KIND_MIGRATION},
     {37, HISTORY_IMPORT_MIGRATION},
+    {37, COMPATIBLE_NAMES_MIGRATION, search_fill},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -6,6 +6,11 @@
     "CREATE INDEX membership_account ON membership (grp, account);"                                          \
     "DELETE FROM found WHERE rowid IN (SELECT account FROM attributes);"
 
+// The accounts with characters outside ASCII are indexed again, because LDAP now needs their words in NFKC.
+#define COMPATIBLE_NAMES_MIGRATION                                                                           \
+    "DELETE FROM found WHERE rowid IN (SELECT created FROM accounts WHERE fold || name GLOB '*[^ -~]*' "     \
+    "UNION SELECT account FROM attributes WHERE value GLOB '*[^ -~]*');"
+
 // UTF-8 never contains the byte 0xff.
 #define STARTS_WITH(column) column " >= ?1 AND " column " < ?1 || x'ff'"
 // Joins cost less than subqueries here, which would open their index again for each member.

@@ -3,8 +3,8 @@
 //   "Jürgen Meyer-Schmidt", "JSchmidt" ──► jschmidt jurgen meyer-schmidt schmidt ──► table `found`
 //   table `found` ──"schm"*──► accounts
 //
-// LDAP also searches the attributes, such as a stored last name. Their further words are indexed after ATTRIBUTE_MARK,
-// so that other searches do not find them.
+// LDAP also searches the attributes, such as a stored last name, and compares names in NFKC. The further words that it
+// needs are indexed after LDAP_MARK, so that other searches do not find them.
 //
 // This file derives the words from the account. SQLite's full-text search splits them at spaces and has
 // prefix indexes for up to SEARCH_LETTERS letters, so the time for a page does not depend on the number of
@@ -32,7 +32,7 @@
 #define SCANNED_MEMBERS_MAX 200u
 
 // This is a no-break space, which no folded text contains.
-#define ATTRIBUTE_MARK "\xc2\xa0"
+#define LDAP_MARK "\xc2\xa0"
 
 static uint64_t found_until(uint64_t clock) {
     return clock - clock % SEARCH_LATE;
@@ -102,11 +102,12 @@ static bool write_ascii(struct str text, struct buf *out, int *rc) {
     return true;
 }
 
-int search_fold(struct str text, struct buf *out) {
+// `for_ldap` replaces all compatibility characters, such as ligatures, and not only the forms of another width.
+static int fold_text(struct str text, bool for_ldap, struct buf *out) {
     struct buf folded = {0}, apart = {0};
     int rc;
     if (write_ascii(text, out, &rc)) return rc;
-    rc = fold_case_and_width(text, &folded);
+    rc = for_ldap ? normal_write(text, NORMAL_LOOSE, &folded) : fold_case_and_width(text, &folded);
     if (rc == 0) rc = normal_write(buf_str(&folded), NORMAL_DECOMPOSED, &apart);
     for (struct str rest = buf_str(&apart); rest.len > 0 && rc == 0;) {
         struct glyph glyph = glyph_next(rest);
@@ -117,6 +118,10 @@ int search_fold(struct str text, struct buf *out) {
     buf_free(&folded);
     buf_free(&apart);
     return rc;
+}
+
+int search_fold(struct str text, struct buf *out) {
+    return fold_text(text, false, out);
 }
 
 bool search_next_word(struct str *rest, struct str *word) {
@@ -172,11 +177,13 @@ static int write_indexed_words(struct str fold, struct str name, struct str attr
     struct buf plain = {0};
     struct str rest, word;
     int rc = write_words(fold, name, out);
+    if (!normal_is_ascii(fold)) rc |= fold_text(fold, true, &plain) | buf_append(&plain, " ", 1);
+    if (!normal_is_ascii(name)) rc |= fold_text(name, true, &plain) | buf_append(&plain, " ", 1);
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT && attributes.len > 0; each++)
-        rc |= search_fold(user_list_get(attributes, each), &plain) | buf_append(&plain, " ", 1);
+        rc |= fold_text(user_list_get(attributes, each), true, &plain) | buf_append(&plain, " ", 1);
     for (rest = buf_str(&plain); rc == 0 && search_next_word(&rest, &word);)
         if (!one_begins(buf_str(out), word))
-            rc = buf_append_text(out, ATTRIBUTE_MARK) | buf_append_str(out, word) | buf_append(out, " ", 1);
+            rc = buf_append_text(out, LDAP_MARK) | buf_append_str(out, word) | buf_append(out, " ", 1);
     buf_free(&plain);
     return rc;
 }
@@ -297,11 +304,11 @@ static int write_prefix_term(const char *before, struct str word, struct buf *ou
 }
 
 // Builds the full-text query: "anna schm" becomes ("anna"*) AND ("schm"*).
-static int question_write(const struct question *question, bool with_attributes, struct buf *out) {
+static int question_write(const struct question *question, bool for_ldap, struct buf *out) {
     int rc = 0;
     for (unsigned i = 0; i < question->count; i++) {
         rc |= write_prefix_term(i == 0 ? "(\"" : " AND (\"", question->words[i], out);
-        if (with_attributes) rc |= write_prefix_term(" OR \"" ATTRIBUTE_MARK, question->words[i], out);
+        if (for_ldap) rc |= write_prefix_term(" OR \"" LDAP_MARK, question->words[i], out);
         rc |= buf_append_text(out, ")");
     }
     return rc;
@@ -476,7 +483,7 @@ static int give_unindexed(struct store *store, const struct question *question, 
         buf_truncate(&words, 0);
         if (!row_str(&row, 1, &names))
             more = row_damaged(&row, err);
-        else if (search_fold(names, &words) != 0)
+        else if (fold_text(names, true, &words) != 0)
             more = err_set(err, ERR_MEMORY, "out of memory");
         else if (words_fit(question, buf_str(&words)))
             (void)give_key(row_natural(&row, 0), reader);
@@ -502,7 +509,7 @@ int store_keys_by_name(struct store *store, struct str prefix, uint64_t after, k
                        void *context, struct err *err) {
     struct question question = {0};
     struct buf match = {0};
-    int rc = search_fold(prefix, &question.plain);
+    int rc = fold_text(prefix, true, &question.plain);
     question_split(&question, without_final_marks(buf_str(&question.plain)));
     if (rc != 0 || question_write(&question, true, &match) != 0)
         rc = err_set(err, ERR_MEMORY, "out of memory");

@@ -15,7 +15,8 @@ GROUPS = {"staff": 0.8, "stars": 0.6, "Ärzte": 0.1, "arts and crafts": 0.05, "e
 # The Arabic name has a vowel mark that normalization moves in front of the mark of the first letter.
 WORDS = ["Ann", "Anna", "Änne", "A\u0308nne", "ann-marie", "Müller", "Muller", "Straße", "strasse", "O’Neil", "O'Neil",
          "Łukasz", "van der Veen", "\u0623\u064e\u062d\u0645\u062f", "ﾔﾏﾀﾞ", "ヤマダ", "ＡＮＮ", "김각", "李",
-         "Wolfeschlegelsteinhausenberger", '"Q"', "no\u00a0break", "zero\u200bwidth", "ΟΔΥΣΣΕΥΣ"]
+         "Wolfeschlegelsteinhausenberger", '"Q"', "no\u00a0break", "zero\u200bwidth", "ΟΔΥΣΣΕΥΣ",
+         "山田\u3000太郎", "Soﬁe", "Sofie", "O´Neil", "𝐀𝐧𝐧", "㈱Ⅻ", "คำดี", "ㄱㅏ"]
 
 
 def escaped(value):
@@ -192,10 +193,36 @@ def test_every_prefix_of_every_name_finds_its_users(directory):
         for word in WORDS:
             for name in "displayName", "givenName", "sn":
                 owners = {dn for dn, attributes in users if attributes.get(name, [""])[0].startswith(word)}
-                # A prefix that ends before a combining accent does not match the composed letter.
-                for end in (end for end in range(1, len(word) + 1) if word[end:end + 1] != "\u0308"):
+                # A prefix that ends before a character that joins the previous one does not match the composed letter.
+                for end in (end for end in range(1, len(word) + 1) if word[end:end + 1] not in ("\u0308", "ﾞ", "ㅏ")):
                     query = f"({name}={escaped(word[:end])}*)"
                     assert owners <= {dn for dn, _ in app.search(query, "1.1", base=PEOPLE).entries}, query
+
+
+@pytest.mark.parametrize("later_users", [0, 512], ids=["new", "indexed"])
+def test_names_match_in_any_width_but_logins_addresses_and_groups_stay_distinct(start, later_users):
+    directory = Directory(start(**OPTIONS))
+    directory.add_groups("ops team", "ｏｐｓ team")
+    directory.add_user("john", "ops team", signs_in=False, name="Soﬁe Lee", email="j@example.org", email_verified=True)
+    directory.add_user("ｊｏｈｎ", "ｏｐｓ team", name="Ｊｏｈｎ Ｄｏｅ", job_title="ＣＴＯ", email="ｊ@example.org", email_verified=True)
+    directory.add_user("taro", signs_in=False, name="山田\u3000太郎", last_name="ﾔﾏﾀﾞ")
+    directory.add_user("jean", signs_in=False, name="Jean\u00a0\u2003Dupont")
+    directory.import_users("login\nuser\n" + "".join(f"user{number}\n" for number in range(later_users)))
+    expected = {
+        "taro": ["(displayName=*山田 太*)", "(displayName=山田 太郎)", "(sn=ヤマダ)", "(sn=ヤマ*)", "(sn=*マダ)"],
+        "jean": ["(displayName=*jean d*)", "(displayName=jean\u3000d*)", "(displayName=\u3000ＪＥＡＮ dupont\u00a0)"],
+        "john": ["(givenName=sofie)", "(givenName=sofi*)", "(displayName=*fie l*)", "(sn=ＬＥＥ)", "(uid=john)", "(cn=joh*)",
+                 "(uid=*oh*)", "(mail=j@example.org)", "(mail=j*)", f"(memberOf={group_dn('ops team')})",
+                 f"(entryDN={user_dn('john')})"],
+        "ｊｏｈｎ": ["(displayName=*john*)", "(displayName=john doe)", "(givenName=jo*)", "(title=cto)", "(&(sn>=doe)(sn<=doe))",
+                 "(uid=ＪＯＨＮ)", "(cn=ｊｏｈ*)", "(uid=*ｏｈ*)", "(mail=ｊ@example.org)", f"(memberOf={group_dn('ｏｐｓ team')})"],
+        "ops team": ["(cn=ops team)", "(cn=*ops\u3000t*)", "(cn=ops\u00a0*)", f"(member={user_dn('john')})"]}
+    with connect(directory, directory.add_app("mail", everyone=True)) as app:
+        for name, queries in expected.items():
+            for query in queries:
+                assert app.search(query, "1.1").names == app.search(f"(!(!{query}))", "1.1").names == [name], query
+        assert [app.compare(user_dn("ｊｏｈｎ"), *pair) for pair in (("sn", "doe"), ("uid", "john"))] == [6, 5]
+        assert app.search("(title=*)", "uid", "sn").entries == [(user_dn("ｊｏｈｎ"), {"uid": ["ｊｏｈｎ"], "sn": ["Ｄｏｅ"]})]
 
 
 def test_a_group_lists_the_users_whom_the_application_sees(directory):

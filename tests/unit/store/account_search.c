@@ -82,6 +82,29 @@ static void a_migration_indexes_a_last_name_outside_the_full_name(void **state) 
     assert_int_equal(count_found(place->store, "nora"), 1);
 }
 
+static void a_migration_indexes_compatibility_characters_only_for_ldap(void **state) {
+    struct place *place = *state;
+    struct change by_name = change_creating("ann", 1), by_attribute = change_creating("bob", 2),
+                  by_login = change_creating("\u0133s", 3);
+    assert_true(str_copy(STR("So\ufb01e"), by_name.name, sizeof by_name.name));
+    by_attribute.attributes = STR("last_name=Louis \u216b\n");
+    assert_done(place->store, &by_name, NULL);
+    assert_done(place->store, &by_attribute, NULL);
+    assert_done(place->store, &by_login, NULL);
+    assert_int_equal(count_keys(place->store, "xii") + count_keys(place->store, "ijs"), 2);
+    grow_old(place->store);
+    const char *sql = "INSERT OR REPLACE INTO found (rowid, words) VALUES (1, 'a '), (2, 'b '), (3, 'c '); "
+                      "PRAGMA user_version = 36";
+    assert_int_equal(store_exec(place->store, sql, NULL), 0);
+    undo_migrations_after_36(place->store);
+    place_reopen(place);
+    const char *const prefixes[] = {"sofi", "so\ufb01", "louis xii", "ijs", "\u0133"};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        assert_int_equal(count_keys(place->store, prefixes[i]), 1);
+    assert_int_equal(count_found(place->store, "ijs"), 0);
+    assert_int_equal(count_found(place->store, "\u0133s"), 1);
+}
+
 // The keys of 1,200 accounts do not fit into one list of outdated accounts.
 static void one_transaction_renames_and_deletes_many_indexed_accounts(void **state) {
     struct store *store = ((struct place *)*state)->store;
@@ -120,6 +143,7 @@ int main(void) {
         STORY(a_migration_renews_the_words_of_indexed_accounts),
         STORY(both_apostrophes_match_also_in_the_index_of_schema_17),
         STORY(a_migration_indexes_a_last_name_outside_the_full_name),
+        STORY(a_migration_indexes_compatibility_characters_only_for_ldap),
         STORY(one_transaction_renames_and_deletes_many_indexed_accounts),
         STORY(a_full_width_query_finds_an_email_address),
     };
