@@ -31,6 +31,7 @@ static const struct shape {
     {"brackets in cells", "", "|a\n-|-\n", "[|"},
     {"backslashes", "\\*", "", ""},
     {"backticks", "`a``", "", ""},
+    {"escaped backticks", "\\``", "", ""},
     {"at signs", "@a.b,", "", ""},
 };
 

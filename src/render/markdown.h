@@ -31,8 +31,8 @@ struct markdown {
     uint8_t *roles;   // an `enum markdown_role` for each character, and MARKDOWN_TEXT after the last
 };
 
-// Parses a UTF-8 text in linear time. A text above MARKDOWN_TEXT_MAX is all MARKDOWN_LITERAL. Returns -1 if out of
-// memory. The caller calls markdown_fini only after a success.
+// Parses a UTF-8 text. A text above MARKDOWN_TEXT_MAX is all MARKDOWN_LITERAL. Returns -1 if out of memory.
+// The caller calls markdown_fini only after a success.
 int markdown_init(struct markdown *markdown, struct str text);
 void markdown_fini(struct markdown *markdown);
 

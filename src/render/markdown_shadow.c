@@ -4,6 +4,7 @@
 #define PUNCTUATION    ',' // It stands for punctuation that has no meaning, and LETTER for a part of a word.
 #define LETTER         'x'
 #define PATH_LOOK_BACK 120
+#define BACKTICKS_MAX  2 // around inline code
 // Markers of lists and quotes count only in the first columns, because md4c walks all open lists for each line.
 #define MARKER_COLUMNS 40
 
@@ -19,6 +20,8 @@ struct casting {
     size_t path_end;     // of the last Windows path before `examined`
     size_t examined;
     size_t labels; // open square brackets
+    // For each number of backticks, the end of the last line that has not closed them.
+    size_t no_closer[BACKTICKS_MAX + 1];
 };
 
 static size_t mask(struct casting *casting, size_t from, size_t to, enum markdown_role role) {
@@ -73,14 +76,16 @@ static size_t cast_backslash(struct casting *casting, size_t i) {
 // Code stays within a line, so a stray backtick hides no mention.
 static size_t cast_code(struct casting *casting, size_t i) {
     struct span text = casting->text;
-    size_t first = end_of_run(text, i), width = first - i;
-    for (size_t closer = first, end; width < 3 && at(text, closer) != '\n'; closer = end) {
+    size_t first = end_of_run(text, i), width = first - i, closer = first;
+    if (width > BACKTICKS_MAX || i < casting->no_closer[width]) return mask(casting, i, first, MARKDOWN_TEXT);
+    for (size_t end; at(text, closer) != '\n'; closer = end) {
         end = end_of_run(text, closer);
         if (at(text, closer) != '`' || end - closer != width) continue;
         mask(casting, i, end, MARKDOWN_BACKTICK);
         mask(casting, first, closer, MARKDOWN_CODE);
         return end;
     }
+    casting->no_closer[width] = closer;
     return mask(casting, i, first, MARKDOWN_TEXT);
 }
 

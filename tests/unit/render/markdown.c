@@ -47,6 +47,7 @@ static void code_hides_marks(void **state) {
     (void)state;
     check("`*a*` ``b`c``", "kccck.kkccckk");
     check("`a\nb`", ".....");
+    check("`a ``b``\n`c`", "...kkckk.kck");
     check("a```sh\n*b*\n```c", ".fffffcccccfff.");
     check("```a\nb```", "fffcccfff");
     check("````\n```\n````", "ffffcccccffff");
