@@ -92,7 +92,7 @@ def test_an_incoming_webhook_is_added_paused_and_deleted_by_keyboard(window, ser
     assert webhook(server, name) is None
 
     show(window, "stream")
-    window.wait(f"{TEXTS}.includes(a[0])", "List<String> failed (https://ci.example.org/7)")
+    window.wait(f"{TEXTS}.includes(a[0])", "List<String> failed ci.example.org")
 
 
 def check_screen(window, name):
