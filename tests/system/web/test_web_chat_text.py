@@ -161,6 +161,9 @@ FORMATTED = {
     "[https://bank.example](https://evil.example) [a](https://%) [ ](https://example.org) ![b](https://example.org/b.png)":
         "https://bank.example (<a>https://evil.example</a>) a (<a>https://%</a>) <a>https://example.org</a> <a>b example.org</a>",
     '[a](https://example.org "@bob")': '[a](<a>https://example.org</a> "[bob]")',
+    r"[a](https://example.org/\ @bob)": r"[a](<a>https://example.org/\</a> [bob])",
+    "[](https://\u202eelpmaxe.knab@evil.example)": "<a>https://%E2%80%AEelpmaxe.knab@evil.example</a>",
+    "`a ``b`` @bob\n`c`": "`a <code>b</code> [bob]\n<code>c</code>",
     "https://example.org/b_ _see https://example.org/a_":
         "<a>https://example.org/b_</a> <em>see <a>https://example.org/a</a></em>",
 }
