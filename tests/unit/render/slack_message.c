@@ -202,8 +202,7 @@ static void emoji_have_the_names_of_slack_and_mattermost(void **state) {
           "🙏🏻👍🏿 🥚 :ours::skin-tone-2: ✌️:skin-tone-7:");
     check(SLACK_MATTERMOST, ":+1_medium_light_skin_tone: :handshake_light_skin_tone_dark_skin_tone:",
           "👍🏼 🫱🏻‍🫲🏿");
-    check(SLACK_MATTERMOST, ":people_holding_hands_dark_skin_tone_dark_skin_tone:",
-          "🧑🏿\u200d🤝\u200d🧑🏿");
+    check(SLACK_MATTERMOST, ":people_holding_hands_dark_skin_tone_dark_skin_tone:", "🧑🏿\u200d🤝\u200d🧑🏿");
     check(SLACK_MMETL, ":simple_smile:", "🙂");
     assert_null(emoji_of_code(STR("tada\0a")));
 }
