@@ -21,7 +21,7 @@ static void check_roles(const struct markdown *markdown) {
             in_label = true;
         } else if (role == MARKDOWN_ADDRESS) {
             assert(in_label && has_prefix(markdown->text, i, "](", false));
-            while (markdown->roles[i + 1] == MARKDOWN_ADDRESS) assert(at(markdown->text, i++) != ' ');
+            for (; markdown->roles[i + 1] == MARKDOWN_ADDRESS; i++) assert(at(markdown->text, i) != ' ');
             assert(at(markdown->text, i) == ')');
             in_label = false;
         }
