@@ -42,7 +42,8 @@ def test_an_upgrade_and_a_restore_keep_the_facts_of_an_import(start, tmp_path, m
         assert list(conversations(move, "ann").values()) == [["bob", "cy"]]
         assert tables_of(move.server)["send_cursors"]["id"] == []
         move.server.stop()
-        again = herald_run(tmp_path, "message", "import", write_zip(tmp_path / "again.zip", move.export.entries()), "--data", data)
+        archive = write_zip(tmp_path / "again.zip", move.export.entries())
+        again = herald_run(tmp_path, "message", "import", archive, "--data", data)
         assert "already has an imported history" in again.stderr
 
 
