@@ -19,7 +19,7 @@ int room_match_list(struct store *store, const struct room_match *match, const s
                     user_room_callback *each, void *context, struct err *err);
 // Builds a name such as "@ann-bob-cy-402917". Any user can test whether a name is taken, so without the random number
 // the name would reveal who talks to whom. Returns 1, 0 if the name is invalid, or -1.
-// The name is "@room-402917" unless the login of `user`, who asks, and another one fit.
+// The name is "@room-402917" unless the login of the requesting `user` and a second login fit into it.
 int room_match_free_name(struct store *store, const struct room_match *match, const struct account *user,
                          struct login *name, struct err *err);
 // Returns 1 if room_match_free_name could have suggested the name to `user`, 0 if not, or -1. NULL stands for any user.

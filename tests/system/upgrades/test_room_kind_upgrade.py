@@ -1,6 +1,7 @@
 """The previous release stores no kind of room, and keeps the facts of its import in other tables."""
 
 import re
+import shutil
 
 import pytest
 from herald_harness import binary, eventually
@@ -31,11 +32,12 @@ def titles(move, authors):
     return [move.get("ann", f"/v1/read?with={authors[name]}")["rooms"][0]["name"] for name in ("ci", "gone")]
 
 
-def test_an_upgrade_and_a_restore_keep_the_facts_of_an_import(start, tmp_path, monkeypatch):
+def test_an_upgrade_and_a_restore_keep_the_facts_of_an_import_except_an_erased_name(start, tmp_path, monkeypatch):
     current, restored = binary(), tmp_path / "restored"
     move, authors = imported_earlier(start, tmp_path, monkeypatch)
     monkeypatch.setenv("HERALDD", str(current))
-    assert herald_run(tmp_path, "restore", move.data / "state.db", "--data", restored).returncode == 0
+    backup = shutil.copy(move.data / "state.db", tmp_path / "earlier.db")
+    assert herald_run(tmp_path, "restore", backup, "--data", restored).returncode == 0
     for data in move.data, restored:
         move.server = start(data=data)
         assert titles(move, authors) == ["ci (imported)", "gone (imported)"]
@@ -45,6 +47,13 @@ def test_an_upgrade_and_a_restore_keep_the_facts_of_an_import(start, tmp_path, m
         archive = write_zip(tmp_path / "again.zip", move.export.entries())
         again = herald_run(tmp_path, "message", "import", archive, "--data", data)
         assert "already has an imported history" in again.stderr
+
+    move.server = start(data=restored)
+    move.ask("POST", f"/v1/identities/{authors['gone']}/erasure")
+    move.server.stop()
+    assert herald_run(tmp_path, "restore", backup, "--data", restored, "--yes").returncode == 0
+    move.server = start(data=restored)
+    assert titles(move, authors) == ["ci (imported)", ""]
 
 
 @needs_etcd
