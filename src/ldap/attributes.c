@@ -307,15 +307,16 @@ static enum normalized normalize(struct str text, enum normal_form form, unsigne
     if (is_plainly_normal(text)) return buf_append_str(out, text) == 0 ? NORMALIZED : NORMALIZED_NO_MEMORY;
     if (!text_is_utf8(text)) return NORMALIZED_INVALID;
     if (normal_write(text, form, out) != 0) return NORMALIZED_NO_MEMORY;
-    for (size_t i = start; i < out->len;) {
-        size_t space = space_length((struct str){out->data + i, out->len - i});
+    char *data = out->data; // The compiler would read the fields of `out` again after each byte.
+    for (size_t i = start, len = out->len; i < len;) {
+        size_t space = space_length((struct str){data + i, len - i});
         if (space == 0)
-            out->data[end++] = out->data[i++];
-        else if (end > start ? out->data[end - 1] != ' ' : (trim & TRIM_START) == 0)
-            out->data[end++] = ' ';
+            data[end++] = data[i++];
+        else if (end > start ? data[end - 1] != ' ' : (trim & TRIM_START) == 0)
+            data[end++] = ' ';
         i += space;
     }
-    if ((trim & TRIM_END) != 0 && end > start && out->data[end - 1] == ' ') end--;
+    if ((trim & TRIM_END) != 0 && end > start && data[end - 1] == ' ') end--;
     buf_truncate(out, end);
     return NORMALIZED;
 }
