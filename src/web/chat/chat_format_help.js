@@ -15,7 +15,7 @@ const EXAMPLES = [
   `> ${t("quotation")}`,
   `- ${t("list item")}`,
   `- [x] ${t("task")}`,
-  "| A | B |\n|---|---|\n| 1 | 2 |",
+  "| 1 | 2 |\n|---|---|\n| 3 | 4 |",
 ];
 const DESCRIBED = [
   ["@", t("Mentions a user")],
@@ -40,6 +40,6 @@ export function showFormatHelp(click, closed) {
       ...EXAMPLES.flatMap((typed) => row(typed, ...format(typed, () => null))),
       ...DESCRIBED.flatMap(([typed, description]) => row(typed, description)),
     ),
-    closer(t("Close")),
+    Object.assign(closer(t("Close")), { autofocus: true }),
   ).addEventListener("close", closed);
 }

@@ -139,7 +139,7 @@ def test_emoji_are_found_by_name_and_codes_are_replaced_only_in_prose(window, sh
     unchanged = ["12:30:45", "1:100:1", "root:x:0", "fe80::a:", "list[:-1:]", "`a :tada:`", "```\n:tada:\n```", ":our_logo:",
                  "https://example.org/a-:tada:", ":constructor:", r"\:tada:", ":A:", "`:x:`" + " " * 20_000]
     texts = {":tada::+1: (:100:)": "🎉👍 (💯)", "`:x:` **:x:** _:t-rex:_": "`:x:` **❌** _🦖_", "> :owl:\n- :owl:": "> 🦉\n- 🦉",
-             "完了:tada:": "完了🎉", "[:x:](https://example.org/:x:)": "[❌](https://example.org/:x:)"}
+             "完了:tada:": "完了🎉", "[a :x: b](https://example.org/:x:)": "[a ❌ b](https://example.org/:x:)"}
     texts |= {text: text for text in unchanged}
     assert call(window, "(emoji, text) => emoji.replaceCodes(text)", texts) == texts
     enter_completes = dict.fromkeys([":ta", "a :+1", ":100"], True) | dict.fromkeys(

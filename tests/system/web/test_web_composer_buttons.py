@@ -56,6 +56,7 @@ def test_the_formatting_help_opens_and_keeps_the_draft(team, chat):
     assert not has_loaded(chat, "chat_format_help")
     chat.click(HELP)
     chat.reads("**bold**")
+    chat.dialog_focuses("Close")
     for result in "strong", ".code-block small", "a .host", "h2", "input:checked", "table":
         chat.find(f".format-help dd {result}")
     chat.check_screen("format-help")

@@ -132,8 +132,7 @@ def test_a_collapsed_message_a_topic_a_quote_and_a_search_result_hide_no_host(te
     chat.type(".chat [type=search]", "login\ue007")
     chat.reads("1 result")
     for selector in ".message-quote", ".search-text":
-        text, links = chat.run("const one = document.querySelector(arguments[0]); return [one.textContent, one.querySelector('a')]",
-                               selector)
+        text, links = chat.wait("[document.querySelector(a[0]).textContent, document.querySelector(`${a[0]} a`)]", selector)
         assert f"login ({urlsplit(EVIL).hostname})" in text and links is None
 
 

@@ -25,7 +25,7 @@ import translations  # noqa: E402
 LANGUAGE = os.environ.get("HERALD_WALK", PSEUDO_TAG)
 EMAIL, PASSWORD = "ann@example.org", "correct horse battery"
 DATA = [*NAMES, *NAMES.values(), EMAIL, "Herald", "7b", "10a", "Wiki", "wiki.example", "Chrome, Linux", "Laptop",
-        "lunch", "chess", "Ahoy", "Pizza", "boat", ".png", ".txt", "@all", "a test"]
+        "lunch", "chess", "Ahoy", "Pizza", "boat", ".png", ".txt", "@all", "a test", "https://example.org", "example.org", "sh"]
 
 
 @pytest.fixture(scope="module")
