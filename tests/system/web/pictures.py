@@ -2,6 +2,7 @@
 (tests/README.md)."""
 
 import base64
+from urllib.parse import urlsplit
 
 from herald_harness import Http, control
 from herald_harness.admin_page import PAGE_HEIGHT, signed_in, with_admin
@@ -19,9 +20,13 @@ SECRET = "made up for a picture"
 IN_ROOMS = [
     ("7b", "harbour", "Good morning, 7b! We begin with the **tide table** on page 12."),
     ("7b", "dora", "Is high water at 11:40 or at 12:40? My table says both."),
-    ("7b", "harbour", "At 11:40. The other column has summer time."), ("Boats", "bo", "The blue one has a new rope."),
+    ("7b", "harbour", "At 11:40.\n| Day | High water | Height |\n|---|---|--:|\n| Thursday | 10:55 | 3.1 m |\n"
+                      "| Friday | **11:40** | 3.4 m |"),
+    ("Boats", "bo", "The blue one has a new rope."),
     ("7b", "ada", "Boats leave at ten, then. This is our route:"),
-    ("Boats", "ada", "Thank you, Bo."), ("7b", "dora", "I take the oars. @carl, can you bring the long ladder?")]
+    ("Boats", "ada", "Thank you, Bo."), ("7b", "dora", "- [x] Oars\n- [ ] The long ladder: @carl, can you bring it?")]
+ALERT = {"color": "warning", "title": "Strong wind on Friday", "title_link": "https://weather.example.org/warnings",
+         "fields": [{"title": "Wind", "value": "25 knots"}, {"title": "From", "value": "15:00"}]}
 # This message replies to the one before it, and is the last that Carl has read.
 REPLY = 2
 WITH_PICTURE = 4
@@ -93,6 +98,10 @@ def test_the_pictures_of_the_page(start, tmp_path):
         if number == WITH_PICTURE:
             note["attachment"], room = [image], f"{room}&files={route}"
         ids.append(ask("POST", f"/v1/activities?to={room}", {"object": note}, user=(login, SECRET))["id"])
+    ask("POST", "/v1/identities", {"login": "weather", "bot": True})
+    hook = ask("POST", "/v1/webhooks", {"name": "weather", "to": "7b", "as": "weather"})
+    with Http(first) as http:
+        assert http.request("POST", urlsplit(hook["url"]).path, {"attachments": [ALERT]}).status == 200
     for root, login, text in IN_THREADS:
         ask("POST", f"/v1/activities?to=7b&thread={ids[root]}", {"type": "Note", "content": text}, user=(login, SECRET))
     ask("PUT", "/v1/read?to=7b", {"id": ids[REPLY]}, user=("carl", SECRET))
@@ -111,8 +120,8 @@ def test_the_pictures_of_the_page(start, tmp_path):
             window.press("Sign in")
             window.find(".composer textarea")
             return window
-        window = sign_in("carl", f"stream?room={uuids['7b']}", width=1280, height=860)
-        window.reads("I take the oars.")
+        window = sign_in("carl", f"stream?room={uuids['7b']}", width=1280, height=1072)
+        window.reads("Strong wind")
         window.reads("Online · 4")
         window.wait("[...document.images].some((one) => one.naturalWidth === a[0])", ROUTE[0])
         window.click(f"[data-key$='{ids[WITH_PICTURE]}'] .replies")
