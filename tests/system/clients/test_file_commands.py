@@ -132,9 +132,9 @@ def test_post_checks_everything_before_it_uploads(site):
         (["--server", site.server.address], USAGE, "need the HTTP API"),
         (["--attach", site.folder / "large"], REFUSED, "large is larger than"),
         (["--attach", site.plan], REFUSED, "herald.files.user"),
-        (["--to", "9z"], REFUSED, "refused"),
     ]:
         assert complaint in site.run("ann", "post", "--to", "7b", "--attach", site.plan, *words, status=status).stderr, words
+    assert "refused" in site.run("ann", "post", "--to", "9z", "--attach", site.plan, status=REFUSED).stderr
     assert "needs a room" in site.run("ann", "post", "--attach", site.plan, status=USAGE).stderr
     assert "name a user" in site.run(None, "post", "--to", "7b", "--attach", site.plan, status=USAGE).stderr
     assert site.proxy.count("POST") == 0
