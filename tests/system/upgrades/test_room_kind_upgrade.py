@@ -68,10 +68,19 @@ def test_a_mixed_cluster_agrees_and_stores_kinds_after_its_last_upgrade(start, t
         assert UserRoom.create(move, "ann", f"plans {number}", private=True).change("ann", name=f"ideas {number}").status == 200
         return tables_of(move.server)["user_rooms"]["kind"][-2:]
 
-    for number in 0, 1:
+    def restart_and_compare(number):
+        written = max(report["applied"] for report in reports(cluster.members[number]))
         move.server = upgrade(cluster, number)
+        await_equal_digests(cluster, written)
+
+    def count_repairs():
+        return sum(node.count_log("diverged|database snapshot") for node in start.servers)
+
+    after_joins = count_repairs()
+    for number in 0, 1:
+        restart_and_compare(number)
         assert write_rooms(number) == [0, 0]
-        # Only the old nodes still have the import's row among the cursors.
+        # Only the old nodes still have the import's row among the cursors. Nodes with different schemas are not compared.
         eventually(lambda: {name.split(".")[0] for name in differing_columns(cluster.living())} == {"send_cursors"},
                    lambda: f"the nodes agree: {differing_columns(cluster.living())}")
         if number == 0:
@@ -85,7 +94,5 @@ def test_a_mixed_cluster_agrees_and_stores_kinds_after_its_last_upgrade(start, t
     for move.server in cluster.members:
         assert titles(move, authors) == ["ci (imported)", ""]
         assert list(conversations(move, "ann").values()) == [["bob", "cy"]] * 4
-    written = max(report["applied"] for report in reports(move.server))
-    upgrade(cluster, 0)
-    await_equal_digests(cluster, written)
-    assert not any(node.count_log("diverged") for node in start.servers)
+    restart_and_compare(0)
+    assert count_repairs() == after_joins and not any(node.count_log("diverged") for node in start.servers)
