@@ -205,13 +205,16 @@ static bool is_hidden(struct str sender, const struct value_walk *walk, const st
     struct str field = value_kind(walk->whole) == VALUE_OBJECT ? walk->name : STR("");
     if (field.len > 0 && text_has(ignored_fields, field)) return true;
     if (str_equal(field, STR("url"))) return str_starts_with(value_text(value), "/v1/files/");
-    // The colour of a card. An older signature that includes it still rules out no match.
-    if (str_equal(field, STR("color")))
-        return value_kind(value_member(walk->whole, "footer")) == VALUE_NUMBER;
     if (value_kind(value) != VALUE_OBJECT) return false;
     if (str_equal(field, STR("actor")))
         return sender.len > 0 && str_equal(value_member_text(value, "name"), sender);
     return !str_equal(field, STR("object")) && str_equal(value_member_text(value, "type"), STR("Mention"));
+}
+
+// An older signature that includes the colour of a card still rules out no match.
+static bool is_card_color(const struct value_walk *stack, size_t depth) {
+    return depth >= 3 && str_equal(stack[depth - 1].name, STR("color")) &&
+           str_equal(stack[depth - 3].name, STR("cards"));
 }
 
 // Appends every string within a value, each followed by a line break, which no phrase contains. The parser limits the depth.
@@ -228,7 +231,7 @@ static int collect_text(struct message_search *search, const struct value *root,
         enum value_kind kind = value_kind(value);
         if (!value)
             depth--;
-        else if (is_hidden(sender, walk, value))
+        else if (is_hidden(sender, walk, value) || is_card_color(stack, depth))
             continue;
         else if ((kind == VALUE_ARRAY || kind == VALUE_OBJECT) && depth <= PARSER_DEPTH_MAX)
             stack[depth++] = value_walk(value);

@@ -456,6 +456,14 @@ static void a_search_skips_the_references_that_clients_add(void **state) {
         matches("abc mail7", "{\"type\":\"alert\",\"url\":\"/v1/files/abc\",\"inReplyTo\":\"mail7\"}"));
 }
 
+static void a_search_skips_a_color_only_in_a_card(void **state) {
+    const char *message = "{\"object\":{\"content\":\"Hi\",\"cards\":[{\"color\":\"#d00000\",\"footer\":1}],"
+                          "\"pages\":[{\"color\":\"teal\",\"footer\":1}]},\"color\":\"plum\"}";
+    (void)state;
+    assert_false(matches("d00000", message));
+    assert_true(matches("teal plum", message));
+}
+
 static void a_search_ignores_the_width_of_characters(void **state) {
     (void)state;
     assert_true(matches("ガイド・ページ ¥5 ㅋㅏㅠㅣ pdf", "[\"ｶﾞｲﾄﾞ･ﾍﾟｰｼﾞ ￥５ ﾻￂￗￜ ＰＤＦ\"]"));
@@ -495,6 +503,7 @@ int main(int argc, char **argv) {
         cmocka_unit_test(a_message_and_a_query_are_folded_alike),
         cmocka_unit_test(a_message_of_an_unknown_type_is_found_by_the_text_that_users_see),
         cmocka_unit_test(a_search_skips_the_references_that_clients_add),
+        cmocka_unit_test(a_search_skips_a_color_only_in_a_card),
         cmocka_unit_test(a_search_ignores_the_width_of_characters),
         cmocka_unit_test(signatures_keep_their_bytes_within_a_version),
     };
