@@ -99,7 +99,8 @@ static int append_html(struct activity_reader *reader, struct str html, bool is_
     if (reader->verbatim) return is_html ? plain_html(out, html) : buf_append_str(out, html);
     if (!is_html) return excerpt_append_whole(out, html);
     reader->scratch.len = 0;
-    return plain_html(&reader->scratch, html) || excerpt_append_whole(out, buf_str(&reader->scratch)) ? -1 : 0;
+    return plain_html(&reader->scratch, html) || excerpt_append_whole(out, buf_str(&reader->scratch)) ? -1
+                                                                                                      : 0;
 }
 
 // What is behind a warning is not for everybody who reads along.
@@ -180,7 +181,8 @@ static int append_other(struct activity_reader *reader, const struct value *obje
                         struct buf *out) {
     size_t start = out->len;
     if (activity_content(reader, object, out)) return -1;
-    size_t fits = plain_fit((struct str){out->data + start, out->len - start}, COLUMNS);
+    struct str text = {out->data + start, out->len - start};
+    size_t fits = excerpt_cut(text, plain_fit(text, COLUMNS));
     if (start + fits < out->len) {
         buf_truncate(out, start + fits);
         if (buf_append_text(out, "…")) return -1;

@@ -17,10 +17,13 @@
 typedef int excerpt_lookup(const struct login *login, struct buf *out, void *context);
 
 // Replaces `out` with the start of a text from a verbatim activity_reader, with full names. The cut never falls within
-// the host of a labelled link. Returns -1 if out of memory or if `lookup` fails.
+// the host of a link. Returns -1 if out of memory or if `lookup` fails.
 int excerpt_write(struct buf *out, struct str text, excerpt_lookup *lookup, void *context);
 // Appends the whole text for a terminal, where users cannot open the original. It therefore keeps usernames, the
 // backticks of code, and the whole address of each link. Returns -1 if out of memory.
 int excerpt_append_whole(struct buf *out, struct str text);
-// Replaces everything after `length` characters with an ellipsis. Returns -1 if out of memory.
+// Returns the offset at which to cut a line so that at most `end` bytes remain. That is before an address whose host
+// would be cut, because the start of bank.example.evil.example would mislead.
+size_t excerpt_cut(struct str line, size_t end);
+// Keeps at most `length` characters, and replaces the rest with an ellipsis. Returns -1 if out of memory.
 int excerpt_shorten(struct buf *text, size_t length);

@@ -7,6 +7,7 @@
 #include "base/size_text.h"
 #include "base/time_text.h"
 #include "render/activity_text.h"
+#include "render/excerpt.h"
 #include "render/plain.h"
 
 #include <stdio.h>
@@ -205,7 +206,7 @@ static unsigned colour_of(struct str who) {
 }
 
 static int put_cut(struct str plain, size_t *columns, struct buf *out) {
-    size_t fits = plain_fit(plain, *columns);
+    size_t fits = excerpt_cut(plain, plain_fit(plain, *columns));
     *columns -= plain_width((struct str){plain.ptr, fits});
     return buf_append(out, plain.ptr, fits) || (fits < plain.len && buf_append_text(out, "…")) ? -1 : 0;
 }

@@ -74,10 +74,11 @@ static void rule_2_of_a_note_the_text_is_shown(void **state) {
 
 static void markdown_becomes_readable_text_with_whole_addresses(void **state) {
     (void)state;
-    assert_shown("{\"type\":\"Note\",\"content\":\"# [Build 7](https://ci.example/7) **failed**\\n"
-                 "| Job | State |\\n|---|---|\\n| lint | `a|b` |\\n\\n- [x] ask @ann\\n```sh\\nls *a*\\n```\"}",
-                 "alice: Build 7 (https://ci.example/7) failed Job | State; lint | `a|b` - [x] ask @ann "
-                 "```sh ls *a* ```");
+    assert_shown(
+        "{\"type\":\"Note\",\"content\":\"# [Build 7](https://ci.example/7) **failed**\\n"
+        "| Job | State |\\n|---|---|\\n| lint | `a|b` |\\n\\n- [x] ask @ann\\n```sh\\nls *a*\\n```\"}",
+        "alice: Build 7 (https://ci.example/7) failed Job | State; lint | `a|b` - [x] ask @ann "
+        "```sh ls *a* ```");
     assert_shown("{\"type\":\"Note\",\"content\":\"<p>**a**</p>\"}", "alice: a");
     assert_shown("{\"pattern\":\"*a*\"}", "alice: {\"pattern\":\"*a*\"}");
 }
@@ -309,6 +310,35 @@ static void a_line_has_its_time_and_is_cut_by_columns(void **state) {
     buf_free(&out);
 }
 
+static void a_cut_shows_a_host_whole_or_not_at_all(void **state) {
+    (void)state;
+    static const char *const texts[] = {
+        "a (https://bank.example.evil.example/b) c", "a (https:///bank.example@evil.example?b) c",
+        "a (mailto:a@bank.example.evil.example) c", "www.bank.example.evil.example c",
+        "http://a/(http://bank.example.evil.example) c"};
+    struct buf out = {0};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        struct shown shown = {STR("alice"), str_of(texts[i])};
+        for (size_t columns = 1; columns < 80; columns++) {
+            buf_truncate(&out, 0);
+            assert_int_equal(display_line(&shown, NOON, NOON, columns, false, &out), 0);
+            assert_int_equal(buf_append(&out, "", 1), 0);
+            if (strstr(out.data, "bank") != NULL) assert_non_null(strstr(out.data, "evil.example"));
+        }
+    }
+    buf_truncate(&out, 0);
+    assert_int_equal(
+        display_line(&(struct shown){STR("a"), STR("http://b/cde")}, NOON, NOON, 24, false, &out), 0);
+    assert_true(str_equal_text(buf_str(&out), "12:00:00 a: http://b/c…"));
+    buf_free(&out);
+
+    char json[256], expected[128];
+    (void)snprintf(json, sizeof json, "{\"type\":\"Like\",\"object\":{\"content\":\"%075d [a](%s)\"}}", 0,
+                   "https://bank.example.evil.example");
+    (void)snprintf(expected, sizeof expected, "alice: [Like] %075d a (…", 0);
+    assert_shown(json, expected);
+}
+
 static void the_time_is_that_of_where_the_reader_is_now(void **state) {
     (void)state;
     struct shown shown = {.who = STR("alice"), .what = STR("hi")};
@@ -410,6 +440,7 @@ int main(void) {
         cmocka_unit_test(rule_6_nothing_gets_to_the_terminal_as_it_came),
         cmocka_unit_test(the_reader_s_language_is_preferred),
         cmocka_unit_test(a_line_has_its_time_and_is_cut_by_columns),
+        cmocka_unit_test(a_cut_shows_a_host_whole_or_not_at_all),
         cmocka_unit_test(the_time_is_that_of_where_the_reader_is_now),
         cmocka_unit_test(what_was_said_on_another_day_has_its_date),
         cmocka_unit_test(what_was_shown_is_found_by_its_name),

@@ -55,6 +55,9 @@ static void a_host_is_shown_whole_or_not_at_all(void **state) {
     (void)state;
     static const char *const links[] = {"[a](https://bank.example.evil.example/b)",
                                         "[www.a](https://bank.example.evil.example/b)",
+                                        "[](https://bank.example.evil.example/b)",
+                                        "https://bank.example@evil.example/b",
+                                        "www.bank.example.evil.example",
                                         "\x01\x01[a](https://bank.example@evil.example)"};
     struct buf text = {0}, excerpt = {0};
     unsigned whole = 0, left_out = 0;
