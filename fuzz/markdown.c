@@ -1,5 +1,5 @@
-// Any text parses without losing a word, and a labelled link keeps its address in the terminal. After silencing, no text
-// mentions everyone.
+// Any text parses without losing a word, and a labelled link keeps its address in the terminal. Both searches for @all
+// agree, and after silencing, no text mentions everyone.
 #include "render/markdown.h"
 #include "render/excerpt.h"
 #include "render/mention.h"
@@ -40,6 +40,11 @@ static int look_up(const struct login *login, struct buf *out, void *context) {
     return login->fold[0] % 2 == 0;
 }
 
+static int find_nobody(const struct login *login, void *context) {
+    (void)login, (void)context;
+    return 0;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
@@ -54,6 +59,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     assert(excerpt_append_whole(&out, text) == 0);
     assert(2 * count(buf_str(&out), '@') >= count(text, '@'));
     assert(excerpt_write(&out, text, look_up, NULL) == 0 && text_is_utf8(buf_str(&out)));
+
+    struct mention_search search = {.visit = find_nobody};
+    assert(mentions_find_in_text(&search, NULL, text) == 0);
+    assert(search.names == MENTION_NAMES_MAX || search.everyone == mentions_everyone(text));
 
     buf_truncate(&out, 0);
     assert(buf_append_str(&out, text) == 0 && mentions_silence_everyone(&out) == 0);
