@@ -156,6 +156,15 @@ static void code_of_slack_gets_back_what_was_typed(void **state) {
           "```x <- d.org[1](2) a@b.c [e](http://f)``` &lt;");
 }
 
+static void a_quote_gets_the_space_that_the_chat_needs(void **state) {
+    (void)state;
+    for (enum slack_source source = SLACK_WEBHOOK; source <= SLACK_MATTERMOST; source++) {
+        check(source, ">One\n&gt;*two*\n>три\n> four", "> One\n> *two*\n> три\n> four");
+        const char *others = ">= 2\n>5 kg\n>>> a\n>_<\na >b\n```\n>c\n```\n>";
+        check(source, others, others);
+    }
+}
+
 static void mmetl_keeps_links_and_loses_unresolved_references(void **state) {
     (void)state;
     check(SLACK_MMETL, "[d.org](http://d.org) [a &amp; b](http://c/?d&amp;e) [typed](<http://f/?g&amp;h>).",
@@ -217,6 +226,7 @@ int main(void) {
         cmocka_unit_test(a_link_without_a_label_keeps_its_final_punctuation),
         cmocka_unit_test(a_phone_number_loses_the_link_that_slack_has_added),
         cmocka_unit_test(code_of_slack_gets_back_what_was_typed),
+        cmocka_unit_test(a_quote_gets_the_space_that_the_chat_needs),
         cmocka_unit_test(mmetl_keeps_links_and_loses_unresolved_references),
         cmocka_unit_test(mattermost_converts_only_outside_code),
         cmocka_unit_test(emoji_have_the_names_of_slack_and_mattermost),
