@@ -78,6 +78,12 @@ const NAMED = {
   ouml: "ö",
   uuml: "ü",
   szlig: "ß",
+  // These can move the end of a link's address, so the server would otherwise find a mention that the address hides.
+  Tab: "\t",
+  NewLine: "\n",
+  lpar: "(",
+  rpar: ")",
+  bsol: "\\",
 };
 
 // A comment, a script or style with its content, or a tag. An unfinished tag matches the rest of the text, because a search that
@@ -103,7 +109,7 @@ function escapeOpenComments(html) {
 const textOfHtml = (html) =>
   escapeOpenComments(html)
     .replace(MARKUP, textOfMarkup)
-    .replace(/&(?:#x([0-9a-f]{1,6})|#(\d{1,7})|(\w{2,8}));/gi, (all, hex, number, name) => {
+    .replace(/&(?:#x([0-9a-f]{1,29})|#(\d{1,30})|(\w{2,8}));/gi, (all, hex, number, name) => {
       const code = hex ? parseInt(hex, 16) : Number(number);
       return name ? (NAMED[name] ?? all) : code > 0 && code < 0x110000 ? String.fromCodePoint(code) : "\ufffd";
     });

@@ -3,6 +3,7 @@
 import random
 import re
 from contextlib import closing
+from html.entities import html5
 
 from herald_harness.browser import Driver
 from herald_harness.chat_page import Team
@@ -19,13 +20,17 @@ SHAPES = ["%%", "%%", "% %", "%\n%", "*%*", "**%**", "_%_", "~~%~~", "`%`", "``%
           "\n" + "> " * 25 + "%", "\n" + "- " * 12 + "%", "[" * 25 + "%" + "](http://a)" * 25]
 PIECES = ["", "", "", "a", "a", " ", "\n", "\t", "\\", "`", "*", "_", "|", "[", "]", "(", ")", '"', ">", "-", "#", "、", "\x01",
           "\\ ", "\\\n", "\u00a0", "\u2028"]
-# The parsers may differ about a visible name in a broken address, in a text that is nested too deeply for the web UI, and
-# beside a control, which the web UI spells out.
-SERVER_DECIDES = re.compile(r"\]\r?\((http|mailto)[^ \t\n]*@ann|([->] ){9}|\x01")
+# A text that starts with <p> is sent as HTML. An entity that only one side decodes could move the end of an address.
+ENTITIES = [name for name, text in html5.items() if text.isascii() and name.endswith(";")] + [f"#{32:030};", f"#x{32:029x};"]
+HTML = {f"<p>[a](http://a/{shape.replace('%', '&' + name)})" for name in ENTITIES for shape in ["%@ann", "(%/@ann", "%()@ann"]}
+# The parsers may differ about a visible name in a broken address, in a text that is nested too deeply for the web UI, beside a
+# control, which the web UI spells out, and beside an entity that only the server knows.
+SERVER_DECIDES = re.compile(r"\]\r?\((http|mailto)[^ \t\n]*@ann|([->] ){9}|\x01|^<p>")
 # Returns whether each note shows the name, also as a card with a field for each line, and whether the name is a mention.
 READ = """const modules = ["chat_format", "chat_cards", "activity"].map((name) => import(`/web/${name}.js`));
     return Promise.all(modules).then(([{ format }, { formatCards }, { read }]) => arguments[0].map((content) => {
-        const { text } = read({ type: "Note", mediaType: "text/plain", content }, "bob", 0);
+        const mediaType = content.startsWith("<p>") ? "text/html" : "text/plain";
+        const { text } = read({ type: "Note", mediaType, content }, "bob", 0);
         const lines = [...text.split("\\n").keys()], end = lines.length;
         const card = formatCards(text, [{ title: 0, text: 0, fields: lines, footer: end, end }], () => null, Infinity);
         let mentioned = false;
@@ -54,7 +59,7 @@ def post_all(team, texts):
         for first in range(0, len(texts), 100):
             batch = texts[first:first + 100]
             for text in batch:
-                note = {"type": "Note", "mediaType": "text/plain", "content": text}
+                note = {"type": "Note", "mediaType": "text/html" if text in HTML else "text/plain", "content": text}
                 bob.send(bob.line(0, "7b") | {"activity": {"type": "Create", "object": note}})
             for _ in batch:
                 bob.next("ROOM_BROADCAST")
@@ -72,7 +77,7 @@ def mentioning_texts(team, login):
 
 def test_nobody_is_mentioned_whose_name_is_not_visible(start):
     rng = random.Random(1)
-    texts = sorted({random_text(rng) for _ in range(COUNT)})
+    texts = sorted({random_text(rng) for _ in range(COUNT)} | HTML)
     team = Team(start())
     post_all(team, texts)
     by_server = mentioning_texts(team, "ann")
