@@ -23,7 +23,7 @@ export const memberCount = (count) => tn("{count} member", "{count} members", co
 /** @param {string} topic */
 export function formatTopic(topic) {
   const element = make("bdi", { className: "topic", translate: false }, ...formatInline(topic));
-  guardHosts(element.querySelectorAll(".host"));
+  guardHosts(element.querySelectorAll(".labelled"));
   return element;
 }
 

@@ -39,13 +39,22 @@ export function labelledLink(label, address) {
   return [Object.assign(link, { className: "labelled", title: address })];
 }
 
+// Puts the text of a link without a label into an element, up to the end of its host.
+/** @param {Element} link */
+function wrapHost(link) {
+  const [, start, rest] = /^((?:https?:[/\\]*)?[^/?#]*)(.*)/is.exec(link.textContent ?? "") ?? [],
+    host = make("span", {}, start);
+  link.replaceChildren(host, rest);
+  return host;
+}
+
 // Turns each link into plain text for as long as an edge cuts off a part of its host.
-/** @param {Iterable<Element>} hosts Hosts, or links without a label. @param {Element} [root] Edges outside it do not count. */
-export function guardHosts(hosts, root) {
+/** @param {Iterable<Element>} links @param {Element} [root] Edges outside it do not count. */
+export function guardHosts(links, root) {
   const threshold = 0.98,
     observer = new IntersectionObserver(
       (entries) => entries.forEach((one) => one.target.closest("a")?.classList.toggle("cut", one.intersectionRatio < threshold)),
       { root, threshold },
     );
-  for (const host of hosts) observer.observe(host);
+  for (const link of links) observer.observe(link.querySelector(".host") ?? wrapHost(link));
 }

@@ -29,12 +29,20 @@ CARDS = """return Array.from(document.querySelectorAll('.message-card'), (card) 
 # Returns for each link whether a click can reach it, and whether the end of its host is on the screen.
 LINKS = """Array.from(document.querySelectorAll('.message-text a, .topic a'), (link) => {
     const hits = (x, y) => document.elementFromPoint(x, y)?.closest('a') === link,
-        range = document.createRange(), text = (link.querySelector('.host') ?? link).firstChild;
+        range = document.createRange(), text = (link.querySelector('span') ?? link).firstChild;
     range.setStart(text, text.length - 1);
     range.setEnd(text, text.length);
     const end = range.getBoundingClientRect(), { left, top, height } = link.getClientRects()[0];
     return { clickable: hits(left + 2, top + height / 2), showsEnd: hits(end.x + end.width / 2, end.y + end.height / 2) };
 })"""
+# Returns where a word starts on the screen.
+LEFT_EDGE = """const [selector, word] = arguments, range = document.createRange(),
+        texts = document.createNodeIterator(document.querySelector(selector), NodeFilter.SHOW_TEXT);
+    let text = texts.nextNode();
+    while (!text.data.includes(word)) text = texts.nextNode();
+    range.setStart(text, text.data.indexOf(word));
+    range.setEnd(text, text.data.indexOf(word) + 1);
+    return range.getBoundingClientRect().left"""
 EVIL = "https://bank.example.with.a.long.name.evil.example"
 
 
@@ -134,6 +142,37 @@ def test_a_collapsed_message_a_topic_a_quote_and_a_search_result_hide_no_host(te
     for selector in ".message-quote", ".search-text":
         text, links = chat.wait("[document.querySelector(a[0]).textContent, document.querySelector(`${a[0]} a`)]", selector)
         assert f"login ({urlsplit(EVIL).hostname})" in text and links is None
+
+
+def test_a_link_takes_a_click_if_only_its_path_is_cut_off(team, chat):
+    team.post("bob", "7b", "line\n" * 8 + "https://a.example" + "/more" * 30 + "\n" + EVIL + "\nline" * 10)
+    chat.visit("ann", "7b").find(".collapsed a.cut")
+    assert shows_every_host(chat) == [True, False]
+
+
+def test_controls_of_the_direction_reverse_no_host(team, chat):
+    address = "https://evil.example/moc.knab"
+    first = team.post("bob", "7b", "\u202e" * 70 + address)["id"]
+    reply = {"type": "Note", "content": "no", "inReplyTo": f"log.rooms/{first}"}
+    team.request("mara", "POST", "/v1/activities?to=7b", {"object": reply})
+    chat.look(1440)
+    chat.visit("ann", "7b").find("a.message-quote")
+    for selector in ".message-text", ".message-quote":
+        assert chat.run(LEFT_EDGE, selector, "https") < chat.run(LEFT_EDGE, selector, "evil"), selector
+
+
+def test_a_line_with_two_list_markers_stays_one_line(team, chat):
+    team.post("bob", "7b", "25. 11. 2026\n- > 5 kg")
+    chat.visit("ann", "7b").find("blockquote")
+    (day, month, bullet), quote = chat.run("""const box = (one) => one.getBoundingClientRect().toJSON();
+        return [Array.from(document.querySelectorAll('.marker'), box), box(document.querySelector('blockquote'))]""")
+    for first, second in (day, month), (bullet, quote):
+        assert abs(first["top"] - second["top"]) < 5 and first["right"] <= second["left"] + 1
+
+
+def test_a_collapsed_card_shows_its_text_after_a_long_address(team, chat):
+    post_as_webhook(team, {"attachments": [{"title": "Down", "title_link": f"{EVIL}/{'a' * 2100}", "text": "detail\n" * 20}]})
+    assert "detail" in chat.visit("ann", "7b").wait("document.querySelector('.collapsed').textContent")
 
 
 def test_code_gets_colours_on_demand_and_a_copy_button_and_nothing_remote_loads(team, chat):
