@@ -1,6 +1,7 @@
 // Lists of user attributes, and the names that applications receive. See user_attributes.h.
 #include "wire/user_attributes.h"
 
+#include "base/glyph.h"
 #include "base/scan.h"
 #include "wire/value.h"
 
@@ -102,6 +103,21 @@ static struct str name_without(struct str name, struct str part) {
     return (struct str){0};
 }
 
+// Splits a name without a plain space before its last word, and returns the first or the last part.
+static struct str split_at_other_space(struct str name, bool first) {
+    struct str before = {name.ptr, 0}, word = {name.ptr, 0};
+    for (struct str rest = name; rest.len > 0;) {
+        struct glyph glyph = glyph_next(rest);
+        if (glyph.kind != GLYPH_SPACE && word.ptr + word.len != rest.ptr) {
+            before.len = (size_t)(word.ptr - name.ptr) + word.len;
+            word = (struct str){rest.ptr, 0};
+        }
+        if (glyph.kind != GLYPH_SPACE) word.len += glyph.len;
+        rest = (struct str){rest.ptr + glyph.len, rest.len - glyph.len};
+    }
+    return first ? before : word.len > 0 ? word : name;
+}
+
 struct str user_attribute_for_apps(const struct user_names *user, enum user_attribute attribute) {
     struct str list = str_of(user->attributes), stored = user_list_get(list, attribute);
     bool first = attribute == USER_first_name;
@@ -114,6 +130,7 @@ struct str user_attribute_for_apps(const struct user_names *user, enum user_attr
     if (rest.ptr != NULL) return rest;
     size_t last_word = name.len;
     while (last_word > 0 && name.ptr[last_word - 1] != ' ') last_word--;
+    if (last_word == 0 && !normal_is_ascii(name)) return split_at_other_space(name, first);
     return first ? user_value_trim((struct str){name.ptr, last_word})
                  : (struct str){name.ptr + last_word, name.len - last_word};
 }

@@ -210,7 +210,8 @@ def test_names_match_in_any_width_but_logins_addresses_and_groups_stay_distinct(
     directory.import_users("login\nuser\n" + "".join(f"user{number}\n" for number in range(later_users)))
     expected = {
         "taro": ["(displayName=*山田 太*)", "(displayName=山田 太郎)", "(sn=ヤマダ)", "(sn=ヤマ*)", "(sn=*マダ)"],
-        "jean": ["(displayName=*jean d*)", "(displayName=jean\u3000d*)", "(displayName=\u3000ＪＥＡＮ dupont\u00a0)"],
+        "jean": ["(displayName=*jean d*)", "(displayName=jean\u3000d*)", "(displayName=\u3000ＪＥＡＮ dupont\u00a0)",
+                 "(sn=dupont)", "(sn=dup*)", "(givenName=jean)"],
         "john": ["(givenName=sofie)", "(givenName=sofi*)", "(displayName=*fie l*)", "(sn=ＬＥＥ)", "(uid=john)", "(cn=joh*)",
                  "(uid=*oh*)", "(mail=j@example.org)", "(mail=j*)", f"(memberOf={group_dn('ops team')})",
                  f"(entryDN={user_dn('john')})"],

@@ -34,6 +34,9 @@ static void a_name_that_is_not_stored_comes_from_the_full_name(void **state) {
     } cases[] = {
         {"Nora van der Veen", "", "Nora van der", "Veen"},
         {" Ann  Lee ", "", "Ann", "Lee"},
+        {"Anna\u00a0Meyer", "", "Anna", "Meyer"},
+        {"Ann\u3000Mei\u3000\u3000Lee\u3000", "", "Ann\u3000Mei", "Lee"},
+        {"Jean de\u00a0Gaulle", "", "Jean", "de\u00a0Gaulle"},
         {"Cher", "", "", "Cher"},
         {"", "", "", "login"},
         {"Dr. V", "first_name=Nora\nlast_name=van der Veen\n", "Nora", "van der Veen"},
