@@ -9078,6 +9078,10 @@ components:
         temporary:
           type: boolean
           description: Moderators can delete the room.
+        conversation:
+          type: boolean
+          description: Whether a private room appears under its members' names. By default, it does if
+            its name has the form of `free_name`.
     RoomChange:
       type: object
       additionalProperties: false
