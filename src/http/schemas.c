@@ -380,13 +380,12 @@ const char *const core_schemas[] = {
     "        next: {type: [string, 'null']}",
     "    Activity:",
     "      description: >-",
-    "        A message, which is any JSON object. The server overwrites `authenticated_user`. An incoming "
-    "webhook or an",
-    "        import adds `object.cards`, an array with an object for each Slack attachment. It has an "
-    "optional `color` as",
-    "        `#rrggbb`, and the lines of `object.content`, from 0, at which its `title`, `text`, `fields` "
-    "(an array) and",
-    "        `footer` start. `end` is the line after the card. An edit must leave out `cards`.",
+    "        A message, which is any JSON object. The server overwrites `authenticated_user`. An incoming",
+    "        webhook or an import adds `object.cards`, an array with an object for each Slack attachment.",
+    "        It has an optional `color` as `#rrggbb`, and the lines of `object.content`, from 0, at which",
+    "        its `title`, `text`, `fields` (an array) and `footer` start. `end` is the line after the card.",
+    "        `labels` says at which of its colons each field's label ends, or 0 for no label. An edit must",
+    "        leave out `cards`.",
     "      type: object",
     "      additionalProperties: true",
     "    MessageName:",

@@ -6,7 +6,10 @@
 // An attachment also becomes a card. A card has no text of its own, so it cannot show anything that a search or a push
 // lacks. It has a colour, and the lines of the text at which its parts start. A part ends where the next part starts:
 //
-//   {"color":"#d00000","title":0,"text":1,"fields":[5,6],"footer":7,"end":8}
+//   {"color":"#d00000","title":0,"text":1,"fields":[5,6],"labels":[1,0],"footer":7,"end":8}
+//
+// `labels` says at which of its colons each field's label ends, or 0 for no label. An offset would not survive the characters
+// that slack_text.h inserts later.
 #pragma once
 
 #include "render/slack_text.h"

@@ -214,7 +214,7 @@ def test_a_post_of_mattermost_keeps_its_cards_its_code_and_its_author(start, tmp
         "https://ci.example.org/7.png\n[file lost.txt]", "@ann has joined the channel"]
     message = move.messages("ann")[0]
     assert message["activity"]["object"]["cards"] == [
-        {"color": "#2eb886", "title": 1, "text": 2, "fields": [3], "footer": 4, "end": 6},
+        {"color": "#2eb886", "title": 1, "text": 2, "fields": [3], "labels": [1], "footer": 4, "end": 6},
         {"title": 6, "text": 6, "fields": [], "footer": 6, "end": 7}]
     assert (message["author"], message["files"][0]["name"]) == (move["ann"].uuid, "F09CL92N3B2_a.txt")
     assert {one["emoji"] for one in message["reactions"]} == {"🇧🇷", "👨🏿\u200d💻"}

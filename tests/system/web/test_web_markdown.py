@@ -94,6 +94,15 @@ def test_an_attachment_is_a_card_and_invalid_cards_are_text(team, chat):
     assert "Show more" not in chat.text()  # The title's long address takes no space.
 
 
+def test_a_field_s_label_is_its_title_whatever_colons_and_marks_it_has(team, chat):
+    fields = [{"title": "Severity :warning:", "value": "critical"}, {"title": "URL: x", "value": "graph: y"},
+              {"value": "error: no title"}, {"title": "*Load*:", "value": 7}, {"title": "No value"}]
+    post_as_webhook(team, {"attachments": [{"fields": fields}]})
+    chat.visit("ann", "7b").find(".message-card")
+    assert chat.run(CARDS)[0][2:-1] == ["Severity ⚠️", "critical", "URL: x", "graph: y", "", "error: no title", "Load", "7",
+                                        "No value", ""]
+
+
 def test_an_edited_message_has_no_cards(team, chat):
     note = {"type": "Note", "content": "before", "cards": [{"title": 0, "text": 1, "fields": [], "footer": 1, "end": 1}]}
     team.request("ann", "POST", "/v1/activities?to=7b", {"object": note})

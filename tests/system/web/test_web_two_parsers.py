@@ -32,7 +32,8 @@ READ = """const modules = ["chat_format", "chat_cards", "activity"].map((name) =
         const mediaType = content.startsWith("<p>") ? "text/html" : "text/plain";
         const { text } = read({ type: "Note", mediaType, content }, "bob", 0);
         const lines = [...text.split("\\n").keys()], end = lines.length;
-        const card = formatCards(text, [{ title: 0, text: 0, fields: lines, footer: end, end }], () => null, Infinity);
+        const labels = lines.map((line) => (line + text.length) % 3);
+        const card = formatCards(text, [{ title: 0, text: 0, fields: lines, labels, footer: end, end }], () => null, Infinity);
         let mentioned = false;
         const note = format(text, (login) => (login === "ann" ? ((mentioned = true), new Text("@ann")) : null));
         return [[note, card].every((blocks) => blocks.some((one) => one.textContent.includes("@ann"))), mentioned];

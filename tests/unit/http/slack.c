@@ -72,6 +72,7 @@ static void rich_text_shares_a_line(void **state) {
 
 static void a_block_that_repeats_the_text_is_dropped(void **state) {
     (void)state;
+    check("{'text':'Fallback','blocks':[{'text':{'text':'Block'}}]}", "Fallback\nBlock");
     check("{'text':'Down','blocks':[{'text':{'text':'Down'}},{'text':{'text':'Dawn'}},{'text':{'text':'Dawn'}"
           "}]}",
           "Down\nDawn\nDawn");

@@ -62,7 +62,7 @@ static void a_card_names_the_lines_at_which_its_parts_start(void **state) {
         "'fields':[{'title':'Load:','value':'1\\n2'},{},{'title':'Up','value':false}]},{'text':'N\\u0000ext'"
         "}",
         "\nOne\n\nTwo\nBefore\n[Disk full](http://t)\na\nb\nLoad: 1\n2\nUp: false\nEnd\nNext",
-        "[{'title':5,'text':6,'fields':[8,10],'footer':11,'end':12},"
+        "[{'title':5,'text':6,'fields':[8,10],'labels':[1,1],'footer':11,'end':12},"
         "{'title':12,'text':12,'fields':[],'footer':13,'end':13}]");
     check_cards("", "{'fallback':'Only','fields':[{'title':' ','value':null}]}", "Only",
                 "[{'title':0,'text':0,'fields':[],'footer':1,'end':1}]");
