@@ -3,8 +3,8 @@
 //   **Hi** [@ann](https://a.example) `x`
 //   mmttmmtlttttaaaaaaaaaaaaaaaaaaaatkck     m: MARK, t: TEXT, l: LABEL, a: ADDRESS, k: BACKTICK, c: CODE
 //
-// src/web/chat/chat_markdown.js defines the dialect. The markers of lists, tasks and quotes, rules, and the tildes of
-// deleted text count as text here, because a line of plain text needs them.
+// src/web/chat/chat_markdown.js defines the dialect. The markers of headings, lists, tasks and quotes, rules, and the
+// tildes of deleted text count as text here, because a line of plain text needs them.
 #pragma once
 
 #include "base/text.h"
@@ -19,7 +19,7 @@ enum markdown_role {
     MARKDOWN_CODE,     // inline or in a block
     MARKDOWN_BACKTICK, // around inline code
     MARKDOWN_FENCE,    // around a code block, with its language
-    MARKDOWN_MARK,     // of emphasis, a heading, an escape or a table's frame
+    MARKDOWN_MARK,     // of emphasis, an escape or a table's frame
     MARKDOWN_LABEL,    // the bracket that opens a link's label
     MARKDOWN_ADDRESS,  // the rest of that link after its label: `](`, the address and `)`
     MARKDOWN_CELL,     // the bar between two cells

@@ -3,6 +3,7 @@
 
 #define PUNCTUATION    ',' // It stands for punctuation that has no meaning, and LETTER for a part of a word.
 #define LETTER         'x'
+#define FACE_EYES      "-+<=>^"
 #define PATH_LOOK_BACK 120
 #define BACKTICKS_MAX  2 // around inline code
 // Markers of lists and quotes count only in the first columns, because md4c walks all open lists for each line.
@@ -203,17 +204,37 @@ static bool may_open(struct span text, size_t i, size_t end) {
 
 static bool may_close(struct span text, size_t i, size_t end, bool ends_link) {
     uint32_t before = at(text, i - 1), after = at(text, end);
-    return !is_word(after, end - i) && !(after == '/' && character_is_in(before, ",\"'")) &&
+    bool ends_folder = after == '/' && (at(text, i) == '_' || character_is_in(before, ",\"'"));
+    return !is_word(after, end - i) && !ends_folder &&
            (ends_link || !(is_space(before) || character_is_in(before, "/\\([")));
+}
+
+// A single mark is text beside a single mark of the other kind, as in *_test.go, and in a face such as -_-.
+static bool is_pattern_or_face(struct span text, size_t i) {
+    uint32_t before = at(text, i - 1), after = at(text, i + 1);
+    return (character_is_in(before, "*_") && at(text, i - 2) != before && at(text, i - 2) != '\\') ||
+           (character_is_in(after, "*_") && at(text, i + 2) != after) ||
+           (at(text, i) == '_' && character_is_in(before, FACE_EYES) && character_is_in(after, FACE_EYES));
+}
+
+// Returns whether the line has marks that can pair with `width` marks, from `i` on or backwards. Three pair with any.
+static bool has_partner(struct span text, size_t i, bool forwards, size_t width) {
+    uint32_t mark = at(text, forwards ? i - 1 : i + 1);
+    for (size_t run = 0;; i = forwards ? i + 1 : i - 1) {
+        if (at(text, i) != mark && run > 0 && (run == width || run == 3 || width == 3)) return true;
+        if (at(text, i) == '\n') return false;
+        run = at(text, i) == mark ? run + 1 : 0;
+    }
 }
 
 // Marks in paths, patterns and formulas are text: /srv/*/cache/*, count(*), x**2 and __init__.
 static size_t cast_emphasis(struct casting *casting, size_t i) {
     struct span text = casting->text;
     size_t end = end_of_run(text, i);
-    bool is_short = end - i <= (at(text, i) == '_' ? 1 : 3);
-    bool opens = is_short && may_open(text, i, end);
-    bool closes = is_short && may_close(text, i, end, i > 0 && i == casting->link_end);
+    bool formats = end - i > 1 ? end - i <= 3 && at(text, i) != '_' : !is_pattern_or_face(text, i);
+    bool opens = formats && may_open(text, i, end) && has_partner(text, end, true, end - i);
+    bool closes = formats && may_close(text, i, end, i > 0 && i == casting->link_end) &&
+                  has_partner(text, i - 1, false, end - i);
     if (!opens && !closes) {
         bool is_bullet = has_prefix(text, i, "* ", false) && is_space(at(text, i - 1)) &&
                          i - casting->line < MARKER_COLUMNS;
@@ -229,9 +250,8 @@ static size_t cast_hashes(struct casting *casting, size_t i) {
     struct span text = casting->text;
     size_t end = end_of_run(text, i);
     bool is_indented = i >= 4 && has_prefix(text, i - 4, "    ", false);
-    bool is_alone = i == casting->line && at(text, end) == '\n';
-    return is_space(at(text, i - 1)) && is_space(at(text, end)) && !is_indented && !is_alone
-               ? keep(casting, i, end, MARKDOWN_MARK)
+    return is_space(at(text, i - 1)) && is_space(at(text, end)) && !is_indented
+               ? keep(casting, i, end, MARKDOWN_TEXT)
                : mask(casting, i, end, MARKDOWN_TEXT);
 }
 

@@ -18,12 +18,13 @@ function linkTo(address, ...content) {
 export const bareLink = (address) => linkTo(address, address.replace(/[\u202a-\u202e\u2066-\u2069]/g, encodeURI));
 
 // Returns the host or e-mail address that follows a label. The browser's own parser finds it, so user@host and look-alike letters
-// cannot hide it. The result is empty if the address is invalid, or if the label looks like an address itself.
+// cannot hide it. The result is empty if the address is invalid, or if the label looks like another address.
 /** @param {string} label @param {string} address */
 export function hostOf(label, address) {
   try {
-    const { protocol, host, pathname } = new URL(address);
-    return !label.trim() || /:\/\/|www\./i.test(label) ? "" : protocol === "mailto:" ? pathname : host;
+    const { protocol, host, pathname } = new URL(address),
+      shown = protocol === "mailto:" ? pathname : host;
+    return label === shown || (label.trim() && !/:\/\/|www\./i.test(label)) ? shown : "";
   } catch {
     return "";
   }
@@ -35,6 +36,7 @@ export function labelledLink(label, address) {
   const text = label.textContent ?? "",
     host = hostOf(text, address);
   if (!host) return text.trim() && text !== address ? [label, " (", bareLink(address), ")"] : [bareLink(address)];
+  if (text === host) return [Object.assign(linkTo(address, host), { title: address })];
   const link = linkTo(address, label, " ", make("span", { className: "host", dir: "ltr", translate: false }, host));
   return [Object.assign(link, { className: "labelled", title: address })];
 }

@@ -54,7 +54,7 @@ def test_recent_messages_join_the_live_ones_without_a_gap_or_duplicate(school, t
 def test_chat_follow_and_history_show_markdown_as_readable_text(school):
     window, follower = school.chat("carla", "--to", "7b", "--timeout", "1m"), school.follow("carla", "--to", "7b")
     school.post("tina", "--to", "7b", "# [Build 7](https://ci.example/7)\n|Job|State|\n|-|-|\n|lint|**failed**|\n- [ ] retry")
-    shown = "tina: Build 7 (https://ci.example/7) Job | State; lint | failed - [ ] retry"
+    shown = "tina: # Build 7 (https://ci.example/7) Job | State; lint | failed - [ ] retry"
     window.wait(re.escape(shown) + "$")
     follower.wait_out(re.escape(shown) + "$")
     assert run(school, "carla", "history", "--to", "7b").endswith(shown + "\n")

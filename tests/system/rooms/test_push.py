@@ -68,8 +68,9 @@ def problems(server):
 def test_a_push_shows_markdown_as_readable_text(start, service):
     school = School(start(push_origins=service.origin), {}, "ann", "bo")
     [phone] = subscribe(school, service, "bo")
-    say(school, "ann", "with=bo", "# [Build 7](https://ci.example/7)\n| Job | State |\n|---|---|\n| lint | **failed** |\n- [ ] retry")
-    assert phone.wait()[0]["body"] == "Build 7 (ci.example) Job | State; lint | failed - [ ] retry"
+    say(school, "ann", "with=bo",
+        "# [Build 7](https://ci.example/7)\n| Job | State |\n|---|---|\n| lint | **failed** |\n- [ ] retry")
+    assert phone.wait()[0]["body"] == "# Build 7 (ci.example) Job | State; lint | failed - [ ] retry"
 
 
 @pytest.mark.long

@@ -160,6 +160,8 @@ FORMATTED = {
         "<a><strong>a</strong> @bob www evil.example:8</a> <a>b xn--pple-43d.example</a> <a>c c@example.org</a>",
     "[https://bank.example](https://evil.example) [a](https://%) [ ](https://example.org) ![b](https://example.org/b.png)":
         "https://bank.example (<a>https://evil.example</a>) a (<a>https://%</a>) <a>https://example.org</a> <a>b example.org</a>",
+    "[a@example.org](mailto:a@example.org) [www.example.org](http://www.example.org)":
+        "<a>a@example.org</a> <a>www.example.org</a>",
     '[a](https://example.org "@bob")': '[a](<a>https://example.org</a> "[bob]")',
     r"[a](https://example.org/\ @bob)": r"[a](<a>https://example.org/\</a> [bob])",
     "[](https://\u202eelpmaxe.knab@evil.example)": "<a>https://%E2%80%AEelpmaxe.knab@evil.example</a>",
@@ -173,6 +175,8 @@ UNCHANGED = ["@danny @ann.smith @bob_2 @иванов x@bob bob@bob.example", "rm
              r"src\_build\x", r"dir\*.txt", r"grep 'a\*b'", r"lib\@bob \~", "**/a/** **/*.c,**/*.h", '"**/a", "**/b"',
              "(a)**2 + (b)**2", "(a)**n + (b)**n", "@田中一郎 @민수진", "npm i @all/core", "-5\n1.5 m\n2026. A year\n- \n--",
              "handlers[0]() [a](javascript:b) [c](/d) [e]: f", "<b>a</b> a | b #design", "#", "    a\nb\n===",
+             "cd _posts; ls *_", "_build/ and _site_/", "(>_<) and (^_^)", "so tired -_- really -_-", "char *a;\nint* b;",
+             "* * * * * /usr/bin/job\n* * * * *", r"see \#design \> x", "~~~sh\na\n~~~",
              # markdown-it would drop text, fill thousands of cells, or take quadratic time.
              "a|b\n-|-\n1|2|3", "`|\\\n-|-\n'a'|b", "> " * 30 + "a", "a|" * 50 + "\n" + "-|" * 50 + "\n|" * 50,
              "**a** " + "[](" * 501]

@@ -77,8 +77,11 @@ static void markdown_becomes_readable_text_with_whole_addresses(void **state) {
     assert_shown(
         "{\"type\":\"Note\",\"content\":\"# [Build 7](https://ci.example/7) **failed**\\n"
         "| Job | State |\\n|---|---|\\n| lint | `a|b` |\\n\\n- [x] ask @ann\\n```sh\\nls *a*\\n```\"}",
-        "alice: Build 7 (https://ci.example/7) failed Job | State; lint | `a|b` - [x] ask @ann "
+        "alice: # Build 7 (https://ci.example/7) failed Job | State; lint | `a|b` - [x] ask @ann "
         "```sh ls *a* ```");
+    assert_shown("{\"type\":\"Note\",\"content\":\"# rm -rf /srv/old\"}", "alice: # rm -rf /srv/old");
+    assert_shown("{\"type\":\"Note\",\"content\":\"[a.org](http://a.org) [a.org](http://a.org/b)\"}",
+                 "alice: a.org a.org (http://a.org/b)");
     assert_shown("{\"type\":\"Note\",\"content\":\"<p>**a**</p>\"}", "alice: a");
     assert_shown("{\"pattern\":\"*a*\"}", "alice: {\"pattern\":\"*a*\"}");
 }

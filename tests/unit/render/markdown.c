@@ -30,7 +30,7 @@ static void only_marks_that_format_are_marks(void **state) {
     check("**(a)**重", "mm...mm.");
     check("(*.a*) ('*a) *b*", ".............m.m");
     check("* *a\n* b*", ".........");
-    check("## a #\n#b # c\n    # d", "mm...m...............");
+    check("## a #\n#b # c\n    # d", ".....................");
     check("#\na", "...");
     check("a\n--\n<b> &lt; [c]: d", "....................");
 }
