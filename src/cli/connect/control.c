@@ -87,7 +87,9 @@ static void advise_stopped(const struct args *args) {
         say("that is the %s; start its server, or name another server with %s",
             target->source == SOURCE_SAVED_LOGIN ? "directory of the saved login" : "default data directory",
             other);
-    say("a server that is still starting has no control socket yet; its log shows the progress");
+    say("a server also lacks the socket if it is still starting, or if its files were deleted; read its "
+        "log%s before you stop it",
+        place_is_of_service(target->directory) ? " (journalctl -u herald)" : "");
 }
 
 enum exits control_say_unreachable(const struct args *args, int number) {
