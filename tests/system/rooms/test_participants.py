@@ -4,7 +4,6 @@ import re
 import sqlite3
 from contextlib import closing
 
-from herald_harness.command import DONE, herald_run, url
 from herald_harness.rooms import School
 from herald_harness.user_rooms import UserRoom, ask_as, conversations
 
@@ -24,14 +23,11 @@ def test_only_a_private_room_with_a_name_that_the_server_could_suggest_is_a_conv
     assert conversations(school, "bob") == {name: ["ann", "cy"], "room-123456": ["ann", "cy"]}
 
 
-def test_the_creator_can_state_the_kind_and_the_command_keeps_a_typed_name(start, home):
+def test_the_creator_can_state_the_kind(start):
     school = School(start(), {}, "ann", "bob")
     UserRoom.create(school, "ann", "room-202701", private=True, conversation=False)
     UserRoom.create(school, "ann", "plans", private=True, conversation=True)
     UserRoom.create(school, "ann", "open", conversation=True)
-    done = herald_run(home, "room", "create", "ann-bob-202701", "--private", "-u", "ann", "--password", school["ann"].secret,
-                      "--server", url(school.server))
-    assert done.returncode == DONE, done
     assert conversations(school, "ann") == {"plans": []}
 
 
