@@ -4,6 +4,7 @@ import pytest
 from herald_harness import eventually
 from herald_harness.chat_page import FIELD
 from herald_harness.user_room_page import SCREENS, chat, driver, team
+from herald_harness.user_rooms import conversations
 
 __all__ = ["chat", "driver", "team"]
 pytestmark = pytest.mark.long
@@ -162,6 +163,15 @@ def test_the_keyboard_alone_writes_to_several_users(team, chat):
     chat.find(f"{FIELD}[placeholder*='Bob Stone'][placeholder*='Mara Keller']:focus")
     chat.reads("3 members")
     chat.find(".chat-title [aria-label='3 members']")
+
+
+def test_a_typed_name_is_shown_although_it_looks_like_a_suggestion(team, chat):
+    chat.visit("ann", "7b").select_users("bob", "mara")
+    chat.type("dialog [name=name]", "room-202702")
+    chat.confirm()
+    chat.reads("3 members")
+    chat.find(f"{FIELD}[placeholder*='room-202702']")
+    assert conversations(team, "ann") == {}
 
 
 def test_writing_to_several_users_respects_blocks_and_settings(team, chat):
