@@ -9528,7 +9528,7 @@ components:
       properties:
         text: {type: string}
         blocks: {type: array, items: {type: object, description: A Slack block.}}
-        attachments: {type: array, items: {type: object, description: A Slack attachment. It becomes a card.}}
+        attachments: {type: array, items: {type: object, description: A Slack attachment, or card.}}
     PushKey:
       type: object
       required: [key]

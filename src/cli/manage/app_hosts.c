@@ -2,9 +2,9 @@
 #include "cli/manage/app_hosts.h"
 
 #include "cli/confirm.h"
-#include "cli/manage/app_fields.h"
 #include "cli/connect/control.h"
 #include "cli/connect/exchange.h"
+#include "cli/manage/app_fields.h"
 
 #define LOCK_OUT                                                                                             \
     "a generated secret locks all users of Herald out of this application's Linux hosts, and the old "       \

@@ -1,8 +1,8 @@
 // Avatars and the logo. See picture.h.
 #include "cli/manage/picture.h"
 
-#include "cli/local/place.h"
 #include "cli/connect/exchange.h"
+#include "cli/local/place.h"
 #include "wire/file_change.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 // Writes the account files of `herald mirror`. See mirror_accounts.h.
 #include "cli/mirror/mirror_accounts.h"
 
-#include "cli/local/place.h"
 #include "cli/connect/pages.h"
+#include "cli/local/place.h"
 #include "lists/row.h"
 #include "wire/frame.h"
 

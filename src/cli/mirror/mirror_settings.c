@@ -2,8 +2,8 @@
 #include "cli/mirror/mirror_settings.h"
 
 #include "base/atomic_file.h"
-#include "cli/local/place.h"
 #include "cli/connect/pages.h"
+#include "cli/local/place.h"
 #include "cli/manage/setting.h"
 #include "cli/mirror/mirror_edits.h"
 #include "store/backup/server_files.h"

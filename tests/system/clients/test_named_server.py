@@ -2,7 +2,6 @@
 
 import contextlib
 import http.server
-import json
 import signal
 import socket
 import subprocess

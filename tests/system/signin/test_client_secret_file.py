@@ -123,7 +123,8 @@ def test_an_admins_password_is_not_taken_for_a_client_secret(provider, app, home
 
 
 def test_no_credential_is_ignored_beside_the_control_socket(provider, home):
-    for words, cause in ((["status", "--secret", SECRET], "needs a user"), (["cluster", "token", "--user", "ann"], "--password-file"),
+    for words, cause in ((["status", "--secret", SECRET], "needs a user"),
+                         (["cluster", "token", "--user", "ann"], "--password-file"),
                          (["cluster", "token", "--code", "123456"], "needs a user"),
                          (["cluster", "token", "--tls"], "remove the options for TLS"),
                          (["status", "--token-file", "token"], "--token-file")):
