@@ -4689,9 +4689,9 @@ paths:
     put:
       operationId: markRead
       tags: [activities]
-      summary: Mark a room as read or unread
+      summary: Mark a room as read, unread or a favourite
       description: >-
-        Advances the user's read marker in a room. A lower ID changes nothing. The server stores markers once a second, so the response can take that long. `unread` sets or clears a mark instead.
+        Advances the user's read marker in a room. A lower ID changes nothing. The server stores markers once a second, so the response can take that long. `unread` sets or clears a mark instead, and `favorite` a favourite.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: to
@@ -4738,6 +4738,8 @@ paths:
         "403":
           $ref: '#/components/responses/Problem'
         "404":
+          $ref: '#/components/responses/Problem'
+        "409":
           $ref: '#/components/responses/Problem'
         "411":
           $ref: '#/components/responses/Problem'
@@ -9153,6 +9155,7 @@ components:
           format: int64
           minimum: 1
           description: Marks the conversation as unread from this message on. Only null clears the mark.
+        favorite: {type: boolean}
         id: {type: integer, format: int64, minimum: 0, description: "The ID of the last message that was read."}
     Conversation:
       type: object
@@ -9168,6 +9171,7 @@ components:
         last: {type: integer, format: int64, description: "The ID of the newest message, or 0."}
         unread: {type: integer, maximum: 100, description: "Others' messages after the marker."}
         marked: {$ref: '#/components/schemas/Mark'}
+        favorite: {type: boolean, description: Present only for a favourite of the user.}
         members: {type: integer, format: int32, description: "For General, it depends on the option `directory`."}
         can_post: {type: boolean}
         muted: {type: boolean}
@@ -9299,7 +9303,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts, following, program_rooms, habits]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts, following, program_rooms, habits, favorites]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -9961,7 +9965,7 @@ components:
         id: {type: integer, format: int64, description: The ID of the marked message.}
         count: {type: integer, minimum: 1, maximum: 100, description: The unread messages from there on.}
     HabitEvent:
-      description: The user's mark, saved message or status has changed. Sent only with `events=habits`.
+      description: The user's mark, saved message, favourite or status has changed. Sent only with `events=habits`.
       type: object
       properties:
         to: {type: string, description: "The name of the group or user room, or `@general`."}
@@ -9972,6 +9976,7 @@ components:
         marked: {oneOf: [{$ref: '#/components/schemas/Mark'}, {type: 'null'}]}
         id: {type: integer, format: int64, description: The message to which `saved` refers.}
         saved: {type: boolean}
+        favorite: {type: boolean}
         status: {$ref: '#/components/schemas/UserStatus'}
     RetentionPreview:
       type: object

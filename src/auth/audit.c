@@ -403,6 +403,8 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_FOLLOW:
     case CHANGE_UNFOLLOW:
     case CHANGE_MARK:
+    case CHANGE_FAVORITE:
+    case CHANGE_UNFAVORITE:
     case CHANGE_SAVE:
     case CHANGE_UNSAVE:
     case CHANGE_REACT:

@@ -44,6 +44,8 @@ static apply_function *function_of_silent_kind(enum change_kind kind) {
     case CHANGE_MARK: return apply_mark;
     case CHANGE_SAVE:
     case CHANGE_UNSAVE: return apply_save;
+    case CHANGE_FAVORITE:
+    case CHANGE_UNFAVORITE: return apply_favorite;
     case CHANGE_STATUS_PUT: return apply_status_put;
     case CHANGE_IMPORT: return apply_import;
     case CHANGE_REACT:

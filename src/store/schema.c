@@ -403,6 +403,8 @@ static const struct {
     {37, ROOM_KIND_MIGRATION},
     {37, HISTORY_IMPORT_MIGRATION},
     {37, COMPATIBLE_NAMES_MIGRATION, search_fill},
+    // The state behind batch level 33.
+    {38, FAVORITES_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

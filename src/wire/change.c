@@ -375,6 +375,8 @@ static void code_silent_kind(struct coder *coder, struct change *change) {
     case CHANGE_SAVE:
     case CHANGE_UNSAVE: annotation_change_code(coder, change); break;
     case CHANGE_MARK:
+    case CHANGE_FAVORITE:
+    case CHANGE_UNFAVORITE:
     case CHANGE_STATUS_PUT: habit_change_code(coder, change); break;
     case CHANGE_WEBHOOK_POST: webhook_change_code(coder, change); break;
     case CHANGE_MISSED_MAIL:

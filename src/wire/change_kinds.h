@@ -90,11 +90,13 @@
     /* store/messages/follows.h describes the next two kinds. */                                             \
     X(FOLLOW,           108, "follow",            MESSAGE,    26, MESSAGES, NO_EVENT, PLAIN)                 \
     X(UNFOLLOW,         109, "unfollow",          MESSAGE,    26, MESSAGES, NO_EVENT, PLAIN)                 \
-    /* habit_change.h describes the next four kinds. */                                                      \
+    /* habit_change.h describes the next six kinds. */                                                       \
     X(MARK,             110, "mark",              MESSAGE,    29, MESSAGES, NO_EVENT, PLAIN)                 \
     X(SAVE,             111, "save",              MESSAGE,    29, MESSAGES, NO_EVENT, PLAIN)                 \
     X(UNSAVE,           112, "unsave",            MESSAGE,    29, MESSAGES, NO_EVENT, PLAIN)                 \
     X(STATUS_PUT,       113, "status_put",        MESSAGE,    29, MESSAGES, NO_EVENT, PLAIN)                 \
+    X(FAVORITE,         115, "favorite",          MESSAGE,    33, MESSAGES, NO_EVENT, PLAIN)                 \
+    X(UNFAVORITE,       116, "unfavorite",        MESSAGE,    33, MESSAGES, NO_EVENT, PLAIN)                 \
     /* webhook.h describes the next four kinds. */                                                           \
     X(WEBHOOK_ADD,       60, "webhook_add",       WEBHOOK,    11, ACCOUNTS, ADMINS,   PLAIN)                 \
     X(WEBHOOK_MODIFY,    61, "webhook_modify",    WEBHOOK,    11, ACCOUNTS, ADMINS,   VERSIONED)             \

@@ -1,4 +1,4 @@
-// Encodes and decodes the changes of marks and statuses. See habit_change.h.
+// Encodes and decodes the changes of marks, favourites and statuses. See habit_change.h.
 #include "wire/habit_change.h"
 
 #include "wire/change.h"
@@ -57,6 +57,7 @@ void habit_change_code(struct coder *coder, struct change *change) {
     code_uuid(coder, &message->author);
     code_uuid(coder, &message->room.uuid);
     message->room.direct = code_flag(coder, message->room.direct);
+    if (change->kind != CHANGE_MARK) return;
     message->id = code_natural(coder, message->id, 8);
     change->extension.thread = code_natural(coder, change->extension.thread, 8);
 }

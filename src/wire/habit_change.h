@@ -1,13 +1,15 @@
-// The changes of a user's unread marks, saved messages and status (store/messages/habits.h).
+// The changes of a user's unread marks, saved messages, favourites and status (store/messages/habits.h).
 //
 //   kind          reads
 //   MARK          .author, .room and .id of change.message, extension.thread and `credential`. The thread is 0 for the
 //                 room's timeline, and the ID is 0 to clear the mark.
 //   SAVE, UNSAVE  the same fields as PIN
+//   FAVORITE, UNFAVORITE
+//                 .author and .room of change.message, and `credential`
 //   STATUS_PUT    `uuid`, `credential`, and a struct user_status in `value`. Without `credential`, an admin must ask
 //                 for it, and the status must be empty.
 //
-// All can end with CREDENTIAL or ABSENT. MARK and SAVE can also end with FULL, and STATUS_PUT with FORBIDDEN.
+// All can end with CREDENTIAL or ABSENT. MARK, SAVE and FAVORITE can also end with FULL, and STATUS_PUT with FORBIDDEN.
 #pragma once
 
 #include "base/buf.h"
@@ -35,5 +37,5 @@ bool user_status_decode(struct str value, struct user_status *status);
 
 struct change;
 struct coder;
-// For change.c: encodes or decodes the fields of MARK and STATUS_PUT.
+// For change.c: encodes or decodes the fields of all these kinds but SAVE and UNSAVE.
 void habit_change_code(struct coder *coder, struct change *change);

@@ -474,6 +474,12 @@ def write_habits(site: WritingSite) -> None:
         as_user(site, user, "PUT", path, body)
 
 
+def write_favorites(site: WritingSite) -> None:
+    user, other = site.add_user(), site.add_user()
+    for room, favorite in ("to=@general", True), (f"with={other.uuid}", True), ("to=@general", False):
+        as_user(site, user, "PUT", f"/v1/read?{room}", {"favorite": favorite})
+
+
 def write_revoked_secrets(site: WritingSite) -> None:
     """A site file changes a token and a webhook, and then deletes them. From level 30 on, their secrets cannot return."""
     name, files = new_name(), SiteFiles(site.server, site.services.home)
@@ -512,6 +518,7 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     27: [write_follows, write_program_rooms],
     29: [write_habits, write_revoked_secrets, write_room_kinds],
     31: [write_job_title],
+    33: [write_favorites],
 }
 
 

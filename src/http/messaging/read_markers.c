@@ -1,5 +1,5 @@
 // GET /v1/read, which lists a user's conversations with their unread counts, and PUT /v1/read, which moves a
-// read marker or marks a message as unread.
+// read marker, marks a message as unread or chooses a favourite.
 #include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
@@ -15,9 +15,11 @@
 #include "store/messages/room_members.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/webhooks.h"
+#include "stream/rooms/room_lookup.h"
 #include "wire/value.h"
 
-#define LISTED_DIRECT_MAX 2000 // The list has at most this many direct conversations, the last to be started.
+// Besides favourites, the list has at most this many direct conversations, the last to be started.
+#define LISTED_DIRECT_MAX 2000
 
 // --- GET /v1/read ------------------------------------------------------------------------------------------
 
@@ -32,6 +34,7 @@ struct room_list {
     struct store *store;
     struct json_writer json;
     unsigned direct_rooms;
+    int64_t oldest_direct; // the number of the last direct room that store_room_views has listed
     bool failed;
 };
 
@@ -129,7 +132,8 @@ static int write_participants(struct room_list *list, const struct room_view *vi
 }
 
 // Returns 1, or 0 for a direct conversation of which nothing is left to list, or -1.
-static int find_unread(struct room_list *list, const struct room_view *view, struct room_unread *unread) {
+static int find_unread(struct room_list *list, const struct room_view *view, bool is_favorite,
+                       struct room_unread *unread) {
     const struct list_request *request = list->request;
     const struct uuid *reader = &request->name.reader;
     struct err *err = &list->request->job.err;
@@ -137,7 +141,7 @@ static int find_unread(struct room_list *list, const struct room_view *view, str
     if ((request->timeline ? store_timeline_unread : store_unread)(list->store, reader, view, unread, err) !=
         0)
         return -1;
-    if (!view->ref.direct || unread->last != 0 || request->name.given) return 1;
+    if (!view->ref.direct || unread->last != 0 || request->name.given || is_favorite) return 1;
     if (request->timeline && store_unread(list->store, reader, view, &with_replies, err) != 0) return -1;
     return with_replies.last != 0;
 }
@@ -156,7 +160,8 @@ static int write_room(struct room_list *list, const struct room_view *view) {
     const struct room_name *name = &list->request->name;
     struct json_writer *json = &list->json;
     struct room_unread unread;
-    int listed = find_unread(list, view, &unread);
+    int favorite = store_is_favorite(list->store, &name->reader, &view->ref, &list->request->job.err);
+    int listed = favorite < 0 ? -1 : find_unread(list, view, favorite == 1, &unread);
     if (listed != 1) return listed;
     json_begin_object(json, NULL);
     room_write_fields(json, view);
@@ -165,6 +170,7 @@ static int write_room(struct room_list *list, const struct room_view *view) {
     json_put_int(json, "last", (int64_t)unread.last);
     json_put_int(json, "unread", unread.unread);
     if (write_mark(list, view) != 0) return -1;
+    if (favorite == 1) json_put_bool(json, "favorite", true);
     // The size of General is the number of accounts, which belongs to the directory.
     if (view->number != ROOM_GENERAL || name->sees_directory) {
         int64_t members;
@@ -188,7 +194,19 @@ static bool add_room(const struct room_view *view, void *context) {
     struct room_list *list = context;
     list->failed = write_room(list, view) != 0;
     list->direct_rooms += view->ref.direct;
+    if (view->ref.direct) list->oldest_direct = view->number;
     return !list->failed && list->direct_rooms < LISTED_DIRECT_MAX;
+}
+
+// Adds a favourite direct room that has no message yet, or is too old for the list.
+static bool add_unlisted_favorite(const struct room_view *view, void *context) {
+    struct room_list *list = context;
+    const struct room_name *name = &list->request->name;
+    if (view->number != ROOM_UNUSED && view->number <= list->oldest_direct) return true;
+    int found =
+        room_is_reachable(list->store, &name->reader, view, !name->sees_directory, &list->request->job.err);
+    list->failed = found < 0 || (found == 1 && write_room(list, view) != 0);
+    return !list->failed;
 }
 
 static int query_rooms(struct history_job *job, struct store *store) {
@@ -206,6 +224,8 @@ static int query_rooms(struct history_job *job, struct store *store) {
     json_begin_array(&list.json, "rooms");
     int rc = name->given ? write_room(&list, &view)
                          : store_room_views(store, &name->reader, name->scope, add_room, &list, &job->err);
+    if (rc >= 0 && !list.failed && !name->given && name->scope == ROOMS_ALL)
+        rc = store_favorite_direct_rooms(store, &name->reader, add_unlisted_favorite, &list, &job->err);
     if (rc < 0 || list.failed) return -1;
     json_end_array(&list.json);
     return json_end(&list.json) == 0 ? 1 : err_set(&job->err, ERR_MEMORY, "out of memory");
@@ -244,6 +264,14 @@ static bool prepare_marker(struct call *call, const struct room_ref *room, uint6
     return true;
 }
 
+static bool prepare_habit(struct call *call, enum change_kind kind, const struct room_ref *room) {
+    if (!edit_new(call, kind)) return false;
+    call->edit->proposal.change = (struct change){.kind = kind,
+                                                  .credential = call->account.credential_version,
+                                                  .message = {.author = call->account.uuid, .room = *room}};
+    return true;
+}
+
 static bool prepare_mark(struct call *call, const struct room_ref *room, uint64_t thread,
                          const struct value *unread) {
     uint64_t id = 0;
@@ -251,13 +279,16 @@ static bool prepare_mark(struct call *call, const struct room_ref *room, uint64_
         (value_kind(unread) != VALUE_NUMBER || !text_parse_u64(value_text(unread), &id) || id == 0))
         return call_refuse(call, PROBLEM_FIELD,
                            "unread must be the ID of a message, or null to clear the mark", "unread");
-    if (!edit_new(call, CHANGE_MARK)) return false;
-    call->edit->proposal.change =
-        (struct change){.kind = CHANGE_MARK,
-                        .credential = call->account.credential_version,
-                        .message = {.author = call->account.uuid, .room = *room, .id = id},
-                        .extension.thread = thread};
+    if (!prepare_habit(call, CHANGE_MARK, room)) return false;
+    call->edit->proposal.change.message.id = id;
+    call->edit->proposal.change.extension.thread = thread;
     return true;
+}
+
+static bool prepare_favorite(struct call *call, const struct room_ref *room, const struct value *favorite) {
+    if (value_kind(favorite) != VALUE_BOOL)
+        return call_refuse(call, PROBLEM_FIELD, "favorite must be true or false", "favorite");
+    return prepare_habit(call, value_is_true(favorite) ? CHANGE_FAVORITE : CHANGE_UNFAVORITE, room);
 }
 
 bool read_marker_prepare(struct call *call, const struct room_ref *room, uint64_t thread,
@@ -271,8 +302,7 @@ bool read_marker_prepare(struct call *call, const struct room_ref *room, uint64_
     if (thread == 0)
         return call_refuse(
             call, PROBLEM_FIELD,
-            "send only the field id, with the ID of the last message that was read, or only the field unread",
-            field);
+            "send one field: id with the ID of the last message that was read, unread, or favorite", field);
     return call_refuse(call, PROBLEM_FIELD,
                        "send one field: read with the ID of a reply, following with true or false, or unread",
                        value_member(body, "following") != NULL ? "following" : field);
@@ -283,7 +313,10 @@ static bool prepare_update(struct call *call) {
     bool timeline;
     if (!room_name_resolve(call, false, &view) || !history_read_timeline(call, &timeline)) return false;
     const struct value *body = fields_read_object(call);
-    if (body == NULL || !read_marker_prepare(call, &view.ref, 0, body)) return false;
+    if (body == NULL) return false;
+    const struct value *favorite = value_member(body, "favorite");
+    if (favorite != NULL && value_count(body) == 1) return prepare_favorite(call, &view.ref, favorite);
+    if (!read_marker_prepare(call, &view.ref, 0, body)) return false;
     struct change *change = &call->edit->proposal.change;
     change->extension.reads_timeline = timeline && change->kind == CHANGE_READ;
     return true;
@@ -291,6 +324,12 @@ static bool prepare_update(struct call *call) {
 
 static enum step_result step_update_response(struct call *call) {
     const struct answer *answer = &call->edit->proposal.answer;
+    const struct change *change = &call->edit->proposal.change;
+    if (answer->outcome == OUTCOME_ABSENT &&
+        (change->kind == CHANGE_FAVORITE || change->kind == CHANGE_UNFAVORITE)) {
+        room_name_refuse(call, change->message.room.direct);
+        return STEP_OVER;
+    }
     if (answer->outcome == OUTCOME_ABSENT && text_has(call->route->query, STR("thread")))
         return step_refuse(call, PROBLEM_NO_ACTIVITY, HISTORY_NO_SUCH_THREAD, "thread");
     if (answer->outcome == OUTCOME_ABSENT)
@@ -318,11 +357,12 @@ static const struct route routes[] = {
      .gives = "200 Conversations,404"},
     {METHOD_PUT, "/v1/read", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
      .steps = read_marker_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with replies",
-     .operation = "markRead", .tag = "activities", .summary = "Mark a room as read or unread",
+     .operation = "markRead", .tag = "activities", .summary = "Mark a room as read, unread or a favourite",
      .about = "Advances the user's read marker in a room. A lower ID changes nothing. The server stores "
               "markers once a "
-              "second, so the response can take that long. `unread` sets or clears a mark instead.",
-     .body = "ReadMarker", .gives = "204,404"},
+              "second, so the response can take that long. `unread` sets or clears a mark instead, and "
+              "`favorite` a favourite.",
+     .body = "ReadMarker", .gives = "204,404,409"},
 };
 
 static const struct openapi_parameter parameters[] = {
@@ -339,6 +379,7 @@ static const char *const schemas[] = {
     "      maxProperties: 1",
     "      properties:",
     UNREAD_PROPERTY,
+    "        favorite: {type: boolean}",
     ("        id: {type: integer, format: int64, minimum: 0, description: \"The ID of the last message that "
      "was read.\"}"),
     "    Conversation:",
@@ -352,6 +393,7 @@ static const char *const schemas[] = {
     "        last: {type: integer, format: int64, description: \"The ID of the newest message, or 0.\"}",
     "        unread: {type: integer, maximum: 100, description: \"Others' messages after the marker.\"}",
     "        marked: {$ref: '#/components/schemas/Mark'}",
+    "        favorite: {type: boolean, description: Present only for a favourite of the user.}",
     ("        members: {type: integer, format: int32, description: \"For General, it depends on the option "
      "`directory`.\"}"),
     "        can_post: {type: boolean}",

@@ -180,7 +180,7 @@ static const char *const schemas[] = {
     ("        count: {type: integer, minimum: 1, maximum: 100, description: The unread messages from there "
      "on.}"),
     "    HabitEvent:",
-    ("      description: The user's mark, saved message or status has changed. Sent only with "
+    ("      description: The user's mark, saved message, favourite or status has changed. Sent only with "
      "`events=habits`."),
     "      type: object",
     "      properties:",
@@ -189,6 +189,7 @@ static const char *const schemas[] = {
     "        marked: {oneOf: [{$ref: '#/components/schemas/Mark'}, {type: 'null'}]}",
     "        id: {type: integer, format: int64, description: The message to which `saved` refers.}",
     "        saved: {type: boolean}",
+    "        favorite: {type: boolean}",
     "        status: {$ref: '#/components/schemas/UserStatus'}",
     NULL,
 };

@@ -1,10 +1,11 @@
-// Applies MARK, SAVE, UNSAVE and STATUS_PUT. See habits.h.
+// Applies the changes of wire/habit_change.h. See habits.h.
 #include "store/messages/habits.h"
 #include "store/messages/habits_private.h"
 #include "store/messages/threads.h"
 
 #define SAVED_IS_FULL                                                                                        \
     TRANSLATABLE("you can save at most 1,000 messages; remove some from your saved messages")
+#define FAVORITES_ARE_FULL "you can have at most 10,000 favourites; remove another one first"
 
 // Records the change for the user's subscriptions, unless the preceding statement has changed nothing.
 static enum outcome announce(struct store *store, const struct change *change,
@@ -22,6 +23,14 @@ static enum outcome announce(struct store *store, const struct change *change,
 
 static enum outcome outcome_of_search(int found) {
     return found < 0 ? OUTCOME_FAILED : found == 1 ? OUTCOME_DONE : OUTCOME_ABSENT;
+}
+
+// Finds the user who asks for a change, and the room that it names. Returns DONE, CREDENTIAL, ABSENT or FAILED.
+static enum outcome find_room(struct store *store, const struct change *change, struct room_user *user,
+                              struct room_access *access, struct err *err) {
+    int found = room_user_find(store, &change->message.author, change->credential, user, err);
+    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
+    return outcome_of_search(room_find_readable(store, user, &change->message.room, access, err));
 }
 
 // --- marks ---------------------------------------------------------------------------------------------------
@@ -69,9 +78,7 @@ enum outcome apply_mark(struct store *store, const struct change *change, struct
     struct changed_habit habit = {HABIT_MARK, message->author, message->room, 0};
     struct room_user user;
     struct room_access access;
-    int found = room_user_find(store, &message->author, change->credential, &user, err);
-    if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
-    enum outcome outcome = outcome_of_search(room_find_readable(store, &user, &message->room, &access, err));
+    enum outcome outcome = find_room(store, change, &user, &access, err);
     if (outcome != OUTCOME_DONE) return outcome;
     outcome = change->extension.thread == 0
                   ? mark_room(store, &user, &access.view, message->id, err)
@@ -126,6 +133,27 @@ enum outcome apply_save(struct store *store, const struct change *change, struct
     return rc == 0 ? announce(store, change, &habit, err) : OUTCOME_FAILED;
 }
 
+// --- favourites ----------------------------------------------------------------------------------------------
+
+enum outcome apply_favorite(struct store *store, const struct change *change, struct answer *answer,
+                            struct err *err) {
+    const struct changed_habit habit = {HABIT_FAVORITE, change->message.author, change->message.room, 0};
+    struct room_user user;
+    struct room_access access;
+    bool adds = change->kind == CHANGE_FAVORITE;
+    enum outcome outcome = find_room(store, change, &user, &access, err);
+    if (outcome != OUTCOME_DONE) return outcome;
+    int stored = store_is_favorite(store, &user.uuid, &habit.room, err);
+    if (stored < 0 || stored == adds) return stored < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
+    if (adds)
+        outcome = preferences_check_limit(store, STATEMENT_FAVORITE_COUNT, &user.uuid, FAVORITES_MAX, err);
+    if (outcome == OUTCOME_FULL) return answer_refuse(answer, outcome, FAVORITES_ARE_FULL);
+    if (outcome != OUTCOME_DONE) return outcome;
+    int rc = STORE_RUN(store, adds ? STATEMENT_FAVORITE_ADD : STATEMENT_FAVORITE_DELETE, err,
+                       AS_ID(&user.uuid), AS_ID(&habit.room.uuid), AS_NUMBER(habit.room.direct));
+    return rc == 0 ? announce(store, change, &habit, err) : OUTCOME_FAILED;
+}
+
 // --- statuses ------------------------------------------------------------------------------------------------
 
 enum outcome apply_status_put(struct store *store, const struct change *change, struct answer *answer,
@@ -147,6 +175,7 @@ enum outcome apply_status_put(struct store *store, const struct change *change, 
 
 int habits_drop_account(struct store *store, const struct uuid *account, struct err *err) {
     static const enum statement removals[] = {STATEMENT_SAVED_OF_ACCOUNT_DELETE, STATEMENT_USER_STATUS_DELETE,
+                                              STATEMENT_FAVORITES_OF_ACCOUNT_DELETE,
                                               STATEMENT_HABIT_CHANGES_OF_ACCOUNT_DELETE};
     for (size_t i = 0; i < sizeof removals / sizeof *removals; i++)
         if (STORE_RUN(store, removals[i], err, AS_ID(account)) != 0) return -1;

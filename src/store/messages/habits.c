@@ -1,4 +1,4 @@
-// Reads unread marks, saved messages and statuses. See habits.h.
+// Reads unread marks, saved messages, favourites and statuses. See habits.h.
 #include "store/messages/habits.h"
 
 #include "store/messages/habits_private.h"
@@ -37,6 +37,32 @@ void unread_mark_write(struct json_writer *json, const struct unread_mark *mark)
 int store_is_saved(struct store *store, const struct uuid *account, uint64_t message, struct err *err) {
     struct row row = ROW_BEGIN(store, STATEMENT_SAVED, AS_ID(account), AS_NATURAL(message));
     return row_take_number(&row, &(int64_t){0}, err);
+}
+
+// --- favourites ----------------------------------------------------------------------------------------------
+
+int store_is_favorite(struct store *store, const struct uuid *account, const struct room_ref *room,
+                      struct err *err) {
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_FAVORITE, AS_ID(account), AS_ID(&room->uuid), AS_NUMBER(room->direct));
+    return row_take_number(&row, &(int64_t){0}, err);
+}
+
+int store_favorite_direct_rooms(struct store *store, const struct uuid *account,
+                                bool (*each)(const struct room_view *view, void *context), void *context,
+                                struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_FAVORITE_PEERS, AS_ID(account));
+    struct room_ref room = {.direct = true};
+    struct room_view view;
+    int rc, count = 0;
+    while ((rc = row_next(&row, err)) == 1) {
+        rc = row_uuid(&row, 0, &room.uuid) ? store_room_view(store, account, &room, &view, err)
+                                           : row_damaged(&row, err);
+        count += rc == 1;
+        if (rc < 0 || (rc == 1 && !each(&view, context))) break;
+    }
+    row_end(&row);
+    return rc < 0 ? -1 : count;
 }
 
 // --- statuses ------------------------------------------------------------------------------------------------

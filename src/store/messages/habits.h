@@ -1,8 +1,9 @@
-// The state that a user keeps across devices: unread marks, saved messages and a status. wire/habit_change.h has the changes.
+// The state that a user keeps across devices: unread marks, saved messages, favourites and a status.
+// wire/habit_change.h has the changes.
 //
 // A mark makes a conversation or a followed thread unread from one message on. It is stored beside the read marker, which
-// still only advances, so pushes and e-mails never see it. Marks and saved messages are only IDs. Every read checks them
-// against the user's current view, so deletions, expiry and changes of access need not update them.
+// still only advances, so pushes and e-mails never see it. Marks, saved messages and favourites are only IDs. Every read checks
+// them against the user's current view, so deletions, expiry and changes of access need not update them.
 //
 // Unless a comment says otherwise, the functions return 0, or -1 if the database fails.
 #pragma once
@@ -11,7 +12,8 @@
 #include "wire/habit_change.h"
 #include "wire/json_writer.h"
 
-#define SAVED_MAX 1000 // messages of one user
+#define SAVED_MAX     1000  // messages of one user
+#define FAVORITES_MAX 10000 // conversations of one user, including rooms that the user has left
 
 struct unread_mark {
     uint64_t id;    // It is 0 if there is no mark, or if the user cannot read its message.
@@ -26,6 +28,14 @@ void unread_mark_write(struct json_writer *json, const struct unread_mark *mark)
 // Returns 1 if the account has saved this message, 0 if not, or -1. It checks no permission.
 int store_is_saved(struct store *store, const struct uuid *account, uint64_t message, struct err *err);
 
+// Returns 1 if the room is a favourite of the account, 0 if not, or -1. It checks no permission.
+int store_is_favorite(struct store *store, const struct uuid *account, const struct room_ref *room,
+                      struct err *err);
+// Lists the favourite direct rooms that the account can read, including those without a message, as store_room_views does.
+int store_favorite_direct_rooms(struct store *store, const struct uuid *account,
+                                bool (*each)(const struct room_view *view, void *context), void *context,
+                                struct err *err);
+
 // Reads the parts of a status that have not ended by `now_ms`. It checks no permission.
 int store_user_status(struct store *store, const struct uuid *account, int64_t now_ms,
                       struct user_status *status, struct err *err);
@@ -34,7 +44,8 @@ int store_is_paused(struct store *store, const struct uuid *account, int64_t now
 // Writes the fields that are set.
 void user_status_write_fields(struct json_writer *json, const struct user_status *status);
 
-enum habit_kind { HABIT_MARK = 1, HABIT_SAVED, HABIT_STATUS }; // The values are stored in the database.
+// The values are stored in the database.
+enum habit_kind { HABIT_MARK = 1, HABIT_SAVED, HABIT_STATUS, HABIT_FAVORITE };
 
 struct changed_habit {
     enum habit_kind kind;

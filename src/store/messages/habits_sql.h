@@ -31,9 +31,19 @@
     "CREATE INDEX habit_changes_account ON habit_changes (account);"                                         \
     "CREATE INDEX habit_changes_room ON habit_changes (room);"
 
+#define FAVORITES_MIGRATION                                                                                  \
+    "CREATE TABLE favorites ("                                                                               \
+    "  account BLOB NOT NULL,"                                                                               \
+    "  room BLOB NOT NULL,"                                                                                  \
+    "  direct INTEGER NOT NULL,"                                                                             \
+    "  PRIMARY KEY (account, direct, room)"                                                                  \
+    ") STRICT, WITHOUT ROWID;"                                                                               \
+    "CREATE INDEX favorites_room ON favorites (room, direct);"
+
 #define HABITS_DIGEST_QUERIES                                                                                \
     "SELECT * FROM saved ORDER BY account, message", "SELECT * FROM statuses ORDER BY account",              \
-        "SELECT * FROM habit_changes ORDER BY serial"
+        "SELECT * FROM habit_changes ORDER BY serial",                                                       \
+        "SELECT * FROM favorites ORDER BY account, direct, room"
 
 #define HABIT_STATEMENTS(X)                                                                                  \
     X(ROOM_MARK, true,                                                                                       \
@@ -61,6 +71,14 @@
     X(SAVED_ADD, false, "INSERT INTO saved VALUES (?1, ?2, ?3)")                                             \
     X(SAVED_DELETE, false, "DELETE FROM saved WHERE account = ?1 AND message = ?2")                          \
     X(SAVED_OF_ACCOUNT_DELETE, false, "DELETE FROM saved WHERE account = ?1")                                \
+    X(FAVORITE, true, "SELECT 1 FROM favorites WHERE account = ?1 AND room = ?2 AND direct = ?3")            \
+    X(FAVORITE_PEERS, true, "SELECT room FROM favorites WHERE account = ?1 AND direct = 1")                  \
+    X(FAVORITE_COUNT, false, "SELECT count(*) FROM favorites WHERE account = ?1")                            \
+    X(FAVORITE_ADD, false, "INSERT INTO favorites VALUES (?1, ?2, ?3)")                                      \
+    X(FAVORITE_DELETE, false, "DELETE FROM favorites WHERE account = ?1 AND room = ?2 AND direct = ?3")      \
+    X(FAVORITES_OF_ROOM_DELETE, false, "DELETE FROM favorites WHERE room = ?1 AND direct = 0")               \
+    X(FAVORITES_OF_ACCOUNT_DELETE, false,                                                                    \
+      "DELETE FROM favorites WHERE account = ?1 OR (room = ?1 AND direct = 1)")                              \
     X(USER_STATUS, true, "SELECT text, text_until_ms, paused_until_ms FROM statuses WHERE account = ?1")     \
     X(USER_STATUS_PUT, false, "INSERT OR REPLACE INTO statuses VALUES (?1, ?2, ?3, ?4)")                     \
     X(USER_STATUS_DELETE, false, "DELETE FROM statuses WHERE account = ?1")                                  \

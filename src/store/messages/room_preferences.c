@@ -2,11 +2,11 @@
 #include "store/messages/room_preferences.h"
 
 #include "base/translatable.h"
-#include "store/messages/messages_private.h"
+#include "store/messages/habits_private.h"
 
 // Returns DONE if the count that the statement makes for the account is below `limit`, and otherwise FULL or FAILED.
-static enum outcome check_limit(struct store *store, enum statement which, const struct uuid *account,
-                                int64_t limit, struct err *err) {
+enum outcome preferences_check_limit(struct store *store, enum statement which, const struct uuid *account,
+                                     int64_t limit, struct err *err) {
     int64_t count = 0;
     struct row row = ROW_BEGIN(store, which, AS_ID(account));
     if (row_take_number(&row, &count, err) < 0) return OUTCOME_FAILED;
@@ -135,7 +135,8 @@ enum outcome apply_notify_put(struct store *store, const struct change *change, 
     if (store_notify_level(store, &change->member, &room, &before, err) != 0) return OUTCOME_FAILED;
     if (before == choice.level) return OUTCOME_REPEATED;
     if (before == NOTIFY_DEFAULT)
-        outcome = check_limit(store, STATEMENT_NOTIFY_LEVEL_COUNT, &change->member, NOTIFY_LEVELS_MAX, err);
+        outcome = preferences_check_limit(store, STATEMENT_NOTIFY_LEVEL_COUNT, &change->member,
+                                          NOTIFY_LEVELS_MAX, err);
     if (outcome == OUTCOME_FULL)
         answer->refusal = TRANSLATABLE("an account can choose a notification level for at most 10000 rooms");
     if (outcome != OUTCOME_DONE) return outcome;
@@ -171,7 +172,8 @@ static enum outcome may_block(struct store *store, const struct change *change, 
     struct account other;
     int found = store_find_uuid(store, &change->uuid, &other, NULL, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
-    enum outcome outcome = check_limit(store, STATEMENT_BLOCK_COUNT, &change->member, BLOCKS_MAX, err);
+    enum outcome outcome =
+        preferences_check_limit(store, STATEMENT_BLOCK_COUNT, &change->member, BLOCKS_MAX, err);
     if (outcome == OUTCOME_FULL)
         answer->refusal = TRANSLATABLE("an account can block at most 1000 users; unblock another user first");
     return outcome;
@@ -205,6 +207,7 @@ enum outcome apply_block(struct store *store, const struct change *change, struc
 int preferences_drop_room(struct store *store, const struct uuid *room, struct err *err) {
     if (STORE_RUN(store, STATEMENT_TOPIC_DELETE, err, AS_ID(room)) != 0) return -1;
     if (STORE_RUN(store, STATEMENT_ROOM_NOTIFY_DELETE, err, AS_ID(room)) != 0) return -1;
+    if (STORE_RUN(store, STATEMENT_FAVORITES_OF_ROOM_DELETE, err, AS_ID(room)) != 0) return -1;
     return STORE_RUN(store, STATEMENT_NOTIFY_LEVELS_OF_ROOM_DELETE, err, AS_ID(room));
 }
 

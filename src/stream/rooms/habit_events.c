@@ -22,6 +22,13 @@ static int write_saved(struct json_writer *json, struct store *store, const stru
     return saved < 0 ? -1 : 0;
 }
 
+static int write_favorite(struct json_writer *json, struct store *store, const struct changed_habit *habit,
+                          struct err *err) {
+    int favorite = store_is_favorite(store, &habit->account, &habit->room, err);
+    json_put_bool(json, "favorite", favorite == 1);
+    return favorite < 0 ? -1 : 0;
+}
+
 static int write_status(struct json_writer *json, struct store *store, const struct uuid *account,
                         struct err *err) {
     struct user_status status;
@@ -39,9 +46,10 @@ int habit_event_write(struct buf *out, struct store *store, const struct changed
         habit->kind == HABIT_STATUS ? 1 : store_room_view(store, &habit->account, &habit->room, view, err);
     if (found != 1) return found;
     struct json_writer json = json_begin(out);
-    int rc = habit->kind == HABIT_MARK    ? write_mark(&json, store, habit, view, err)
-             : habit->kind == HABIT_SAVED ? write_saved(&json, store, habit, err)
-                                          : write_status(&json, store, &habit->account, err);
+    int rc = habit->kind == HABIT_MARK       ? write_mark(&json, store, habit, view, err)
+             : habit->kind == HABIT_SAVED    ? write_saved(&json, store, habit, err)
+             : habit->kind == HABIT_FAVORITE ? write_favorite(&json, store, habit, err)
+                                             : write_status(&json, store, &habit->account, err);
     if (rc != 0) return -1;
     return json_end(&json) == 0 ? 1 : err_set(err, ERR_MEMORY, "out of memory");
 }

@@ -1,4 +1,4 @@
-"""Unread marks, saved messages and statuses: their rules, their event, and who may see them."""
+"""Unread marks, saved messages, favourites and statuses: their rules, their event, and who may see them."""
 
 import json
 from contextlib import closing
@@ -34,6 +34,12 @@ class Habits(Forum):
 
     def saved(self, login, query=""):
         return [one["id"] for one in self.get(login, f"/v1/messages?saved=true&after=0{query}")["messages"]]
+
+    def favor(self, login, room, favorite=True, status=204):
+        return self.expect(status, login, "PUT", f"/v1/read?{room}", {"favorite": favorite})
+
+    def favorites(self, login):
+        return [one.get("to") or one["with"] for one in self.get(login, "/v1/read")["rooms"] if one.get("favorite")]
 
     def status_path(self, login):
         return f"/v1/identities/{self[login].uuid}/status"
@@ -278,7 +284,46 @@ def test_the_parts_of_a_status_end_at_their_times_without_a_write(start, tmp_pat
     assert tables_of(forum.server)["statuses"] == stored
 
 
-# --- all three ---
+# --- favourites ---
+
+def test_favourites_are_private_and_survive_a_kill(start, forum):
+    forum.post("bob", "direct", room="with=ann")
+    for room in "to=7b", "to=@general", "with=bob", "with=ann", "to=7b":
+        forum.favor("ann", room)
+    forum.favor("ann", "to=@general", False)
+    forum.server.kill()
+    forum.server = start(data=forum.server.directory)
+    assert forum.favorites("ann") == ["7b", "bob", "ann"] and forum.favorites("bob") == []
+    assert forum.favor("ann", "to=7b", "yes", status=422).json["detail"] == "favorite must be true or false"
+    forum.expect(422, "ann", "PUT", "/v1/read?to=7b", {"favorite": False, "id": 1})
+
+
+def test_a_favourite_needs_access_to_its_room_and_ends_with_the_room_or_the_partner(forum):
+    room = UserRoom.create(forum, "bob", "plans")
+    forum.favor("ann", room.to, status=404)
+    for one in "to=7b", "with=bob":
+        forum.favor("ann", one)
+    forum.favor("cem", "to=@general")
+    forum.favor("bob", room.to)
+    forum.ask("DELETE", f"/v1/groups/{forum.groups['7b']}/members/{forum['ann'].uuid}")
+    assert forum.favorites("ann") == ["bob"]
+    for path in f"/v1/groups/{forum.groups['7b']}", f"/v1/identities/{forum['bob'].uuid}":
+        forum.ask("DELETE", path)
+    assert len(tables_of(forum.server)["favorites"]["account"]) == 1 and forum.favorites("cem") == ["@general"]
+
+
+def test_a_favourite_without_a_message_reveals_no_user_of_a_private_directory_and_nothing_to_a_narrow_token(start, forum):
+    forum.favor("ann", "with=bob")
+    token = access_token(forum, "ann", control(forum.server, command="token_add", label="app", act_for_everyone=True)["token"])
+    listed = forum.get(None, "/v1/read", token=token)["rooms"]
+    forum.expect(403, None, "PUT", "/v1/read?with=bob", {"favorite": False}, token=token)
+    assert forum.favorites("ann") == ["bob"] and not any("with" in one for one in listed)
+    forum.server.stop()
+    forum.server = start("--directory", "admin", data=forum.server.directory)
+    assert forum.favorites("ann") == []
+
+
+# --- all of them ---
 
 def test_the_users_own_subscriptions_get_each_change_once_and_no_read_event(start, forum):
     root, direct = forum.post("bob", "root"), forum.post("bob", "direct", room="with=ann")
@@ -288,7 +333,9 @@ def test_the_users_own_subscriptions_get_each_change_once_and_no_read_event(star
              (lambda: forum.mark("ann", reply, thread=reply), {"to": "7b", "thread": root, "marked": {"id": reply, "count": 1}}),
              (lambda: forum.mark("ann", None), {"to": "7b", "marked": None}),
              (lambda: forum.save("ann", direct), {"with": "bob", "id": direct, "saved": True}),
-             (lambda: forum.save("ann", direct, method="DELETE"), {"with": "bob", "id": direct, "saved": False})]
+             (lambda: forum.save("ann", direct, method="DELETE"), {"with": "bob", "id": direct, "saved": False}),
+             (lambda: forum.favor("ann", "to=7b"), {"to": "7b", "favorite": True}),
+             (lambda: forum.favor("ann", "to=7b", False), {"to": "7b", "favorite": False})]
     for step, expected in steps:
         step()
         step()
@@ -308,19 +355,23 @@ def test_an_export_and_a_restore_have_the_state_and_an_erasure_removes_it(start,
     forum.mark("ann", reply, thread=root)
     forum.save("ann", reply)
     forum.set_status("ann", AWAY)
+    forum.favor("ann", "to=7b")
+    forum.favor("ann", "with=bob")
     for command in ("user", "export-data", "ann", tmp_path / "export"), ("backup", tmp_path / "backup"):
         assert herald_run(tmp_path, *command, HERALD_SERVERS=url(forum.server), HERALD_TOKEN=forum.token).returncode == DONE
     records = map(json.loads, (tmp_path / "export/data.jsonl").read_text().splitlines())
-    assert [one for one in records if one["type"] in ("unread_mark", "saved_message", "status")] == [
+    assert [one for one in records if one["type"] in ("unread_mark", "saved_message", "status", "favorite")] == [
         {"type": "unread_mark", "room": "7b", "message": root}, {"type": "unread_mark", "room": "7b", "message": reply},
         {"type": "saved_message", "message": reply},
-        {"type": "status", "text": AWAY["text"], "text_until": None, "paused_until": "2097-01-01T08:00:00Z"}]
+        {"type": "status", "text": AWAY["text"], "text_until": None, "paused_until": "2097-01-01T08:00:00Z"},
+        {"type": "favorite", "room": "7b"}, {"type": "favorite", "with": "bob"}]
     assert AWAY["text"] in (tmp_path / "export/account.txt").read_text()
     forum.ask("POST", f"/v1/identities/{forum['ann'].uuid}/erasure")
     tables = tables_of(forum.server)
-    assert not any(tables[name].get("account") for name in ("saved", "statuses", "habit_changes", "reads"))
+    assert not any(tables[name].get("account") for name in ("saved", "statuses", "favorites", "habit_changes", "reads"))
     assert not any(tables["follows"]["marked"])
     restore(tmp_path, tmp_path / "backup", tmp_path / "restored")
     forum.server = start(data=tmp_path / "restored")
     assert (forum.marked("ann")["id"], forum.state("ann", root)["marked"]["id"], forum.saved("ann")) == (root, reply, [reply])
     assert forum.get("bob", forum.status_path("ann")) == AWAY
+    assert forum.favorites("ann") == ["7b", "bob"]

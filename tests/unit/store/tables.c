@@ -115,6 +115,7 @@ static const struct account_table {
      .remains = "The UUID stays, so that no import brings the account back.",
      .not_exported = "It has no row for an existing account."},
     {"ended_sessions", NOTHING, DELETES},
+    {"favorites", DELETES, NOTHING},
     {"file_usage", DELETES, DELETES, .not_exported = "It only adds up `files`."},
     {"files", DELETES, DELETES},
     {"follows", DELETES, DELETES},
