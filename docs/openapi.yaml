@@ -3910,7 +3910,7 @@ paths:
         - name: mentions
           in: query
           schema: {type: boolean, default: false}
-          description: "Return only mentions of the user in a text or a `tag`, and `@all`, but not those by blocked users."
+          description: "Return only mentions of the user or the user's groups, and `@all`, but not those by blocked users."
         - name: thread
           in: query
           schema: {type: integer, format: int64, minimum: 1}
@@ -8048,6 +8048,44 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/group-names:
+    get:
+      operationId: listGroupNames
+      tags: [activities]
+      summary: List the groups that the user can mention
+      description: >-
+        Returns the first 100 names in alphabetical order. A user whom the option `directory` does not let look up other users gets only their own groups.
+      security: [{account: []}, {session: []}]
+      parameters:
+        - name: begins
+          in: query
+          schema: {type: string}
+          description: "The start of the name, in any case."
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      responses:
+        "200":
+          description: OK.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/GroupNames'}
+              example: {names: [backend, support]}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -8585,6 +8623,7 @@ components:
         pinned: {type: boolean}
         thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}
         in_room: {const: true, description: The reply is also in the timeline.}
+        mentioned_groups: {$ref: '#/components/schemas/MentionedGroups'}
     MissedMessages:
       oneOf:
         - description: Public messages that are no longer available. Empty if their number is unknown.
@@ -9034,6 +9073,7 @@ components:
         pinned: {type: boolean}
         thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}
         in_room: {const: true, description: The reply is also in the timeline.}
+        mentioned_groups: {$ref: '#/components/schemas/MentionedGroups'}
         saved: {const: true, description: The user has saved the message. Nobody else sees the field.}
         deleted:
           const: true
@@ -9303,7 +9343,7 @@ components:
       properties:
         features:
           type: array
-          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts, following, program_rooms, habits, favorites]}
+          items: {type: string, x-extensible-enum: [presence, rooms, push, webhooks, files, session_lifetimes, site_passwords, details, moderation, erasure, mentions, signups, unix, own_avatar, account_history, stable_signins, leavers, notifications, threads, merged_sign_outs, complete_logouts, following, program_rooms, habits, favorites, group_mentions]}
     PresenceEvent:
       description: A member has come online or gone offline. Sent only with `events=presence`.
       type: object
@@ -9987,6 +10027,20 @@ components:
         proposed: {type: [integer, 'null'], format: int64, description: "null means no limit."}
         messages: {type: integer, format: int64}
         files: {type: integer, format: int64}
+    GroupNames:
+      type: object
+      required: [names]
+      properties:
+        names: {type: array, items: {type: string}}
+    MentionedGroups:
+      description: The groups that the text mentions. Present only if there is one.
+      type: array
+      items:
+        type: object
+        required: [uuid, name]
+        properties:
+          uuid: {$ref: '#/components/schemas/Uuid'}
+          name: {type: string, description: The name as the text has it.}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

@@ -58,4 +58,5 @@ extern const struct openapi_example core_examples[];
 
 #define THREAD_PROPERTY                                                                                      \
     "        thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}"
-#define IN_ROOM_PROPERTY "        in_room: {const: true, description: The reply is also in the timeline.}"
+#define MENTIONED_GROUPS_PROPERTY "        mentioned_groups: {$ref: '#/components/schemas/MentionedGroups'}"
+#define IN_ROOM_PROPERTY          "        in_room: {const: true, description: The reply is also in the timeline.}"

@@ -560,6 +560,7 @@ const char *const core_schemas[] = {
     ANNOTATION_PROPERTIES,
     THREAD_PROPERTY,
     IN_ROOM_PROPERTY,
+    MENTIONED_GROUPS_PROPERTY,
     "    MissedMessages:",
     "      oneOf:",
     "        - description: Public messages that are no longer available. Empty if their number is unknown.",

@@ -31,6 +31,10 @@ int mentions_find(struct mention_search *search, const struct value *activity, s
 // These are the two halves of mentions_find.
 int mentions_find_in_tags(struct mention_search *search, const struct value *activity);
 int mentions_find_in_text(struct mention_search *search, const struct value *activity, struct str text);
+// Searches a text that is not yet part of a message.
+int mentions_search_text(struct mention_search *search, struct str text);
+// Returns whether the text has an @ sign of either width.
+bool mentions_have_sign(struct str text);
 
 // Returns 1 if the text mentions everyone, 0 if not, and -1 if out of memory. MENTION_NAMES_MAX does not apply.
 int mentions_everyone(struct str text);

@@ -20,8 +20,9 @@
 #define SLACK_FIELDS_MAX 250 // of all cards together
 
 struct slack_message {
-    struct buf text;  // UTF-8 without NUL bytes, and without whitespace at its end
-    struct buf cards; // a JSON array, or empty
+    struct buf text;      // UTF-8 without NUL bytes, and without whitespace at its end
+    struct buf cards;     // a JSON array, or empty
+    struct buf addressed; // See struct slack_text.
 };
 
 // Replaces the contents of `out` with `markup`, followed by the `blocks` and `attachments` of `parts`. `parser` has read

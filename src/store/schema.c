@@ -405,6 +405,7 @@ static const struct {
     {37, COMPATIBLE_NAMES_MIGRATION, search_fill},
     // The state behind batch level 33.
     {38, FAVORITES_MIGRATION},
+    {38, MENTIONED_GROUPS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -18,6 +18,7 @@
 #include "store/messages/habits_sql.h"
 #include "store/messages/history_import_sql.h"
 #include "store/messages/markers_sql.h"
+#include "store/messages/mentioned_groups_sql.h"
 #include "store/messages/message_statements.h"
 #include "store/messages/missed_mail_sql.h"
 #include "store/messages/moderation_sql.h"
@@ -101,6 +102,7 @@ enum {
     INDEX_LIST_STATEMENTS(X)                                                                                 \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \
+    MENTIONED_GROUP_STATEMENTS(X)                                                                            \
     HABIT_STATEMENTS(X)                                                                                      \
     HISTORY_IMPORT_STATEMENTS(X)                                                                             \
     FOLLOW_STATEMENTS(X)                                                                                     \

@@ -25,4 +25,6 @@ void batch_choose_new_rules(struct change *change, uint8_t level) {
         level >= needed && change->kind == CHANGE_CREATE && change->creator == CREATOR_SELF;
     needed = change_extension_level(&(struct change_extension){.sets_room_kind = true});
     change->extension.sets_room_kind = level >= needed && change->extension.room_kind != ROOM_KIND_UNKNOWN;
+    needed = change_extension_level(&(struct change_extension){.mentions_groups = true});
+    change->extension.mentions_groups = level >= needed && change->extension.groups.len > 0;
 }

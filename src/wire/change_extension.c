@@ -2,6 +2,7 @@
 #include "base/expiry_date.h"
 #include "wire/change.h"
 #include "wire/coder.h"
+#include "wire/group_mentions.h"
 #include "wire/missed_change.h"
 
 enum {
@@ -107,11 +108,15 @@ static void code_expiry(struct coder *coder, struct change *change) {
                                  kind == CHANGE_SCOPED_TOKEN_ADD);
 }
 
+static bool posts(enum change_kind kind) {
+    return kind == CHANGE_MESSAGE || kind == CHANGE_WEBHOOK_POST || kind == CHANGE_IMPORT;
+}
+
 static void code_thread(struct coder *coder, struct change *change) {
     struct change_extension *extension = &change->extension;
     enum change_kind kind = change->kind;
-    bool posts = kind == CHANGE_MESSAGE || kind == CHANGE_WEBHOOK_POST || kind == CHANGE_IMPORT;
-    coder_require(coder, extension->in_thread ? posts : !extension->in_room && !extension->adds_followers);
+    coder_require(coder,
+                  extension->in_thread ? posts(kind) : !extension->in_room && !extension->adds_followers);
     coder_require(coder, extension->reads_timeline + extension->reads_thread <= (kind == CHANGE_READ));
     if (!extension->in_thread && !extension->reads_thread) return;
     extension->thread = code_natural(coder, extension->thread, 8);
@@ -158,4 +163,8 @@ void change_extension_code(struct coder *coder, struct change *change) {
         extension->keeps_secret = code_flag(coder, extension->keeps_secret);
     }
     if (extension->sets_room_kind) code_room_kind(coder, change);
+    if (extension->mentions_groups) {
+        coder_require(coder, posts(change->kind) || change->kind == CHANGE_EDIT);
+        group_mentions_code(coder, &extension->groups);
+    }
 }

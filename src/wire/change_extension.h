@@ -42,6 +42,8 @@
 //   ignores_private  A visitor's CREATE succeeds although herald.private is on, because the option `open` has decided.
 //   sets_room_kind  A USER_ROOM_ADD, or a USER_ROOM_MODIFY that changes the name, stores `room_kind`. The flag is set for
 //             any change with a known kind, unless the cluster has an older node.
+//   mentions_groups  A MESSAGE, WEBHOOK_POST, EDIT or IMPORT stores `groups`. The flag is set for any change that has
+//             them, unless the cluster has an older node.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -63,7 +65,8 @@
     X(remembers_login, 28)                                                                                   \
     X(tracks_secrets, 30)                                                                                    \
     X(ignores_private, 30)                                                                                   \
-    X(sets_room_kind, 32)
+    X(sets_room_kind, 32)                                                                                    \
+    X(mentions_groups, 33)
 // clang-format on
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
@@ -98,6 +101,7 @@ struct change_extension {
     int64_t expires_ms; // wall clock time, or 0 for never
     uint64_t thread;
     struct str mentioned; // an array of struct reply_mention, which is borrowed like change.value
+    struct str groups;    // the list of group_mentions.h, which is borrowed too
     enum room_kind room_kind;
 };
 

@@ -38,6 +38,14 @@ void message_change_set_thread(struct change *change, uint64_t id) {
     change->extension.thread = id;
 }
 
+int message_change_keep(struct change *change, struct buf *storage) {
+    if (buf_append_str(storage, change->value) != 0 || buf_append_str(storage, change->extension.groups) != 0)
+        return -1;
+    change->value.ptr = buf_str(storage).ptr;
+    if (change->extension.groups.len > 0) change->extension.groups.ptr = storage->data + change->value.len;
+    return 0;
+}
+
 bool message_key_is_set(const struct message_key *key) {
     static const uint8_t none[sizeof key->digest];
     return memcmp(key->digest, none, sizeof none) != 0;

@@ -173,6 +173,8 @@ void message_change_set_thread(struct change *change, uint64_t id);
 void message_change_set_key(struct change *change, struct str key);
 // Sets the name of the message to edit, erase or import. Returns false if no stored message can have it.
 bool message_change_set_name(struct change *change, struct str origin, uint64_t number);
+// Copies the value and the mentioned groups into an empty buffer, which the change then borrows. Returns -1 if out of memory.
+int message_change_keep(struct change *change, struct buf *storage);
 bool message_key_is_set(const struct message_key *key);
 
 // Appends a marker to the value of a READ change. Returns -1 if out of memory.

@@ -48,6 +48,7 @@ struct room_event {
     struct str activity;    // a JSON object
     struct str annotations; // The JSON fields `files`, `reactions` and `pinned` without braces, or empty.
     struct str key;
+    struct str groups; // See group_mentions.h. delivery_create adds them to `annotations`.
 };
 
 // Appends the event as a line for TCP and WebSocket clients.

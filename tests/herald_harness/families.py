@@ -441,6 +441,15 @@ def write_thread(site: WritingSite) -> None:
     post(site, replier, thread, "unread")
 
 
+def write_group_mentions(site: WritingSite) -> None:
+    """From level 33 on, a message stores the groups that it mentions."""
+    author, member = site.add_user(), site.add_user()
+    text = f"@{site.add_group(member)['name']}"
+    root = post(site, author, "to=@general", text)["id"]
+    post(site, author, f"to=@general&thread={root}", text)
+    as_user(site, author, "PUT", f"/v1/activities/log.rooms/{root}", {"text": f"{text} please"})
+
+
 def write_follows(site: WritingSite) -> None:
     author, follower = site.add_user(), site.add_user()
     thread = f"to=@general&thread={post(site, author, 'to=@general', 'root')['id']}"
@@ -516,7 +525,7 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     18: [write_site_passwords, write_signups, write_unix_accounts, write_session_ends],
     23: [write_logouts, write_ends_of_access, write_notification_choices, write_thread],
     27: [write_follows, write_program_rooms],
-    29: [write_habits, write_revoked_secrets, write_room_kinds],
+    29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions],
     31: [write_job_title],
     33: [write_favorites],
 }

@@ -1,15 +1,12 @@
 // Finds the users that a reply and its root mention. See reply_mentions.h.
 #include "cluster/log/reply_mentions.h"
 
+#include "cluster/log/group_finder.h"
 #include "render/activity_text.h"
 #include "render/mention.h"
 #include "store/messages/messages.h"
 #include "store/messages/participants.h"
 #include "store/messages/room_preferences.h"
-
-// Only the tags of a larger message are searched. A worker renders the root again for each reply, and 1 MiB of HTML would
-// delay all of its other clients.
-#define RENDERED_BYTES_MAX ((size_t)64 * 1024)
 
 struct finder {
     struct store *store;
@@ -25,11 +22,14 @@ struct finder {
 
 // Returns 1 if the list has the user afterwards or the user has blocked the author, 0 if the list is full, or -1.
 static int add_account(struct finder *finder, const struct uuid *account) {
-    const struct reply_mention *known = (const void *)finder->found->data;
+    struct reply_mention *known = (void *)finder->found->data;
     size_t count = finder->found->len / sizeof *known;
+    for (size_t i = 0; i < count; i++) {
+        if (!uuid_equal(&known[i].account, account)) continue;
+        known[i].in_text |= finder->in_text;
+        return 1;
+    }
     if (count == REPLY_MENTIONS_MAX) return 0;
-    for (size_t i = 0; i < count; i++)
-        if (uuid_equal(&known[i].account, account)) return 1;
     // Apply checks only the reply's author, but a blocked user must not add anybody through a root either.
     int blocks = store_blocks(finder->store, account, finder->author, finder->err);
     if (blocks != 0) return blocks;
@@ -45,15 +45,41 @@ static int add_user(const struct login *login, void *context) {
     return found == 1 ? add_account(finder, &account.uuid) : found;
 }
 
+// The members of the reply's groups count like users whom it names. If they do not all fit into the list, the reply goes to
+// the timeline, where they see it.
+static int add_group_members(struct finder *finder, struct change_extension *extension, int64_t room) {
+    struct buf members = {0};
+    struct str groups = extension->groups;
+    int added = 1;
+    for (struct group_mention mention; added == 1 && group_mention_next(&groups, &mention);) {
+        buf_truncate(&members, 0);
+        if (store_group_members_in_room(finder->store, &mention.group, room, REPLY_MENTIONS_MAX + 1, &members,
+                                        finder->err) != 0)
+            added = -1;
+        const struct uuid *accounts = (const void *)members.data;
+        size_t count = members.len / sizeof *accounts;
+        if (count > REPLY_MENTIONS_MAX && added == 1) added = 0;
+        for (size_t i = 0; added == 1 && i < count; i++) added = add_account(finder, &accounts[i]);
+    }
+    buf_free(&members);
+    extension->in_room |= added == 0;
+    return added < 0 ? -1 : 0;
+}
+
 // The participants of a conversation of several users count like tagged users.
-static int add_participants(struct finder *finder, const struct message_change *message) {
+static int add_room_members(struct finder *finder, struct change *change) {
+    const struct message_change *message = &change->message;
     struct participants others;
     struct room_view view;
     int found =
         message->room.direct ? 0 : store_whole_room(finder->store, &message->room.uuid, &view, finder->err);
     if (found != 1) return found;
-    if (store_participants(finder->store, &message->author, &view, &others, finder->err) != 0) return -1;
     finder->author = &message->author;
+    finder->in_text = true;
+    if (add_group_members(finder, &change->extension, view.number) != 0 ||
+        store_participants(finder->store, &message->author, &view, &others, finder->err) != 0)
+        return -1;
+    finder->in_text = false;
     for (unsigned i = 0; i < others.count; i++)
         if (add_account(finder, &others.accounts[i].uuid) < 0) return -1;
     return 0;
@@ -73,7 +99,7 @@ static void search_message(struct finder *finder, struct str body, const struct 
     finder->author = author;
     const struct value *activity = value_read(finder->parser, body, &why);
     finder->failed |= why.code == ERR_MEMORY;
-    if (body.len <= RENDERED_BYTES_MAX)
+    if (body.len <= MENTIONS_RENDERED_MAX)
         finder->failed |= activity_render(&finder->reader, finder->parser, activity, &finder->text) != 0 ||
                           mentions_find_in_text(&search, activity, buf_str(&finder->text)) != 0;
     if (finder->in_text && search.everyone) finder->failed |= add_everyone(finder->found) != 0;
@@ -104,7 +130,7 @@ int reply_mentions_find(struct store *store, struct change *change, struct buf *
     search_message(&finder, change->value, &change->message.author);
     int found = store_message(store, STR(""), change->extension.thread, search_root, &finder, &why);
     if (finder.root != 0) found = store_message(store, STR(""), finder.root, search_root, &finder, &why);
-    if (found >= 0) found = add_participants(&finder, &change->message);
+    if (found >= 0) found = add_room_members(&finder, change);
     parser_close(finder.parser);
     buf_free(&finder.reader.scratch);
     buf_free(&finder.text);

@@ -1,5 +1,5 @@
-// Finds the users that a reply and its root mention, and the participants of a conversation of several users. They may
-// then follow the thread (store/messages/follows.h).
+// Finds the users that a reply and its root mention, the members of the reply's groups, and the participants of a
+// conversation of several users. They may then follow the thread (store/messages/follows.h).
 //
 // The node that proposes the reply does this. If apply did, nodes with different parsers or Unicode tables would diverge.
 // In the list, room_general stands for `@all`, which puts the reply into the timeline and makes nobody follow.
@@ -7,6 +7,6 @@
 
 #include "store/store.h"
 
-// Sets extension.mentioned of a change that has its thread and value. The list is kept in `storage`, which must be empty and
-// which the caller frees. Does nothing unless the change is a reply. Returns 0 or -1.
+// Sets extension.mentioned of a change that has its thread, value and groups, and may set extension.in_room. The list is kept
+// in `storage`, which must be empty and which the caller frees. Does nothing unless the change is a reply. Returns 0 or -1.
 int reply_mentions_find(struct store *store, struct change *change, struct buf *storage, struct err *err);

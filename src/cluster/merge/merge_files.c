@@ -189,9 +189,9 @@ int file_merge_begin(struct file_merge *merge, const struct stored_message *row,
     int known = has_message(merge->has, row->origin, row->number, &identity, err);
     if (known < 0) return -1;
     buf_truncate(&merge->body, 0);
-    if (buf_append_str(&merge->body, import->value) != 0) return err_set(err, ERR_MEMORY, "out of memory");
     merge->import = *import;
-    merge->import.value = buf_str(&merge->body);
+    if (message_change_keep(&merge->import, &merge->body) != 0)
+        return err_set(err, ERR_MEMORY, "out of memory");
     merge->next = known == 1 ? merge->files.count : 0;
     merge->added = false;
     merge->phase = FILES_UPLOADING;

@@ -254,7 +254,9 @@ static bool describe_row(const struct merge_step *step, const struct stored_mess
     change->message.key = row->key;
     change->message.sent_us = (uint64_t)row->at_ms * 1000;
     change->message.edited_ms = row->kind == MESSAGE_EDIT_NOTICE ? row->at_ms : row->edited_ms;
-    if (row->kind == MESSAGE_POSTED || row->kind == MESSAGE_EDIT_NOTICE) change->value = row->body;
+    if (row->kind != MESSAGE_POSTED && row->kind != MESSAGE_EDIT_NOTICE) return true;
+    change->value = row->body;
+    change->extension.groups = row->groups;
     return true;
 }
 

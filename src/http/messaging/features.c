@@ -12,7 +12,7 @@
     NEXT(site_passwords) NEXT(details) NEXT(moderation) NEXT(erasure) NEXT(mentions) NEXT(signups)           \
     NEXT(unix) NEXT(own_avatar) NEXT(account_history) NEXT(stable_signins) NEXT(leavers)                     \
     NEXT(notifications) NEXT(threads) NEXT(merged_sign_outs) NEXT(complete_logouts) NEXT(following)          \
-    NEXT(program_rooms) NEXT(habits) NEXT(favorites)
+    NEXT(program_rooms) NEXT(habits) NEXT(favorites) NEXT(group_mentions)
 // clang-format on
 
 #define FEATURE_ROW(name)        #name,

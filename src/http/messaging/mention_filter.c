@@ -3,6 +3,7 @@
 
 #include "render/activity_text.h"
 #include "store/directory/directory.h"
+#include "store/messages/mentioned_groups.h"
 #include "store/messages/message_search.h"
 #include "store/messages/room_preferences.h"
 
@@ -58,7 +59,11 @@ int mention_filter_matches(struct mention_filter *filter, const struct stored_me
                   mentions_find(&search, activity, buf_str(&filter->text)) == 0;
     parser_forget(filter->parser);
     if (!parsed) return filter->err->code != 0 ? -1 : out_of_memory(filter->err);
-    if (!filter->names_user && !search.everyone) return 0;
+    int mentioned =
+        filter->names_user || search.everyone
+            ? 1
+            : store_is_in_mentioned_group(filter->store, &filter->user, message->groups, filter->err);
+    if (mentioned != 1) return mentioned;
     int blocks = store_blocks(filter->store, &filter->user, &message->author, filter->err);
     return blocks < 0 ? -1 : !blocks;
 }

@@ -2,7 +2,8 @@
 //
 // No table lists mentions. The search index yields the messages that may contain `@login` or `@all`, and
 // render/mention.h decides, as it does for push notifications. The result therefore follows edits, deletions and
-// permissions like a search, and covers messages of any age. It lacks the mentions of a former login.
+// permissions like a search, and covers messages of any age. It lacks the mentions of a former login. The index treats the
+// mention of a group like `@all`, and the user's present groups decide.
 #pragma once
 
 #include "render/activity.h"

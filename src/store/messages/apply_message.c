@@ -40,8 +40,8 @@ int message_insert(struct store *store, const struct new_message *message, struc
                   keyed ? AS_BYTES(message->key.digest, sizeof message->key.digest) : AS_NULL,
                   AS_NUMBER(keyed && !deleted ? (int64_t)message->key.fingerprint : 0),
                   bytes_or_null(message->body.ptr, message->body.len),
-                  message->thread != 0 ? AS_NATURAL(message->thread) : AS_NULL,
-                  AS_NUMBER(message->in_room)) != 0)
+                  message->thread != 0 ? AS_NATURAL(message->thread) : AS_NULL, AS_NUMBER(message->in_room),
+                  bytes_or_null(message->groups.ptr, message->groups.len)) != 0)
         return -1;
     if (message->imported && message_index_update(store, message->id, err) != 0) return -1;
     message_index_count(store, message->body.len);
@@ -85,8 +85,10 @@ static int append_notice(struct store *store, const struct change *change, uint6
 
 int message_replace(struct store *store, const struct change *change, uint64_t id, size_t size,
                     int64_t edited_ms, struct err *err) {
+    struct str groups = groups_to_store(change);
     int rc = STORE_RUN(store, STATEMENT_MESSAGE_EDIT, err, AS_NATURAL(id),
-                       bytes_or_null(change->value.ptr, change->value.len), AS_NUMBER(edited_ms));
+                       bytes_or_null(change->value.ptr, change->value.len), AS_NUMBER(edited_ms),
+                       bytes_or_null(groups.ptr, groups.len));
     return rc != 0 ? -1 : append_notice(store, change, id, size, MESSAGE_EDIT_NOTICE, err);
 }
 
@@ -156,6 +158,7 @@ enum outcome apply_message(struct store *store, const struct change *change, str
         .elapsed_ms = store->meta.elapsed_ms,
         .key = posted->key,
         .body = change->value,
+        .groups = groups_to_store(change),
     };
     answer->message = message.id;
     if (message_insert(store, &message, err) != 0 || files_attach(store, posted, message.id, err) != 0 ||

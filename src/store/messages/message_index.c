@@ -234,10 +234,16 @@ int message_index_remove(struct store *store, int64_t room, uint64_t id, struct 
 }
 
 // A row without text gets no entry, because no query that uses the index can match it.
-static int queue_entry(struct index_writer *index, int64_t room, uint64_t id, struct str body) {
+// A mention of a group is indexed like @all, so that the search for mentions finds it whatever the group is called now.
+static int queue_entry(struct index_writer *index, int64_t room, uint64_t id, struct str body,
+                       bool mentions_groups) {
     struct edit edit = {.room = room, .id = id, .offset = index->signatures.len};
     struct str text = {0};
     if (body.len > 0 && message_search_text(&index->search, body, &text) < 0) return -1;
+    if (text.len > 0 && mentions_groups) {
+        if (buf_append_text(&index->search.text, "\n@all") != 0) return -1;
+        text = buf_str(&index->search.text);
+    }
     if (text.len > 0) {
         edit.size = signature_size(text.len);
         if (buf_reserve(&index->signatures, edit.size) != 0) return -1;
@@ -258,7 +264,8 @@ static int index_rows(struct store *store, uint64_t *position, unsigned rows, st
         *position = row_natural(&row, 0);
         if (row_number(&row, 2) == MESSAGE_POSTED && !row_str(&row, 3, &body))
             more = row_damaged(&row, err);
-        else if (queue_entry(store->index, row_number(&row, 1), *position, body) != 0)
+        else if (queue_entry(store->index, row_number(&row, 1), *position, body, row_number(&row, 4) != 0) !=
+                 0)
             more = out_of_memory(err);
         bytes += body.len;
     }

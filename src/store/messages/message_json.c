@@ -2,6 +2,7 @@
 #include "store/messages/message_json.h"
 
 #include "store/messages/annotations.h"
+#include "wire/group_mentions.h"
 
 void room_write_fields(struct json_writer *json, const struct room_view *view) {
     const struct room_ref *room = &view->ref;
@@ -27,5 +28,6 @@ int message_write_fields(struct store *store, struct json_writer *json, const st
     if (message->in_room && !message->implicitly) json_put_bool(json, "in_room", true);
     if (message->kind != MESSAGE_POSTED && message->kind != MESSAGE_EDIT_NOTICE) return 0;
     json_put_raw(json, "activity", message->body);
+    group_mentions_write(json, message->groups);
     return annotations_write(store, json, message->message, ANNOTATIONS_IN_USE, reader, err);
 }

@@ -27,7 +27,10 @@
     "m.clock, r.past_all, m.at_ms, m.edited_ms, m.key, m.fingerprint, "                                      \
     "CASE WHEN m.kind = 4 THEN (SELECT t.body FROM messages t WHERE t.id = m.target AND t.room = m.room "    \
     "AND t.author = m.author AND t.edited_ms = m.edited_ms AND t.id > r.expired) "                           \
-    "ELSE m.body END, m.id <= r.cleared OR m.id <= r.expired OR " MESSAGE_IS_PURGED ", m.thread, m.in_room " \
+    "ELSE m.body END, m.id <= r.cleared OR m.id <= r.expired OR " MESSAGE_IS_PURGED                          \
+    ", m.thread, m.in_room, "                                                                                \
+    "CASE WHEN m.kind = 4 THEN (SELECT t.mentioned_groups FROM messages t WHERE t.id = m.target) "           \
+    "ELSE m.mentioned_groups END "                                                                           \
     "FROM messages m CROSS JOIN rooms r ON r.id = m.room CROSS JOIN usage u ON u.author = m.author "
 
 // Only the index of rooms has both columns. A UUID that was deleted and imported again has several numbers.
@@ -155,9 +158,8 @@
     X(MESSAGES_NEWEST, true, UNREAD_SELECT "FROM messages m WHERE room = ?1 AND id > ?2 ORDER BY id DESC")   \
     X(MESSAGE_ADD, false,                                                                                    \
       "INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, "        \
-      "origin, number, key, fingerprint, body, thread, in_room) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, "   \
-      "?, ?, ?, ?, "                                                                                         \
-      "?)")                                                                                                  \
+      "origin, number, key, fingerprint, body, thread, in_room, mentioned_groups) "                          \
+      "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")                                          \
     X(MESSAGE_NOTICE, false,                                                                                 \
       "INSERT INTO messages (id, room, author, kind, imported, clock, at_ms, elapsed_ms, edited_ms, "        \
       "target, origin, number, body, thread, in_room) SELECT ?2, room, author, ?3, 0, clock, ?4, ?5, "       \
@@ -165,8 +167,11 @@
     X(MESSAGES_RESTAMP, false,                                                                               \
       "UPDATE messages SET elapsed_ms = ?2 WHERE id > coalesce("                                             \
       "(SELECT id FROM messages WHERE elapsed_ms < ?1 ORDER BY id DESC LIMIT 1), 0)")                        \
-    X(MESSAGE_EDIT, false, "UPDATE messages SET body = ?2, edited_ms = ?3 WHERE id = ?1")                    \
-    X(MESSAGE_ERASE, false, "UPDATE messages SET kind = 2, body = NULL, fingerprint = NULL WHERE id = ?1")   \
+    X(MESSAGE_EDIT, false,                                                                                   \
+      "UPDATE messages SET body = ?2, edited_ms = ?3, mentioned_groups = ?4 WHERE id = ?1")                  \
+    X(MESSAGE_ERASE, false,                                                                                  \
+      "UPDATE messages SET kind = 2, body = NULL, fingerprint = NULL, mentioned_groups = NULL WHERE id = "   \
+      "?1")                                                                                                  \
     X(MESSAGE_REMOVE, false, "DELETE FROM messages WHERE id = ?1")                                           \
     X(MESSAGES_REMOVE, false, "DELETE FROM messages WHERE id BETWEEN ?1 AND ?2")                             \
     X(REMOVALS_FROM, false, REMOVAL_SELECT "WHERE id >= ?1 ORDER BY id")                                     \
@@ -174,7 +179,8 @@
     X(REMOVALS_OF_AUTHOR, true, REMOVAL_SELECT "WHERE author = ?1 AND id > ?2 AND id <= ?3 ORDER BY id")     \
     X(INDEX_BOUNDARY, true, "SELECT id FROM signatures_until WHERE format = ?1")                             \
     X(INDEX_BOUNDARY_SET, false, "UPDATE signatures_until SET format = ?1, id = ?2")                         \
-    X(INDEX_SOURCE, false, "SELECT id, room, kind, body FROM messages WHERE id > ?1 ORDER BY id")            \
+    X(INDEX_SOURCE, false,                                                                                   \
+      "SELECT id, room, kind, body, mentioned_groups NOTNULL FROM messages WHERE id > ?1 ORDER BY id")       \
     X(INDEX_LAGS, true, "SELECT id FROM messages WHERE id > ?1 ORDER BY id LIMIT 1 OFFSET ?2")               \
     X(INDEX_BLOCK, false,                                                                                    \
       "SELECT (SELECT min(first) FROM signatures WHERE room = ?1 AND first > ?2), s.rowid, entries "         \

@@ -30,6 +30,7 @@ enum { // the columns of MESSAGE_SELECT
     COLUMN_HIDDEN,
     COLUMN_THREAD,
     COLUMN_IN_ROOM,
+    COLUMN_GROUPS,
 };
 
 // --- single rows ---------------------------------------------------------------------------------------------
@@ -63,7 +64,7 @@ static bool copy_message(struct row *row, struct stored_message *message, bool *
                                                      row_uuid(row, COLUMN_B, &message->pair[1]);
     if (!whole || !row_uuid(row, COLUMN_AUTHOR, &message->author) ||
         !row_str(row, COLUMN_ORIGIN, &message->origin) || !row_str(row, COLUMN_KEY, &key) ||
-        !row_str(row, COLUMN_BODY, &message->body))
+        !row_str(row, COLUMN_BODY, &message->body) || !row_str(row, COLUMN_GROUPS, &message->groups))
         return false;
     if (key.len == sizeof message->key.digest) memcpy(message->key.digest, key.ptr, key.len);
     message->message = target != 0 ? target : message->id;
@@ -102,7 +103,7 @@ static bool pass_as_notice(const struct stored_message *message, void *context) 
     row.imported = false;
     row.at_ms = notice->at_ms;
     row.edited_ms = 0;
-    row.body = (struct str){0};
+    row.body = row.groups = (struct str){0};
     return notice->each(&row, notice->context);
 }
 

@@ -101,6 +101,7 @@ struct stored_message {
     struct message_key key;
     // The current activity of a message or an edit notice, or the deleter's login for a deletion notice.
     struct str body;
+    struct str groups; // The groups that this activity mentions (wire/group_mentions.h).
 };
 
 // The row and its strings are valid only during the call, which must not read other messages. Returning

@@ -3,11 +3,12 @@
 
 #include "store/messages/annotations.h"
 #include "store/messages/user_rooms.h"
+#include "wire/group_mentions.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-static char *copy_text(char *to, struct str *text) {
+char *delivery_copy_text(char *to, struct str *text) {
     if (text->len > 0) memcpy(to, text->ptr, text->len);
     text->ptr = to;
     return to + text->len;
@@ -19,11 +20,11 @@ struct delivery *delivery_new(const struct room_event *event) {
     struct delivery *delivery = malloc(size);
     if (delivery == NULL) return NULL;
     *delivery = (struct delivery){.event = *event, .references = 1, .size = size};
-    char *next = copy_text(delivery->text, &delivery->event.room_name);
-    next = copy_text(next, &delivery->event.name.id);
-    next = copy_text(next, &delivery->event.activity);
-    next = copy_text(next, &delivery->event.annotations);
-    (void)copy_text(next, &delivery->event.key);
+    char *next = delivery_copy_text(delivery->text, &delivery->event.room_name);
+    next = delivery_copy_text(next, &delivery->event.name.id);
+    next = delivery_copy_text(next, &delivery->event.activity);
+    next = delivery_copy_text(next, &delivery->event.annotations);
+    (void)delivery_copy_text(next, &delivery->event.key);
     return delivery;
 }
 
@@ -40,6 +41,8 @@ struct delivery *delivery_create(const struct room_event *event, bool annotated,
                                                       : ANNOTATIONS_FILES;
         struct json_writer json = json_begin(&object);
         if (annotations_write(store, &json, event->id, fields, NULL, err) != 0) goto out;
+        group_mentions_write(&json, event->groups);
+        copy.groups = (struct str){0};
         complete = json_end(&json) == 0;
         if (complete) copy.annotations = (struct str){object.data + 1, object.len - 2}; // without the braces
     }
@@ -77,7 +80,8 @@ struct room_event room_event_of_row(const struct stored_message *row) {
                                .name = {row->origin, row->number},
                                .author = row->author,
                                .at_ms = (uint64_t)row->at_ms,
-                               .activity = row->body};
+                               .activity = row->body,
+                               .groups = row->groups};
 }
 
 // Returns 1 if the room's group, user room or other account exists, 0 if not, and -1 on error.

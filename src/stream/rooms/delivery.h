@@ -38,3 +38,5 @@ struct room_event room_event_of_row(const struct stored_message *row);
 // its UUID. Returns -1 if the database fails.
 int room_event_set_room(struct room_event *event, struct store *store, const struct room_ref *room,
                         char name[LOGIN_MAX_BYTES + 1], struct err *err);
+// Copies a text to `to`, and makes it point there. Returns the end of the copy.
+char *delivery_copy_text(char *to, struct str *text);

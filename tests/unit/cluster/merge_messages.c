@@ -10,6 +10,7 @@
 #include "store/directory/erasure.h"
 #include "store/messages/history_import.h"
 #include "store/messages/messages.h"
+#include "wire/group_mentions.h"
 
 #include <inttypes.h>
 
@@ -136,6 +137,7 @@ static int attempt_merge(unsigned accepted, struct merger_sum *sum) {
                 (void)err_set(&wanted->err, ERR_BUSY, "no quorum");
             } else {
                 accepted -= is_message;
+                batch_choose_new_rules(&wanted->change, BATCH_LEVEL);
                 wanted->answer.outcome = store_apply(cluster, &wanted->change, &wanted->answer, NULL);
             }
             merger_take(merger, wanted);
@@ -531,10 +533,34 @@ static void a_room_becomes_private_although_the_cluster_refuses_the_rest_of_that
     assert_int_equal(try_apply(cluster, &joins), OUTCOME_ABSENT);
 }
 
+static bool copy_group(const struct stored_message *message, void *mention) {
+    struct str groups = message->groups;
+    return group_mention_next(&groups, mention);
+}
+
+static void a_merged_message_keeps_the_groups_that_it_mentions(void **state) {
+    struct group_mention mention = {uuid_of(TEAM), "team"}, merged = {0};
+    struct change change = message_change(CHANGE_MESSAGE, ANN, "@team");
+    struct buf groups = {0};
+    (void)state;
+    split();
+    assert_int_equal(group_mention_append(&groups, &mention), 0);
+    change.message.room.uuid = uuid_of(TEAM);
+    change.extension.groups = buf_str(&groups);
+    batch_choose_new_rules(&change, BATCH_LEVEL);
+    apply(alone, change);
+    buf_free(&groups);
+    assert_int_equal(merge().messages, 1);
+    assert_int_equal(store_message(cluster, STR(MESSAGE_ORIGIN), (uint64_t)now_us, copy_group, &merged, NULL),
+                     1);
+    assert_memory_equal(&merged, &mention, sizeof mention);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(the_messages_of_both_sides_are_ordered_by_time),
         TEST(a_deletion_on_either_side_wins_and_so_does_the_later_edit),
+        TEST(a_merged_message_keeps_the_groups_that_it_mentions),
         TEST(replies_follow_their_root_to_its_id_in_the_cluster),
         TEST(replies_to_a_removed_root_never_join_another_message),
         TEST(bulk_deletions_of_both_sides_apply),
