@@ -6,6 +6,7 @@ import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
 import { roomName, roomSymbol, statusSymbol } from "./chat_sidebar.js";
 import { statusLine } from "./chat_status.js";
+import { isWatched } from "./chat_timeline.js";
 import { fill, icon, make, name } from "../dom.js";
 import { t, tn } from "../language.js";
 
@@ -105,7 +106,7 @@ export class RoomHeader {
     const { herald, publicStream, publicGap, statuses } = this.#state,
       { key, title, info } = room,
       presence = members.presence(members.rows.get(room.uuid)),
-      status = statuses.ofPeer(room, members);
+      status = statuses.ofPeer(room, members, () => isWatched(this.element));
     // An open menu must not act on another room than the one that it was opened for.
     if (room !== this.#room) this.#menu.close();
     this.#room = room;

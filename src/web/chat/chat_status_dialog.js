@@ -1,6 +1,7 @@
 // The dialog in which users set their status text and pause their notifications.
 import { formatEnd } from "./chat_status.js";
 import { box, button, closer, form, hour, make } from "../dom.js";
+import { Refused } from "../herald.js";
 import { t } from "../language.js";
 
 // The server's limit, in characters.
@@ -20,6 +21,7 @@ const fieldValue = (time) => new Date(time.getTime() - time.getTimezoneOffset() 
 // The choice of the time at which a text or a pause ends.
 class EndChoice {
   #morning = tomorrowMorning();
+  #current;
   #initial;
   #select;
   #date;
@@ -35,6 +37,7 @@ class EndChoice {
       ["date", t("Until a date…")],
     ];
     this.#select = make("select", { name }, ...choices.map(([value, text]) => make("option", { value }, text)));
+    this.#current = end;
     this.#select.value = this.#initial = end ? "current" : "";
     this.#date = make("input", {
       type: "datetime-local",
@@ -51,17 +54,19 @@ class EndChoice {
     this.element = make("div", "form", make("label", {}, label, this.#select), dateLabel);
   }
 
-  // Returns the field for a status, or no field if the user has left the choice alone.
-  /** @returns {UserStatus} */
-  get change() {
+  get isChanged() {
+    return this.#select.value !== this.#initial;
+  }
+
+  // Returns the chosen time. It throws if that time has passed while the dialog was open.
+  get end() {
     const { name, value } = this.#select;
-    if (value === this.#initial) return {};
-    if (!value) return { [name]: undefined };
-    const end =
-      value === "tomorrow"
-        ? this.#morning
-        : new Date(value === "date" ? this.#date.value : Date.now() + Number(value) * MINUTE_MS);
-    return { [name]: end.toISOString() };
+    if (!value) return undefined;
+    const fixed = { current: this.#current, tomorrow: this.#morning, date: this.#date.value }[value],
+      end = new Date(fixed ?? Date.now() + Number(value) * MINUTE_MS);
+    if (end.getTime() <= Date.now())
+      throw new Refused(400, { detail: t("This time has passed. Choose another."), field: name }, 0);
+    return end.toISOString();
   }
 }
 
@@ -86,8 +91,12 @@ export async function editStatus(state) {
     text = make("input", { name: "text", value: own.text ?? "", maxLength: TEXT_MAX, autocomplete: "off", dir: "auto" }),
     textEnd = new EndChoice("text_until", t("Show the status"), t("Until I clear it"), own.text_until),
     pauseEnd = new EndChoice("paused_until", t("Pause notifications"), t("Do not pause"), own.paused_until);
-  // A new text keeps the end that the dialog shows, even if that time passes before the user saves.
-  const textChange = () => text.value !== (own.text ?? "") && { text: text.value.trim(), text_until: own.text_until };
+  // The text and its end are saved together, because the earlier status may have ended or changed since the dialog was opened.
+  const textChange = () =>
+    (text.value !== (own.text ?? "") || textEnd.isChanged) && {
+      text: text.value.trim(),
+      text_until: text.value.trim() ? textEnd.end : undefined,
+    };
   /** @param {UserStatus} change */
   const save = async (change) => {
     await changeStatus(state, change);
@@ -102,7 +111,7 @@ export async function editStatus(state) {
         make("p", "soft small", t("A pause applies on all your devices, and other users can see it.")),
       ],
       t("Save"),
-      () => save({ ...textChange(), ...textEnd.change, ...pauseEnd.change }),
+      () => save({ ...textChange(), ...(pauseEnd.isChanged && { paused_until: pauseEnd.end }) }),
       own.text && button(t("Clear status"), () => save({ text: "" })),
       closer(t("Cancel")),
     ),

@@ -215,15 +215,46 @@ def test_statuses_expire_by_the_clock(team, chat):
 
 
 @pytest.mark.long
-def test_a_new_text_keeps_an_end_that_passes_while_the_dialog_is_open(team, chat):
+def test_an_end_that_passes_while_the_dialog_is_open_must_be_chosen_again(team, chat):
     set_status(team, "ann", text="Lunch", text_until=after(30))
-    end = status_of(team, "ann")["text_until"]
     prepare(chat, SKIP_TIME)
     chat.visit("ann", "7b").click(BUTTON)
     chat.find("dialog [name=text]")
     chat.run("skip(31); document.querySelector('dialog [name=text]').value = 'Dinner'")
+    chat.click("dialog .main")
+    chat.reads("This time has passed.")
+    chat.find("[name=text_until]:focus")
+    chat.run("document.querySelector('dialog [name=text]').value = 'Lunch'")
+    choose(chat, "text_until", "")
     chat.confirm()
-    assert status_of(team, "ann") == {"text": "Dinner", "text_until": end}
+    assert status_of(team, "ann") == {"text": "Lunch"}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("directory", ["authenticated", "admin"])
+def test_the_open_direct_conversation_follows_the_status(start, driver, directory):
+    team = RoomTeam(start("--directory", directory))
+    team.post("root", "ann", "Hello")
+    set_status(team, "root", text="Away")
+    with observed(driver, team) as chat:
+        shows(chat.visit("ann", "root"), HEADER, "Away")
+        traffic(chat)
+        set_status(team, "root", text="At lunch", paused_until=after(30))
+        chat.run("poll()")
+        shows(chat, HEADER, "At lunch")
+        chat.find(f"{HEADER} {BELL}")
+        assert len(traffic(chat)[0]) == 1
+        set_status(team, "root")
+        chat.send("Are you back?")
+        hides(chat, HEADER)
+        chat.hide()
+        traffic(chat)
+        set_status(team, "root", text="Back")
+        chat.run("poll()")
+        assert traffic(chat)[0] == []
+        chat.hide(False)
+        chat.keys("Shift+Tab")
+        shows(chat, HEADER, "Back")
 
 
 @pytest.mark.long
