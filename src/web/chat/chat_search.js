@@ -109,6 +109,7 @@ export class Search {
 
   /** @param {string} text @param {Room} [room] */
   start(text, room, showsSaved = false) {
+    if (room !== this.#room) this.#only.checked = false;
     [this.#text, this.#room, this.showsSaved] = [text, room, showsSaved];
     fill(
       this.#scope,
@@ -261,10 +262,12 @@ export class Search {
       this.#offer(filters.choices);
       return fill(this.#status, SEVERAL_ROOMS);
     }
-    const { words, by, choices } = await splitAuthor(this.#state, filters.rest);
+    const { words, by, choices, spelled } = await splitAuthor(this.#state, filters.rest);
     // The other searches come first, so that they do not push the results away from under the pointer.
-    const others = choices ?? (by ? [] : await searchesByName(this.#state, words));
+    const others = choices ?? (by ? (spelled?.others ?? []) : await searchesByName(this.#state, words));
     if (run !== this.#run) return;
+    // The field shows which words were taken for the author's name.
+    if (spelled && this.#field.value.trim() === this.#text) this.#text = this.#field.value = spelled.text + filters.text;
     this.#terms = termsOf(words);
     const parameters = [
       words && `q=${encodeURIComponent(words)}`,
@@ -384,7 +387,9 @@ export class Search {
         this.#excerpt(message),
         this.#fileNames(message),
       ),
-      this.showsSaved && iconButton("close", t("Remove from saved"), () => this.#state.saved.set(message, false)),
+      // The second half of a double click hits the entry that has moved up.
+      this.showsSaved &&
+        iconButton("close", t("Remove from saved"), ({ detail }) => detail > 1 || this.#state.saved.set(message, false)),
     );
     this.#listed.set(message.key, { room, message, item, badge, fileCount: this.#state.marks.files(message.id).length });
     return item;

@@ -33,10 +33,10 @@ def test_the_picker_loads_on_demand_and_inserts_an_emoji_at_the_caret(team, chat
     chat.click(EMOJI)
     chat.wait("document.querySelector('.emoji-picker').getBoundingClientRect().bottom"
               " <= document.querySelector('.composer .main').getBoundingClientRect().top")
-    chat.keys("Escape")
-    chat.find(f"{EMOJI}:focus")
+    chat.keys("Escape", " ")
+    chat.find(f"{FIELD}:focus")
     chat.send()
-    chat.shows("Well🎉!done")
+    chat.shows("Well🎉! done")
 
 
 def test_an_emoji_goes_to_the_draft_of_the_field_whose_button_was_pressed(team, chat):

@@ -1,4 +1,4 @@
-"""`#name` in a message as a link to a user room, in Chromium."""
+"""`#name` in a message as a link to a room, in Chromium."""
 
 import pytest
 from herald_harness.user_room_page import chat, driver, team
@@ -8,16 +8,16 @@ __all__ = ["chat", "driver", "team"]
 LINKS = "[...document.querySelectorAll('.message-text a[href^=\"#\"]')].map((one) => one.textContent).join()"
 
 
-def test_only_the_readers_own_user_rooms_become_links_and_none_is_looked_up(team, chat):
+def test_only_the_readers_own_rooms_become_links_and_none_is_looked_up(team, chat):
     team.create("bob", "lunch", "ann")
     team.create("bob", "secret", private=True)
     team.create("bob", "open")
     requests = []
     team.proxy.rule = lambda request: requests.append(request) or "pass"
-    text = "See #lunch, #secret, #open, #10a and #nothing."
+    text = "See #lunch, #secret, #open, #10a, #general and #nothing."
     team.post("bob", "7b", text)
     chat.visit("ann", "7b").shows(text)
-    chat.wait(f"{LINKS} === '#lunch'")
+    chat.wait(f"{LINKS} === '#lunch,#10a,#general'")
     chat.click(".message-text a")
     chat.is_in("#lunch")
     assert not [request for request in requests if any(part in request for part in ("/v1/rooms?", "secret", "open", "nothing"))]
@@ -48,3 +48,26 @@ def test_links_follow_the_list_of_rooms(team, chat):
     chat.wait(f"{LINKS} === '#dinner'")
     team.request("bob", "DELETE", team.member_path("lunch", "ann"))
     chat.wait(f"{LINKS} === ''")
+
+
+@pytest.mark.long
+def test_a_user_room_cannot_take_the_link_of_a_group(team, chat):
+    group = team.groups["10a"]
+    team.create("bob", "10a", "ann")
+    team.post("bob", "7b", "#10a")
+    chat.visit("ann", "7b").find(f".message-text a[href$='{group}']")
+
+
+@pytest.mark.long
+def test_the_message_field_suggests_rooms(team, chat):
+    for name in "web-design", "design", "lunch":
+        team.create("bob", name, "ann")
+    team.create("bob", "desk", private=True)
+    chat.visit("ann", "7b").write("See #des")
+    chat.wait("document.querySelector('.composer .suggestions').innerText.split(/\\s+/).join() === '#design,#web-design'")
+    chat.check_screen("room-suggestions")
+    chat.keys("Enter", "and #gen", "Tab", "for `#lu")
+    chat.wait("document.querySelector('.composer .suggestions').hidden")
+    chat.keys("` or issue #1", "Enter")
+    chat.shows("See #design and #General for #lu or issue #1")
+    chat.wait(f"{LINKS} === '#design,#General'")

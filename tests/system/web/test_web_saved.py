@@ -110,3 +110,18 @@ def test_the_list_works_by_keyboard_and_is_accessible(team, chat):
     chat.keys("Escape")
     chat.wait("document.activeElement.matches('.sidebar-saved')")
     chat.check_screen("saved-message")
+
+
+@pytest.mark.long
+def test_a_double_click_removes_one_entry(team, chat):
+    for message in post_read(team, "7b", "First", "Second", "Third"):
+        save(team, message)
+    chat.visit("ann", "7b").click(".sidebar-saved")
+    chat.lists_saved("Third", "Second", "First")
+    point = chat.wait("document.querySelector('.search-results button').getBoundingClientRect().toJSON()")
+    for count in 1, 2:
+        for kind in "mousePressed", "mouseReleased":
+            chat.tell("Input.dispatchMouseEvent", type=kind, button="left", clickCount=count, x=point["x"] + 9, y=point["y"] + 9)
+        chat.lists_saved("Second", "First")
+    chat.act("First", "Remove from saved")
+    chat.lists_saved("Second")

@@ -189,10 +189,31 @@ def test_hints_name_the_filters_and_complete_them(team, chat):
 
 
 @pytest.mark.long
-def test_a_phone_keeps_a_search_without_results_for_correction(team, chat):
+def test_a_phone_keeps_the_text_of_a_search_when_its_results_close(team, chat):
     team.post("bob", "7b", "lunch")
     chat.visit("ann", "7b").look(360, 700)
-    for text, kept in ("lunch after:soon", "lunch after:soon"), ("lunch", ""):
+    for text in "lunch after:soon", "lunch":
         search(chat, text)
         chat.click("[aria-label='Close search results']")
-        chat.wait("document.querySelector('.chat-panel').hidden && document.querySelector(a[0]).value === a[1]", FIELD, kept)
+        chat.wait("document.querySelector('.chat-panel').hidden && document.querySelector(a[0]).value === a[1]", FIELD, text)
+
+
+@pytest.mark.long
+def test_the_restriction_to_a_room_ends_in_the_next_room(team, chat):
+    team.post("bob", "7b", "lunch here")
+    team.post("bob", "General", "lunch there")
+    search(chat.visit("ann", "7b"), "lunch")
+    chat.click(".chat-panel .tick input")
+    lists(chat, "lunch here")
+    assert search(chat, "lunch") == ["lunch here"]
+    chat.enter("10a")
+    assert search(chat, "lunch") == ["lunch there", "lunch here"]
+
+
+@pytest.mark.long
+def test_a_word_that_is_taken_for_a_surname_is_shown_and_can_be_searched_for(team, chat):
+    team.post("bob", "7b", "a stone wall", "a brick wall")
+    assert search(chat.visit("ann", "7b"), "from:bob stone wall in:7b") == ["a brick wall", "a stone wall"]
+    chat.wait("document.querySelector(a[0]).value === a[1]", FIELD, 'from:"bob stone" wall in:7b')
+    chat.press("“stone wall” from Bob Stone (@bob)")
+    lists(chat, "a stone wall")
