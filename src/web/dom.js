@@ -1,6 +1,6 @@
-// DOM helpers for elements, forms and dialogs. User content is always inserted as text, never as HTML.
+// DOM helpers for elements, forms, dialogs and loading on demand. User content is always inserted as text, never as HTML.
 import { Refused } from "./herald.js";
-import { locale } from "./language.js";
+import { language, locale } from "./language.js";
 import { isAdminView, t, tn } from "./view_language.js";
 
 /**
@@ -354,15 +354,62 @@ export function toast(...content) {
   return one;
 }
 
+// --- loading on demand ----------------------------------------------------------------------------------------
+
+const DOWNLOAD_MS = 30_000;
+// Finds what a minified module needs before it can run: its imports, its style sheets, and its data in the page's language.
+const NEEDED = new RegExp(`(?:from|import)"(\\.[^"]+)"|"(\\./\\w+(?:\\.\\w+\\.css|_${language}\\.\\w+\\.json))"`, "g");
+// The page has loaded these modules at its start.
+const AT_START = /^.\/(app|chat)\./;
+
+class DownloadFailed extends Error {}
+
+/** @type {Map<string, Promise<string[]>>} The downloads that are running or have succeeded. */
+const downloads = new Map();
+
+// Brings a file into the browser's cache, and resolves to the files that it needs.
+/** @param {string} file */
+function download(file) {
+  const request = async () => {
+    const response = await fetch(new URL(file, import.meta.url).href, { signal: AbortSignal.timeout(DOWNLOAD_MS) });
+    // A captive portal responds with a web page.
+    if (!response.ok || response.headers.get("content-type")?.startsWith("text/html")) throw response;
+    return Array.from((await response.text()).matchAll(NEEDED), ([, module, other]) => module ?? other);
+  };
+  const result =
+    downloads.get(file) ??
+    request().catch((why) => {
+      downloads.delete(file);
+      throw why.status === 404 ? new Error(file) : new DownloadFailed(t("The server is not responding."));
+    });
+  downloads.set(file, result);
+  return result;
+}
+
+// pack.py turns each import() into a call of this function. A browser never repeats an import that has failed, nor the imports
+// within that module, so the import starts only when all its files are in the cache.
+/** @param {string} module */
+export async function importModule(module) {
+  const seen = new Set();
+  /** @param {string} file @returns {Promise<unknown>} */
+  const visit = async (file) =>
+    seen.has(file) || AT_START.test(file) || (seen.add(file) && Promise.all((await download(file)).map(visit)));
+  await visit(module);
+  return import(module);
+}
+
 // Adds a style sheet that the first load leaves out, and resolves when it applies.
 /** @param {string} file A path such as "./users.css", which pack.py gives its version. */
-export const loadStyles = (file) =>
-  new Promise((onload, onerror) =>
-    document.head.append(make("link", { rel: "stylesheet", href: new URL(file, import.meta.url).href, onload, onerror })),
-  );
+export async function loadStyles(file) {
+  const { href } = new URL(file, import.meta.url);
+  await download(file);
+  if (document.querySelector(`link[href="${href}"]`)) return;
+  await new Promise((onload, onerror) => document.head.append(make("link", { rel: "stylesheet", href, onload, onerror })));
+}
 
-// Replaces the error of a failed import(). The browser remembers the failure, and an upgraded server no longer has the file.
-/** @returns {never} */
-export function explainImport() {
-  throw new Error(t("A part of this page could not be loaded, perhaps because the server was upgraded. Reload the page."));
+// Words the error of an import() for the user. It is a refusal unless another attempt can succeed.
+/** @param {unknown} why @returns {never} */
+export function explainImport(why) {
+  const detail = t("A part of this page could not be loaded, perhaps because the server was upgraded. Reload the page.");
+  throw why instanceof DownloadFailed ? why : new Refused(404, { detail }, 0);
 }

@@ -76,6 +76,15 @@ class UnreliableProxy:
         left = list(faults)
         self.rule = lambda request: left.pop(0) if left and request.startswith(prefix) else "pass"
 
+    def go_down(self):
+        """Breaks every connection, and refuses all requests until come_back()."""
+        self.rule = lambda request: "502"
+        for exchange in list(self._exchanges):
+            exchange.cut()
+
+    def come_back(self):
+        self.rule = lambda request: "pass"
+
     def count(self, prefix):
         return sum(request.startswith(prefix) for request, _ in self.log)
 

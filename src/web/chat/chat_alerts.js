@@ -119,7 +119,11 @@ export class Notifier {
   }
 
   #syncPush() {
-    import("./chat_push.js").then(({ syncPush }) => syncPush(this.#state.herald, () => this.#drawButton())).catch(() => {});
+    const { herald } = this.#state;
+    herald
+      .load(() => import("./chat_push.js"))
+      .then(({ syncPush }) => syncPush(herald, () => this.#drawButton()))
+      .catch(() => {});
   }
 
   /** @param {WorkerNews} news */

@@ -40,8 +40,9 @@ export class Attachments {
   }
 
   /**
-   * Adds files to the tray of a room or thread. Returns why some or all of them were not added, or an empty string.
-   * @param {Room} room @param {string} key @param {File[]} files @param {boolean} hasFolder @param {boolean} isEditing
+   * Adds files to the tray of a room or thread, or to their message. Returns why some or all of them were not added, or an empty string.
+   * @param {Room} room @param {string} key @param {import("./chat_early_files.js").EarlyFile[]} files
+   * @param {boolean} hasFolder @param {boolean} isEditing
    */
   add(room, key, files, hasFolder, isEditing) {
     return (

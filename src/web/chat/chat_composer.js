@@ -1,5 +1,5 @@
 // The message field of one room or thread, with its draft, files, quotes and edits.
-import { Completion, endsInCodeBlock } from "./chat_completion.js";
+import { Completion, convertLater, endsInCodeBlock } from "./chat_completion.js";
 import { draftOf } from "./chat_drafts.js";
 import { messageExcerpt } from "./chat_format.js";
 import { iconButton } from "./chat_message.js";
@@ -54,8 +54,6 @@ export class Composer {
   #saving = false;
   // Counts the changes of the field and the presses of Save. Each of them ends the retries of an earlier edit.
   #version = 0;
-  /** @type {Promise<unknown> | null} It is set while added files wait for the code that uploads them. */
-  #adding = null;
   #state;
   #room;
   #storage;
@@ -84,6 +82,7 @@ export class Composer {
     t("Formatting"),
   );
   #tray = make("div");
+  #earlyFiles = make("div");
   #inRoom = make("input", { type: "checkbox" });
   #inRoomLabel = make("label", "tick in-room small soft", this.#inRoom);
   #form = make(
@@ -91,6 +90,7 @@ export class Composer {
     {},
     this.#banner,
     this.#tray,
+    this.#earlyFiles,
     make("div", "composer-field", this.#field, this.#picker, this.#emoji, this.#attach, this.#submit),
   );
   element = make(
@@ -115,6 +115,7 @@ export class Composer {
     this.#host = host;
     this.#storage = draftOf(state.herald, host);
     this.#completion = new Completion(state, room, this.#field, {
+      closed: host.closed,
       members: host.members,
       lineHeight: () => this.#submit.offsetHeight,
       replace: (start, end, text) => this.#replace(start, end, text),
@@ -190,8 +191,9 @@ export class Composer {
     else this.#typists.textContent = this.#state.typing.describe(this.#room);
     this.#attach.hidden = !(allowed && info?.history && this.#state.features.has("files")) || this.#editing !== null;
     this.#emoji.hidden = this.#help.hidden = !allowed;
-    this.#tray.hidden = this.#inRoomLabel.hidden = this.#editing !== null;
+    this.#tray.hidden = this.#earlyFiles.hidden = this.#inRoomLabel.hidden = this.#editing !== null;
     this.#state.attachments?.drawTray(this.#tray, this.#host.key);
+    this.#state.earlyFiles.draw(this.#earlyFiles, this.#host.key);
     this.#form.hidden = !allowed && !this.#field.value && !this.#tray.firstChild;
     this.#field.placeholder = this.#field.ariaLabel = isPublic
       ? t("Message the public stream")
@@ -243,14 +245,11 @@ export class Composer {
 
   // Starts to upload files for the next message, or explains why it cannot.
   /** @param {File[]} files @param {boolean} [hasFolder] */
-  addFiles(files, hasFolder = false) {
-    this.#adding = Promise.all([this.#state.loadAttachments(), this.#room.loading]).then(() => {
-      this.#adding = null;
-      this.#problem.textContent =
-        this.#state.attachments?.add(this.#room, this.#host.key, files, hasFolder, this.#editing !== null) ??
-        t("Reload the page to attach files.");
-      if (!hasTouchKeyboard()) this.focus();
-    });
+  async addFiles(files, hasFolder = false) {
+    if (!hasTouchKeyboard()) this.focus();
+    const problem = await this.#state.earlyFiles.add(this.#room, this.#host.key, files, hasFolder, this.#editing !== null);
+    if (this.element.isConnected) this.#problem.textContent = problem;
+    else if (problem) toast(problem);
   }
 
   /** @param {string} text */
@@ -352,9 +351,12 @@ export class Composer {
       this.focus();
       this.#replace(this.#field.selectionStart, this.#field.selectionEnd, emoji);
     };
-    withPicker(
-      ({ pickEmoji }, emoji) => this.element.isConnected && pickEmoji(click, emoji, { title: t("Insert emoji"), choose }),
-    );
+    withPicker(({ pickEmoji }, emoji) => {
+      if (!this.element.isConnected) return;
+      // The dialog returns the focus to where it was. On the button, the next typed space would open the dialog again.
+      if (!hasTouchKeyboard()) this.focus();
+      pickEmoji(click, emoji, { title: t("Insert emoji"), choose });
+    });
   }
 
   /** @param {MouseEvent} click */
@@ -384,18 +386,21 @@ export class Composer {
 
   /** @returns {void} */
   #send() {
-    const unfinished = this.#adding ?? this.#completion.unfinished;
+    const unfinished = this.#completion.unfinished;
     if (unfinished) return void unfinished.then(() => this.#send());
     // The indentation of the first line is kept, because the text may be code.
     const text = this.#field.value.replace(/^\s*\n/, "").trimEnd(),
       version = this.#version;
-    this.#completion.convert(text, (converted) => version === this.#version && this.#post(converted));
+    this.#completion.convert(text, (converted, isRaw) => version === this.#version && this.#post(converted, isRaw));
   }
 
-  /** @param {string} text */
-  #post(text) {
-    const { herald, outbox, marks, attachments } = this.#state;
-    const fileCount = (this.#editing ? marks.files(this.#editing.id) : attachments?.uploads.inTray(this.#host.key))?.length;
+  /** @param {string} text @param {boolean} isRaw */
+  #post(text, isRaw) {
+    const { herald, outbox, marks, attachments, earlyFiles } = this.#state,
+      { key } = this.#host;
+    const fileCount = this.#editing
+      ? marks.files(this.#editing.id).length
+      : attachments?.uploads.inTray(key).length || earlyFiles.of(key).length;
     if (!text && !fileCount) {
       if (this.#editing) this.#problem.textContent = t("A message cannot be empty. Delete it instead, or press Esc to cancel.");
       return;
@@ -411,10 +416,11 @@ export class Composer {
       });
       return;
     }
-    this.#completion.reportUnreached(text, this.#editing?.caption);
-    if (this.#editing) return void this.#save(this.#editing, text);
-    if (fileCount) attachments?.uploads.send(this.#host.key, activity, this.#inRoom.checked);
-    else outbox.send(this.#host.key, activity, undefined, this.#inRoom.checked);
+    this.#completion.reportUnreached(text, isRaw, this.#editing?.caption);
+    if (this.#editing) return void this.#save(this.#editing, text, isRaw);
+    earlyFiles.move(key, "", activity.id);
+    attachments?.uploads.attach(key, activity.id);
+    outbox.send({ room: key, activity, files: fileCount ? [] : undefined, inRoom: this.#inRoom.checked, isRaw });
     this.#draft = { text: "" };
     this.#show("");
     this.#field.focus();
@@ -422,18 +428,19 @@ export class Composer {
   }
 
   // Repeats a failed request at each recovery, for as long as the field shows this edit unchanged.
-  /** @param {ChatMessage} message @param {string} text */
-  async #save(message, text) {
+  /** @param {ChatMessage} message @param {string} text @param {boolean} isRaw */
+  async #save(message, text, isRaw) {
     if (this.#saving) return;
     if (text === message.caption) return this.#cancel();
     const { herald } = this.#state,
-      { activity } = message,
-      content = { mediaType: "text/plain", content: text, contentMap: undefined, cards: undefined };
-    const edited = activity.object ? { ...activity, object: { ...activity.object, ...content } } : { ...activity, ...content };
+      { activity } = message;
     const version = ++this.#version,
       isWanted = () => version === this.#version && this.element.isConnected;
     let mayBeOutdated = this.#host.find(message.id)?.caption !== message.caption;
     const attempt = async () => {
+      if (isRaw) [text, isRaw] = [await convertLater(this.#state, this.#room, text), false];
+      const content = { mediaType: "text/plain", content: text, contentMap: undefined, cards: undefined };
+      const edited = activity.object ? { ...activity, object: { ...activity.object, ...content } } : { ...activity, ...content };
       const stored = mayBeOutdated && (await this.#state.pages.find(this.#room, message.id));
       if (!isWanted()) return;
       if (stored && ![message.caption, text].includes(stored.caption)) {

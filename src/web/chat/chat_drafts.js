@@ -1,6 +1,6 @@
 // The drafts of rooms and threads. In a kept session, all tabs share them, and they survive closing the tabs.
 import { threadOf } from "./chat_room.js";
-import { keptStorage, tabStorage } from "../session.js";
+import { lastingStorage } from "../session.js";
 
 /**
  * @typedef {object} Draft
@@ -10,20 +10,11 @@ import { keptStorage, tabStorage } from "../session.js";
  * @property {{message: ChatMessage, text: string}} [edit] An unfinished edit.
  */
 
-// Both storages are read, because a new sign-in can change whether the session is kept.
-/** @param {SessionClient} herald @param {{key: string}} place A room or thread. */
-export function draftOf(herald, { key }) {
-  const [inTab, kept] = [tabStorage, keptStorage].map((storage) => storage(herald, `draft ${key}`));
-  return {
-    /** @returns {Draft | null} */
-    get: () => inTab.get() ?? kept.get(),
-    /** @param {Draft | null} draft */
-    set(draft) {
-      inTab.set(herald.kept ? null : draft);
-      kept.set(herald.kept ? draft : null);
-    },
-  };
-}
+/**
+ * @param {SessionClient} herald @param {{key: string}} place A room or thread.
+ * @returns {{get: () => Draft | null, set: (draft: Draft | null) => void}}
+ */
+export const draftOf = (herald, { key }) => lastingStorage(herald, `draft ${key}`);
 
 // Returns the keys of the rooms and threads that have a draft.
 /** @param {SessionClient} herald */

@@ -1,4 +1,5 @@
 // Finds emoji by their names in English and in the page's language, for the reaction picker and the message field.
+import { EMOJI_ROWS } from "./chat_emoji_data.js";
 import { isFormatted, parse } from "./chat_markdown.js";
 import { fold } from "./chat_people.js";
 import { QUICK_EMOJI } from "./chat_reactions.js";
@@ -7,12 +8,7 @@ import { language, loadCatalog } from "../language.js";
 
 /** @type {Record<string, string>} generate_emoji.py writes these files. */
 const TRANSLATIONS = { de: "./chat_emoji_de.json", es: "./chat_emoji_es.json", fr: "./chat_emoji_fr.json" };
-const loading = loadCatalog(TRANSLATIONS[language] ?? "");
-
-// After a retry, this module's address has a fragment, which makes the browser request the data again too.
-/** @type {typeof import("./chat_emoji_data.js")} */
-const { EMOJI_ROWS } = await import("./chat_emoji_data.js" + new URL(import.meta.url).hash);
-const { texts: translated } = await loading;
+const { texts: translated } = await loadCatalog(TRANSLATIONS[language] ?? "");
 
 // The most common reactions precede the others, which are in Unicode's order.
 const COMMON = [...QUICK_EMOJI, "❤️", "😂", "🎉", "🙏", "👎"];

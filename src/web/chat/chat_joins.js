@@ -48,7 +48,7 @@ export class Joins {
   #lacksNewest = false;
   #isOutdated = false;
   #isBusy = false;
-  // A failed request is repeated after the next event or recovery.
+  // A refused request is repeated after the next event.
   #hasFailed = false;
   #herald;
   #room;
@@ -96,7 +96,12 @@ export class Joins {
   async #run(load) {
     if (this.#isBusy || this.#hasFailed) return;
     this.#isBusy = true;
-    await load().catch(() => (this.#hasFailed = this.#isOutdated = true));
+    /** @param {unknown} why */
+    const failed = (why) => {
+      this.#isOutdated = true;
+      throw why;
+    };
+    await this.#herald.persist(() => load().catch(failed)).catch(() => (this.#hasFailed = true));
     this.#isBusy = false;
     this.#changed();
   }

@@ -8,8 +8,6 @@ const MESSAGES_MAX = 5000;
 const LAG_MS = 10_000;
 // For this long after a click was saved, an event may still lack it. The server sends one event a second for a message.
 const SAVED_MS = 2000;
-// A click is shown for at most this long, because its tab may close without reporting the result.
-const CLICK_MS = 15_000;
 
 /**
  * @typedef {object} Entry
@@ -23,15 +21,17 @@ const CLICK_MS = 15_000;
 export class Marks {
   /** @type {Map<number, Entry>} By message ID, with the most recently used last. */
   #entries = new Map();
-  /** @type {Map<number, MarkClick>} The user's recent clicks by token, oldest first. They are shown over the entries. */
-  #clicks = new Map();
+  /** @type {Set<MarkClick>} The user's clicks that were stored a moment ago, oldest first. */
+  #clicks = new Set();
   // This number increases whenever the pinned messages of any room may have changed.
   pinVersion = 0;
   #me;
+  #changes;
   #changed;
 
-  /** @param {string} me The user's UUID. @param {() => void} changed */
-  constructor(me, changed) {
+  /** @param {string} me The user's UUID. @param {ChatState["changes"]} changes @param {() => void} changed */
+  constructor(me, changes, changed) {
+    this.#changes = changes;
     this.#changed = changed;
     this.#me = me;
   }
@@ -44,9 +44,11 @@ export class Marks {
     return entry;
   }
 
-  /** @param {number} id */
+  // Returns the user's recent and waiting clicks, which are shown over the entry.
+  /** @param {number} id @returns {MarkClick[]} */
   #clicksOn(id) {
-    return [...this.#clicks.values()].filter((click) => click.id === id);
+    const waiting = this.#changes.waiting.flatMap(({ subject, value }) => (subject.startsWith("click ") ? value : []));
+    return [...this.#clicks, ...waiting].filter((click) => click.id === id);
   }
 
   /** @param {number} id */
@@ -93,18 +95,17 @@ export class Marks {
     this.#use(id, { reactions, pinned, files, own: before?.own ?? new Set(), trustedUntil: Date.now() + LAG_MS });
   }
 
-  // Shows a click until its request has failed, or until its event has had time to arrive.
+  // Shows a stored click until its event has had time to arrive.
   /** @param {MarkClick} click */
   setOwn(click) {
-    const { token, id, emoji, me, saved } = click;
-    const end = () => {
-      if (this.#clicks.delete(token) && !emoji) this.pinVersion++;
+    const { id, emoji, me } = click;
+    this.#entries.get(id)?.own[me ? "add" : "delete"](emoji);
+    this.#clicks.add(click);
+    setTimeout(() => {
+      this.#clicks.delete(click);
+      if (!emoji) this.pinVersion++;
       this.#changed();
-    };
-    if (saved === false) return end();
-    if (saved) this.#entries.get(id)?.own[me ? "add" : "delete"](emoji);
-    else this.#clicks.set(token, click);
-    setTimeout(end, saved ? SAVED_MS : CLICK_MS);
+    }, SAVED_MS);
   }
 
   // Lets the history replace all marks, because events were missed.

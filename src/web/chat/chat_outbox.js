@@ -5,12 +5,14 @@
 //     │ └───refused────► failed
 //     └─────cancelled──► cancelled ──it arrived anyway──► deleted on the server
 //
-// Each tab sends a room's messages in order, but does not wait for other tabs. The activity's ID is also the idempotency key, so a
-// stored message is posted once, even if it is retried or if two tabs send it. Live-only rooms ignore the key and the public stream
-// forgets it, so their messages are restored as failed, and the user decides whether to send them again.
+// Each tab sends the messages of a room and its threads in one order, but does not wait for other tabs.
 //
-// A message whose files are still uploading lets later messages pass, and stays in its tab. chat_uploads.js queues it again when
-// the files are complete.
+// The activity's ID is also the idempotency key, so a stored message is posted once, even if it is retried or if two tabs send it.
+// Live-only rooms ignore the key and the public stream forgets it, so their messages are restored as failed, and the user decides
+// whether to send them again.
+//
+// A message whose files are still uploading holds up the later messages until chat_uploads.js completes it. Only its tab has the
+// files, so other tabs must not see any of these messages while that tab is open.
 import { roomQuery, threadOf } from "./chat_room.js";
 import { t } from "../language.js";
 import { keptStorage, tabStorage } from "../session.js";
@@ -24,7 +26,13 @@ const LATE_MS = 120_000;
 const byId = (messages) => new Map(messages.map((pending) => [pending.activity.id, pending]));
 
 /** @param {PendingMessage} pending */
-export const isUploading = ({ files }) => files?.length === 0;
+const isUploading = ({ files }) => files?.length === 0;
+
+// Returns the key of the room, also for a reply in a thread.
+/** @param {PendingMessage} pending */
+const queueOf = ({ room }) => room.split("&")[0];
+
+export const NO_FILES = t("its files were not uploaded");
 
 /**
  * @typedef {object} OutboxHost
@@ -32,6 +40,7 @@ export const isUploading = ({ files }) => files?.length === 0;
  * @property {(room: string) => number} lastId Returns the ID of the newest message that a room is known to have.
  * @property {(room: string) => boolean} hasHistory
  * @property {(thread: string) => Promise<number>} via Resolves to the ID of a message of the thread that the user can read.
+ * @property {(room: string, text: string) => Promise<string>} convert Converts a raw text.
  * @property {(pending: PendingMessage) => void} refused The server has refused to post the message, or to delete it if it is cancelled.
  * @property {() => void} overdue An accepted message has not been delivered.
  */
@@ -45,6 +54,7 @@ export class Outbox {
   #sending = new Set();
   /** @type {WeakMap<PendingMessage, (value?: unknown) => void>} Lets the queue continue without the response to a message. */
   #release = new WeakMap();
+  #isLeaving = false;
   #herald;
   #user;
   #host;
@@ -65,19 +75,21 @@ export class Outbox {
     const adopt = () => this.#others().length > 0 && this.#restore(this.#others());
     herald.on("recover", adopt, closed);
     herald.on("wake", adopt, closed);
+    for (const type of ["pagehide", "pageshow"])
+      addEventListener(type, () => ((this.#isLeaving = type === "pagehide"), this.#save()), { signal: closed });
   }
 
   /** @param {PendingMessage[]} messages */
   #restore(messages) {
     // A tab that has just reloaded for an upgrade may have stored the state "sending".
-    for (const pending of messages)
-      if (!["failed", "cancelled"].includes(pending.state)) pending.state = pending.liveOnly ? "failed" : "queued";
+    for (const pending of messages) {
+      if (["failed", "cancelled"].includes(pending.state)) continue;
+      pending.state = pending.liveOnly || isUploading(pending) ? "failed" : "queued";
+      if (isUploading(pending)) pending.error = NO_FILES;
+    }
     this.#pending.push(...messages);
     this.#save();
-    for (const pending of messages) {
-      if (pending.key) this.#retract(pending);
-      else this.#sendQueue(pending.room);
-    }
+    for (const pending of messages) if (pending.key) this.#retract(pending);
   }
 
   /** @param {string} room */
@@ -98,17 +110,39 @@ export class Outbox {
     return this.#pending.filter(({ state, key }) => state === "cancelled" && !key);
   }
 
-  /** @param {string} room @param {Activity} activity @param {PendingMessage["files"]} [files] */
-  send(room, activity, files, inRoom = false) {
-    this.#pending.push({ room, activity, files, inRoom, state: "queued", liveOnly: !this.#host.hasHistory(room) });
+  // The messages that wait for their files.
+  get uploading() {
+    return this.#pending.filter((pending) => pending.state === "queued" && isUploading(pending));
+  }
+
+  /**
+   * @param {Pick<PendingMessage, "room" | "activity" | "files" | "inRoom" | "isRaw">} message
+   * @param {PendingMessage} [previous] The message to follow, if that is not the last.
+   */
+  send({ room, activity, files, inRoom, isRaw }, previous) {
+    const index = previous ? this.#pending.indexOf(previous) + 1 : this.#pending.length;
+    this.#pending.splice(index, 0, {
+      room,
+      activity,
+      files,
+      inRoom,
+      isRaw,
+      state: "queued",
+      liveOnly: !this.#host.hasHistory(room),
+    });
     this.#save();
-    this.#sendQueue(room);
+  }
+
+  /** @param {PendingMessage} pending @param {UploadRecord[]} files */
+  complete(pending, files) {
+    pending.files = files;
+    this.#save();
   }
 
   /** @param {PendingMessage} pending */
   retry(pending) {
     this.remove(pending.activity.id);
-    this.send(pending.room, pending.activity, pending.files, pending.inRoom);
+    this.send(pending);
   }
 
   /** @param {unknown} id The activity's ID. */
@@ -160,11 +194,16 @@ export class Outbox {
     return (this.#kept.get() ?? []).filter((/** @type {PendingMessage} */ { activity }) => !this.#held.has(activity.id));
   }
 
+  // Stores the messages, and sends those that are due.
   #save() {
     if (this.#closed.aborted) return;
     for (const { activity } of this.#pending) this.#held.add(activity.id);
     const own = this.#pending.filter(({ state }) => state !== "sent");
-    const shared = own.filter((pending) => this.#herald.kept && !isUploading(pending)),
+    const uploading = this.#isLeaving ? [] : this.uploading;
+    /** @param {PendingMessage} pending @param {number} index */
+    const needsTab = (pending, index) =>
+      isUploading(pending) || uploading.some((one) => queueOf(one) === queueOf(pending) && own.indexOf(one) < index);
+    const shared = own.filter((pending, index) => this.#herald.kept && !needsTab(pending, index)),
       inTab = own.filter((pending) => !shared.includes(pending));
     // Each kept message stays in its place, because the next tab that opens sends them in this order.
     const kept = byId(this.#kept.get() ?? []),
@@ -175,13 +214,14 @@ export class Outbox {
     this.#kept.set(kept.size > 0 ? [...kept.values()] : null);
     this.#herald.unsent = own.filter(({ state }) => state !== "cancelled").length;
     this.#host.changed();
+    if (!this.#isLeaving) for (const room of new Set(own.map(queueOf))) this.#sendQueue(room);
   }
 
   /** @param {string} room */
   async #sendQueue(room) {
     if (this.#sending.has(room)) return;
     this.#sending.add(room);
-    for (let next; (next = this.of(room).find((one) => one.state === "queued" && !isUploading(one)));) {
+    for (let next; (next = this.#pending.find((one) => one.state === "queued" && queueOf(one) === room)) && !isUploading(next);) {
       const pending = next;
       const posted = this.#herald.persist(() => this.#post(pending), this.#closed).catch((why) => this.fail(pending, why));
       await Promise.race([posted, new Promise((release) => this.#release.set(pending, release))]);
@@ -192,6 +232,10 @@ export class Outbox {
   /** @param {PendingMessage} pending */
   async #post(pending) {
     if (threadOf(pending.room)) pending.via ??= await this.#host.via(pending.room);
+    if (pending.isRaw) {
+      const { object } = pending.activity;
+      [object.content, pending.isRaw] = [await this.#host.convert(pending.room, object.content), false];
+    }
     const { room, activity, files } = pending,
       { clock } = this.#herald,
       target = roomQuery(room).replace(/thread=\d+/, `thread=${pending.via}${pending.inRoom ? "&in_room=true" : ""}`),

@@ -145,11 +145,24 @@ export class SidePanel {
   /** @param {string} text An empty text lists the user's mentions, or their saved messages. */
   async startSearch(text, showsSaved = false) {
     const room = this.#open?.room,
-      module = await import("./chat_search.js").catch(explainImport).catch((why) => void toast(why.message));
+      module = await this.#loadSearch();
     if (!module || room !== this.#open?.room) return;
     (this.search ??= new module.Search(this.#state, this.#searchField)).start(text, room, showsSaved);
     this.#host.makeRoom();
     this.show("search", !wide.matches || !text);
+  }
+
+  // After a failure, the search starts at the next recovery, unless the user has turned to something else.
+  async #loadSearch() {
+    const load = () => import("./chat_search.js"),
+      module = await load()
+        .catch(explainImport)
+        .catch((why) => void toast(why.message));
+    if (module) return module;
+    let isWanted = true;
+    for (const type of ["keydown", "click"]) addEventListener(type, () => (isWanted = false), { capture: true, once: true });
+    const late = await this.#state.herald.load(load).catch(() => null);
+    return isWanted && late;
   }
 
   /** @param {Room} room */
@@ -162,16 +175,15 @@ export class SidePanel {
   }
 
   close() {
-    const { kind } = this,
-      hadResults = this.element.querySelector("li");
+    const { kind } = this;
     if (kind === "members") return this.showMembers(false);
     if (kind === "search") this.search?.stop();
     this.reset();
     if (kind === "pins") return this.#host.focusOpener(kind);
     if (this.search?.showsMentions) return this.#host.focusOpener("mentions");
     if (this.search?.showsSaved) return this.#host.focusOpener("saved");
-    // Results that cover the field hide a mistake in the text, which the user may now correct.
-    if (wide.matches || hadResults) this.#searchField.value = "";
+    // Results that cover the field hide the text, which the user may now want to change.
+    if (wide.matches) this.#searchField.value = "";
     // On a phone, the focused field and the keyboard would cover the conversation again.
     if (!hasTouchKeyboard()) this.#searchField.focus();
   }

@@ -6,7 +6,7 @@
 //
 // Complete files survive a reload like a draft. The bytes of the others are lost then, so the page warns before it is left.
 import { visibleName } from "./chat_download.js";
-import { isUploading } from "./chat_outbox.js";
+import { NO_FILES } from "./chat_outbox.js";
 import { Upload } from "./chat_upload.js";
 import { note } from "../herald.js";
 import { t, tn } from "../language.js";
@@ -86,13 +86,14 @@ export class Uploads {
   }
 
   // Starts to upload files. Returns why some were not added, or an empty string.
-  /** @param {string} room @param {File[]} files */
+  /** @param {string} room @param {import("./chat_early_files.js").EarlyFile[]} files They all belong to the tray, or to one message. */
   add(room, files) {
-    const free = Math.max(0, MESSAGE_FILES_MAX - this.inTray(room).length),
+    const present = this.#all.filter((upload) => upload.room === room && upload.message === files[0]?.message),
+      free = Math.max(0, MESSAGE_FILES_MAX - present.length),
       rest = files.slice(free);
-    for (const file of files.slice(0, free)) this.#create(room, file).start();
+    for (const { file, message } of files.slice(0, free)) Object.assign(this.#create(room, file), { message }).start();
     if (rest.length === 0) return "";
-    const file = visibleName(rest[0].name);
+    const file = visibleName(rest[0].file.name);
     const left =
       rest.length === 1
         ? t("{file} was not added.", { file })
@@ -107,17 +108,11 @@ export class Uploads {
     this.#changed();
   }
 
-  // Sends the room's tray with a message, as soon as all of its files are complete.
-  /** @param {string} room @param {Activity} activity */
-  send(room, activity, inRoom = false) {
+  // Gives the room's tray to a message that is about to enter the outbox.
+  /** @param {string} room @param {string} message The activity's ID. */
+  attach(room, message) {
     // The tray has more files only after a message was cancelled. They stay for the next message.
-    this.#post(room, activity, this.inTray(room).slice(0, MESSAGE_FILES_MAX), inRoom);
-  }
-
-  /** @param {string} room @param {Activity} activity @param {Upload[]} uploads */
-  #post(room, activity, uploads, inRoom = false) {
-    for (const upload of uploads) upload.message = activity.id;
-    this.#state.outbox.send(room, activity, [], inRoom);
+    for (const upload of this.inTray(room).slice(0, MESSAGE_FILES_MAX)) upload.message = message;
     this.#changed();
   }
 
@@ -140,11 +135,10 @@ export class Uploads {
   // Queues the messages whose files are complete, forgets the files of messages that have left the outbox, and stores the rest.
   settle() {
     if (this.#closed.aborted) return;
-    for (const [id, room] of new Map(this.#all.map(({ message, room }) => [message, room]))) {
-      const pending = this.#state.outbox.of(room).find(({ activity }) => activity.id === id);
-      if (id && !pending) this.#forget(this.#all.filter(({ message }) => message === id));
-      if (pending?.state === "queued" && isUploading(pending)) this.#advance(pending);
-    }
+    const { outbox, earlyFiles } = this.#state;
+    this.#forget(this.inMessages.filter(({ message, room }) => !outbox.of(room).some(({ activity }) => activity.id === message)));
+    for (const pending of outbox.uploading)
+      if (earlyFiles.of(pending.room, pending.activity.id).length === 0) this.#advance(pending);
     this.#storage.set(this.#all.length > 0 ? this.#all.map(({ room, record, message }) => ({ room, record, message })) : null);
   }
 
@@ -152,6 +146,7 @@ export class Uploads {
   #advance(pending) {
     const { outbox, herald } = this.#state,
       uploads = this.of(pending);
+    if (uploads.length === 0) return outbox.fail(pending, { message: NO_FILES });
     if (!this.#restarted.has(pending)) {
       // Send and Retry both create a new entry in the outbox, and both give failed uploads another chance.
       this.#restarted.add(pending);
@@ -163,10 +158,14 @@ export class Uploads {
     if (!uploads.every(({ isDone }) => isDone)) return;
     let count = 0;
     const fitting = uploads.filter(({ record }) => (count += record.ids.length) <= MESSAGE_FILES_MAX);
-    pending.files = fitting.map(({ record }) => record);
-    pending.activity.object.attachment = pending.files.map(describe);
-    outbox.retry(pending);
-    if (count > MESSAGE_FILES_MAX)
-      this.#post(pending.room, note("", herald.me?.login ?? ""), uploads.slice(fitting.length), pending.inRoom);
+    if (count > MESSAGE_FILES_MAX) {
+      const activity = note("", herald.me?.login ?? "");
+      for (const upload of uploads.slice(fitting.length)) upload.message = activity.id;
+      outbox.send({ room: pending.room, activity, files: [], inRoom: pending.inRoom }, pending);
+      this.#changed();
+    }
+    const files = fitting.map(({ record }) => record);
+    pending.activity.object.attachment = files.map(describe);
+    outbox.complete(pending, files);
   }
 }

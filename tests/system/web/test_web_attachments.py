@@ -286,13 +286,12 @@ def test_a_message_with_only_files_is_named_in_notifications_quotes_pins_and_sea
 
 
 @pytest.mark.long
-def test_without_its_code_the_page_still_names_the_files_and_asks_for_a_reload(team, chat):
+def test_the_page_names_the_files_until_its_code_has_loaded(team, chat):
     team.share("ann", "Look", team.files("ann").upload(png(40, 40), "map.png"))
     team.proxy.rule = lambda request: "502" if "/web/chat_viewer" in request else "pass"
     chat.visit("bob", "7b").reads("map.png")
-    chat.reads("Reload the page.")
-    chat.pick({"notes.txt": b"x"})
-    chat.reads("Reload the page to attach files.")
+    team.proxy.come_back()
+    chat.shows_images(1)
 
 
 @pytest.mark.open

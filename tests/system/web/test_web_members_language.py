@@ -86,16 +86,12 @@ def test_emoji_are_found_in_the_users_language_and_whole_words_come_first(page):
 
 
 @pytest.mark.long
-def test_the_picker_searches_in_english_if_the_translated_names_do_not_load(team, chat):
+def test_the_picker_searches_in_the_language_of_the_page(team, chat):
     team.post("bob", "7b", "Hallo")
     chat.prefer_language("de")
-    chat.visit("ann", "7b")
-    for fault, word, title in ("502", "heart", "red heart"), ("pass", "Herz", "rotes Herz"):
-        team.proxy.rule = lambda request, fault=fault: fault if "chat_emoji_de" in request else "pass"
-        chat.reload()
-        chat.ready().act("Hallo", "Reagieren")
-        chat.type(".emoji-picker input", word)
-        chat.wait("document.querySelector('.emoji-grid button').title === a[0]", title)
+    chat.visit("ann", "7b").act("Hallo", "Reagieren")
+    chat.type(".emoji-picker input", "Herz")
+    chat.wait("document.querySelector('.emoji-grid button').title === 'rotes Herz'")
     chat.check_screen("emoji-de")
 
 

@@ -27,8 +27,8 @@ POPUP_FITS = """[document.querySelector('dialog').getBoundingClientRect()]
 POPUP_IS_BESIDE = """[document.querySelector('dialog').getBoundingClientRect()]
     .map(({ left, top, right, bottom }) => Math.max(left - a[0].right, a[0].left - right, top - a[0].bottom, a[0].top - bottom))
     .every((gap) => gap > 0 && gap < 16)"""
-# Delays the requests for reactions and pins until the test calls release(). A click without a result lasts until expire().
-HOLD_CLICKS = HOLD_TIMERS % 15_000 + """const real = fetch, gate = new Promise((resolve) => (window.release = resolve));
+# Delays the requests for reactions and pins until the test calls release().
+HOLD_CLICKS = """const real = fetch, gate = new Promise((resolve) => (window.release = resolve));
     window.fetch = async (address, how) => (address.includes("/log.rooms/") && await gate, real(address, how));"""
 
 
@@ -107,12 +107,10 @@ def test_a_click_shows_at_once_and_an_earlier_event_does_not_undo_it(team, chat)
     react(team, "mara", message, "🎉")
     chips(chat, "Vote", "👍 2*", "🎉 1")
     chat.find(".pin-mark")
-    chat.run("expire()")
-    chips(chat, "Vote", "👍 1", "🎉 1")
-    chat.wait("!document.querySelector('.pin-mark')")
     chat.run("release()")
+    eventually(lambda: team.request("ann", "GET", f"/v1/messages?{team.query('7b')}&pinned=true")["messages"], "the pin")
     chips(chat, "Vote", "👍 2*", "🎉 1")
-    team.proxy.rule = lambda request: "502" if "/reactions/" in request else "pass"
+    team.proxy.rule = lambda request: "409" if "/reactions/" in request else "pass"
     chat.click(".reactions button")
     chat.reads("Not saved")
     chips(chat, "Vote", "👍 2*", "🎉 1")
@@ -127,11 +125,12 @@ def test_failed_and_repeated_clicks_leave_a_popular_reaction_correct(team, chat)
         react(team, login, message, "👍")
     chips(visit(chat, "General"), "Popular", "👍 21")
     chat.run(HOLD_CLICKS)
-    team.proxy.rule = lambda request: "502" if "/reactions/" in request else "pass"
+    team.proxy.rule = lambda request: "409" if "/reactions/" in request else "pass"
     for shown in "👍 22*", "👍 21":
         chat.click(".reactions button")
         chips(chat, "Popular", shown)
     chat.run("release()")
+    chat.reads("Not saved")
     # The page is not told that this reaction from another device is the user's own, and repeating it causes no event.
     react(team, "ann", message, "👍")
     chips(chat, "Popular", "👍 22")
@@ -152,8 +151,10 @@ def test_a_click_hides_neither_a_new_pin_nor_the_history_after_a_gap(team, chat)
     chat.act("Vote", "Unpin")
     pin(team, "bob", team.post("bob", "7b", "Rules"))
     chat.wait(f"{PINS} === 'Rules'")
-    chat.run("expire()")
+    team.proxy.rule = lambda request: "409" if request.startswith("DELETE") else "pass"
+    chat.run("release()")
     chat.wait(f"{PINS} === 'Rules,Vote'")
+    team.proxy.come_back()
 
     chat.run(HOLD_HISTORY + "document.dispatchEvent(new Event('freeze'))")
     team.proxy.cut_streams()

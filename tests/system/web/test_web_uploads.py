@@ -219,7 +219,7 @@ def test_a_name_that_the_server_would_refuse_is_repaired(team, chat):
 
 
 @pytest.mark.long
-def test_a_message_waits_for_its_uploads_in_any_room_and_lets_text_pass(team, chat):
+def test_a_message_waits_for_its_uploads_in_any_room_and_later_messages_wait_behind_it(team, chat):
     team.post("bob", "7b", "Who has the plan?")
     chat.visit("ann", "7b", keep=True)
     with team.holding(PUT):
@@ -230,15 +230,16 @@ def test_a_message_waits_for_its_uploads_in_any_room_and_lets_text_pass(team, ch
         chat.send("Here")
         chat.find(".pending progress")
         chat.send("It is large")
-        team.messages(2)
         chat.pick({"later.txt": b"later"})
         chat.enter("10a")
         chat.lists_names(TRAY)
-        # Another tab must neither send the waiting message nor report it as failed.
+        chat.send("Another room does not wait")
+        team.messages(1, "10a")
+        # Another tab must neither send the waiting messages nor report them as failed.
         first = chat.ask("GET", "/window")
         chat.new_tab(f"{team.address}#stream?{team.key('7b')}")
-        chat.shows("Who has the plan?", "It is large")
-    question, _, reply = team.messages(3)
+        chat.shows("Who has the plan?")
+    question, reply, _ = team.messages(3)
     assert team.contents_of(reply) == {"plan.bin": contents(100_000)}
     assert reply["activity"]["object"]["inReplyTo"] == f"log.rooms/{question['id']}"
     chat.lists_names(CARDS, "plan.bin")
@@ -246,8 +247,31 @@ def test_a_message_waits_for_its_uploads_in_any_room_and_lets_text_pass(team, ch
     chat.switch(first)
     chat.enter("7b")
     chat.has_uploaded("later.txt")
-    chat.shows("Who has the plan?", "It is large", "Here")
+    chat.shows("Who has the plan?", "Here", "It is large")
     assert not chat.warns_before_leaving()
+
+
+@pytest.mark.long
+def test_cancelling_a_slow_upload_or_closing_its_tab_lets_the_later_messages_go(team, chat):
+    chat.visit("ann", "7b", keep=True)
+    first = chat.ask("GET", "/window")
+    chat.new_tab(f"{team.address}#stream?{team.key('7b')}")
+    with team.holding(PUT):
+        chat.pick({"slow.bin": b"slow"})
+        chat.send("Slow")
+        chat.send("One")
+        chat.wait("document.querySelectorAll('.pending').length === 2")
+        cancel(chat)
+        chat.shows("One")
+        chat.lists_names(TRAY, "slow.bin")
+        chat.send()
+        chat.send("Two")
+        chat.wait("document.querySelectorAll('.pending').length === 2")
+        chat.go("about:blank")
+        chat.ask("DELETE", "/window")
+        chat.switch(first)
+        chat.reload()
+        chat.shows("One", "Two")
 
 
 @pytest.mark.long

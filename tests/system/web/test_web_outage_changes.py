@@ -1,0 +1,102 @@
+"""Saved messages, unread marks, reactions and pins that wait for the server, in Chromium."""
+
+import pytest
+from herald_harness import eventually
+from herald_harness.chat_files import team, window
+from herald_harness.habits_page import has_mark, post_read
+from herald_harness.outage_page import chat
+
+__all__ = ["chat", "team", "window"]
+pytestmark = pytest.mark.long
+
+
+def refuse_changes(team, status="502"):
+    team.proxy.rule = lambda request: status if request.startswith(("PUT", "DELETE")) else "pass"
+
+
+def stored(team):
+    """Returns whether each message is saved, whether it is pinned, and its reactions, oldest first."""
+    messages = team.request("ann", "GET", f"/v1/messages?{team.query('7b')}")["messages"]
+    return [("saved" in one, one.get("pinned", False), [reaction["emoji"] for reaction in one.get("reactions", [])])
+            for one in reversed(messages)]
+
+
+def shows_all_changes(chat):
+    chat.wait("document.querySelectorAll('.saved-mark').length === 1")
+    chat.find(".pin-mark")
+    chat.find(".reactions [value=👍][aria-pressed=true]")
+    chat.counts(_7b=1)
+
+
+@pytest.mark.parametrize("keep", [False, True])
+def test_changes_from_an_outage_survive_a_reload_and_stay_on_the_screen_until_they_are_stored(team, chat, keep):
+    _, second = post_read(team, "7b", "First", "Second")
+    chat.connect(keep=keep)
+    team.proxy.go_down()
+    for text, action in [("First", "Save for later"), ("Second", "Save for later"), ("First", "Mark as unread"),
+                         ("First", "Remove from saved"), ("First", "Pin"), ("Second", "React with 👍"),
+                         ("Second", "Mark as unread")]:
+        chat.act(text, action)
+    shows_all_changes(chat)
+    eventually(chat.warns_before_leaving, "the warning")
+    refuse_changes(team)
+    chat.reload()
+    shows_all_changes(chat)
+    chat.come_back()
+    has_mark(team, "7b", second)
+    assert stored(team) == [(False, True, []), (True, False, ["👍"])]
+    shows_all_changes(chat)
+    chat.offers_saved()
+    eventually(lambda: not chat.warns_before_leaving(), "the end of the warning")
+
+
+def test_another_tab_of_a_kept_session_sends_the_changes_of_a_closed_tab(team, chat):
+    post_read(team, "7b", "First")
+    chat.connect(keep=True)
+    first = chat.ask("GET", "/window")
+    chat.new_tab(f"{team.address}#stream?{team.key('7b')}")
+    chat.receives("First")
+    team.proxy.go_down()
+    chat.act("First", "Save for later")
+    chat.ask("DELETE", "/window")
+    chat.switch(first)
+    chat.come_back()
+    eventually(lambda: stored(team) == [(True, False, [])], "the saved message")
+
+
+def test_a_change_that_is_refused_after_a_reload_is_reported_and_undone(team, chat):
+    post_read(team, "7b", "First")
+    chat.connect()
+    refuse_changes(team)
+    chat.act("First", "Mark as unread")
+    chat.reload()
+    chat.counts(_7b=1)
+    refuse_changes(team, "409")
+    chat.reads("Not saved")
+    chat.counts()
+
+
+def test_signing_out_asks_before_it_discards_a_change(team, chat):
+    post_read(team, "7b", "First")
+    chat.connect()
+    refuse_changes(team)
+    chat.act("First", "Save for later")
+    eventually(chat.warns_before_leaving, "the warning")
+    chat.click("#me button")
+    chat.press("Sign out")
+    chat.reads("Signing out discards them.")
+
+
+def test_deleting_and_following_fail_visibly(team, chat):
+    root = team.post("ann", "7b", "Mine")["id"]
+    team.post("bob", "7b", "Reply", thread=root)
+    chat.connect()
+    chat.go(f"{team.address}#stream?{team.key('7b')}&thread={root}")
+    chat.reads("Following")
+    refuse_changes(team)
+    chat.click(".thread-follow")
+    chat.find("#toasts div")
+    chat.reads("Following")
+    chat.act("Mine", "Delete")
+    chat.click("dialog .main")
+    chat.find("dialog .wrong:not(:empty)")
