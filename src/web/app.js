@@ -80,10 +80,10 @@ async function finishSignOut() {
 async function signOut() {
   /** @type {PendingMessage[]} */
   const ofAllTabs = keptStorage(herald, "outbox").get() ?? [];
-  if (herald.unsent === 0 && ofAllTabs.every(({ state }) => state === "cancelled")) return herald.signOut();
+  if (!herald.hasUnsent && ofAllTabs.every(({ state }) => state === "cancelled")) return herald.signOut();
   box(
     t("Sign out?"),
-    make("p", {}, t("Some of your messages have not been sent. Signing out discards them.")),
+    make("p", {}, t("Some of your messages or changes have not been sent. Signing out discards them.")),
     form([], t("Discard and sign out"), () => herald.signOut(), focusedCloser(t("Cancel"))),
   );
 }

@@ -25,6 +25,7 @@ OBSERVE = """{
     window.clearTimeout = (timer) => (busy.delete(timer), clear(timer));
     const count = async (body) => { for await (const piece of body) streamed += piece.length; };
     window.fetch = async (address, how) => {
+        if (address.includes("/web/")) return real(address, how);
         const entry = [`${how.method ?? "GET"} ${address.replace(/^.*?\\/v1/, "")}`, 0];
         busy.add(entry);
         requests.push(entry);

@@ -154,16 +154,14 @@ interface ChatMessage {
   caption: string;
 }
 
-// The user's change of a reaction, or of the pin if `emoji` is empty. It is reported before its request, and again with `saved`.
+// The user's change of a reaction, or of the pin if `emoji` is empty. It is reported to all tabs once it is stored.
 interface MarkClick {
-  token: number;
   id: number;
   emoji: string;
   // Whether the reaction or the pin is added.
   me: boolean;
   // The reaction's expected count, or 0 for the pin.
   count: number;
-  saved?: boolean;
 }
 
 // An event of the subscription, as the leading tab passes it to all tabs.
@@ -198,6 +196,8 @@ interface PendingMessage {
   // The message by which a reply names its thread. It is undefined until the first attempt.
   via?: number;
   inRoom?: boolean;
+  // Whether the text may still have full names and emoji codes to convert.
+  isRaw?: boolean;
   activity: Activity;
   state: "queued" | "sent" | "failed" | "cancelled";
   error?: string;
