@@ -74,6 +74,10 @@ bool change_can_track_secrets(const struct change *change) {
     }
 }
 
+struct str change_stored_groups(const struct change *change) {
+    return change->extension.mentions_groups ? change->extension.groups : (struct str){0};
+}
+
 uint8_t change_extension_level(const struct change_extension *extension) {
     uint8_t needed = 0;
 #define EXTENSION_LEVEL(flag, level)                                                                         \

@@ -117,6 +117,8 @@ bool change_can_end_sessions(const struct change *change);
 bool change_can_sign_in(const struct change *change);
 bool change_can_free_login(const struct change *change);
 bool change_can_track_secrets(const struct change *change);
+// Returns the mentioned groups that applying the change stores.
+struct str change_stored_groups(const struct change *change);
 // Returns the batch level that the flags need, or 0 if no flag is set.
 uint8_t change_extension_level(const struct change_extension *extension);
 // For change.c: encodes or decodes an extension that has at least one flag.

@@ -5,7 +5,7 @@
 
 #define SAVED_IS_FULL                                                                                        \
     TRANSLATABLE("you can save at most 1,000 messages; remove some from your saved messages")
-#define FAVORITES_ARE_FULL "you can have at most 10,000 favourites; remove another one first"
+#define FAVORITES_ARE_FULL TRANSLATABLE("you can have at most 10,000 favourites; remove another one first")
 
 // Records the change for the user's subscriptions, unless the preceding statement has changed nothing.
 static enum outcome announce(struct store *store, const struct change *change,

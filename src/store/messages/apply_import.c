@@ -167,7 +167,7 @@ enum outcome apply_import(struct store *store, const struct change *change, stru
         .imported = true,
         .number = message->id,
         .body = change->value,
-        .groups = groups_to_store(change),
+        .groups = change_stored_groups(change),
     };
     int found = find_room(store, &import, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;

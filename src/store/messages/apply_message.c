@@ -85,7 +85,7 @@ static int append_notice(struct store *store, const struct change *change, uint6
 
 int message_replace(struct store *store, const struct change *change, uint64_t id, size_t size,
                     int64_t edited_ms, struct err *err) {
-    struct str groups = groups_to_store(change);
+    struct str groups = change_stored_groups(change);
     int rc = STORE_RUN(store, STATEMENT_MESSAGE_EDIT, err, AS_NATURAL(id),
                        bytes_or_null(change->value.ptr, change->value.len), AS_NUMBER(edited_ms),
                        bytes_or_null(groups.ptr, groups.len));
@@ -158,7 +158,7 @@ enum outcome apply_message(struct store *store, const struct change *change, str
         .elapsed_ms = store->meta.elapsed_ms,
         .key = posted->key,
         .body = change->value,
-        .groups = groups_to_store(change),
+        .groups = change_stored_groups(change),
     };
     answer->message = message.id;
     if (message_insert(store, &message, err) != 0 || files_attach(store, posted, message.id, err) != 0 ||

@@ -113,13 +113,8 @@ struct new_message {
     const char *origin; // NULL unless the message keeps an older name.
     uint64_t number;
     struct message_key key;
-    struct str body; // It is empty for a tombstone.
-    struct str groups;
+    struct str body, groups; // They are empty for a tombstone.
 };
-// Returns the mentioned groups that a change stores.
-static inline struct str groups_to_store(const struct change *change) {
-    return change->extension.mentions_groups ? change->extension.groups : (struct str){0};
-}
 // Inserts a row and charges it to its author.
 int message_insert(struct store *store, const struct new_message *message, struct err *err);
 // Finds the row with this key. Sets *same unless that row's content is known to differ.
