@@ -70,6 +70,7 @@ export function toMessage(wire) {
     kind,
     actor,
     mentioning,
+    groups: wire.mentioned_groups ?? [],
   };
   // The description of the files outlasts the files.
   const described = activity.object?.attachment?.[0]?.url?.startsWith?.("/v1/files/");

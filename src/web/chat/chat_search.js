@@ -345,7 +345,9 @@ export class Search {
   #excerpt(message) {
     const { people, herald } = this.#state,
       terms = this.showsMentions
-        ? [herald.me?.login, ...mentionedLogins(message.text, isEveryone)].map((login) => `@${login}`)
+        ? [herald.me?.login, ...mentionedLogins(message.text, isEveryone), ...message.groups.map(({ name }) => name)].map(
+            (login) => `@${login}`,
+          )
         : this.#terms;
     // A mention is displayed with the user's full name.
     const names = terms.flatMap((term) => (term[0] === "@" && people.named(term.slice(1))) || []);

@@ -72,6 +72,9 @@ type RoomSummary = { uuid: string; name: string; title?: string } & Pick<
 >;
 type UserRoom = import("../herald.js").UserRoom;
 
+// The name is spelled as in the message's text.
+type MentionedGroup = { uuid: string; name: string };
+
 // A message as the API returns it. Only stored messages have an `id`, and only room messages have an `author`.
 interface WireMessage extends RoomFields {
   /** The text of a public message, as the server sent it. */
@@ -84,6 +87,7 @@ interface WireMessage extends RoomFields {
   edited_at?: number;
   thread?: number;
   in_room?: true;
+  mentioned_groups?: MentionedGroup[];
   // The placeholder of a root has only its ID, time, room and replies.
   deleted?: true;
   replies?: import("../herald.js").Replies;
@@ -136,6 +140,7 @@ interface ChatMessage {
   thread: number;
   // Whether a reply is in the room's timeline too.
   inRoom: boolean;
+  groups: MentionedGroup[];
   isDeleted?: true;
   // The sort key: the ID, or the time in microseconds if the message is not stored.
   order: number;

@@ -1,6 +1,7 @@
 // Tells a sender which mentions in a message have notified nobody. It never reveals a user's blocks or notification levels.
 import { meansEveryone } from "./chat_everyone.js";
 import { isEveryone, mentionedLogins } from "./chat_format.js";
+import { findGroups } from "./chat_group_names.js";
 import { parse } from "./chat_markdown.js";
 import { displayName, selectMembers, usersQuery } from "./chat_people.js";
 import { language, t, tn } from "../language.js";
@@ -46,8 +47,10 @@ export async function describeUnreached(state, room, { rows }, text, original) {
   const { herald, people } = state;
   /** @param {string} login */
   const isOwn = (login) => login.toLowerCase() === herald.me?.login.toLowerCase();
+  /** @type {Map<string, string>} */
+  let groups = new Map();
   /** @param {string} login */
-  const isKnown = (login) => isEveryone(login) || isOwn(login) || people.named(login);
+  const isKnown = (login) => isEveryone(login) || isOwn(login) || people.named(login) || groups.has(login.toLowerCase());
   /** @type {Set<string>} */
   const doubtful = new Set();
   mentionedLogins(text, (login) => {
@@ -55,6 +58,11 @@ export async function describeUnreached(state, room, { rows }, text, original) {
     if (user ? !rows.has(user.uuid) : !isKnown(login) && !/[.,;:!?'’")\]]$|\p{Cs}/u.test(login)) doubtful.add(login);
     return isKnown(login);
   });
+  try {
+    groups = await findGroups(state, room, [...doubtful].slice(0, CHECKED_MAX));
+  } catch {
+    return "";
+  }
   const found = await findMembers(state, room, [...doubtful]);
   const outsiders = found ? [...doubtful].filter((login) => !isKnown(login)) : [];
   for (const login of outsiders.slice(0, LOOKUPS_MAX))
@@ -72,7 +80,7 @@ export async function describeUnreached(state, room, { rows }, text, original) {
     );
   for (const login of mentionedLogins(text, isKnown)) {
     if (before.has(login) || isOwn(login)) continue;
-    const user = isEveryone(login) && !room.isPublic ? undefined : people.named(login),
+    const user = groups.has(login) || (isEveryone(login) && !room.isPublic) ? undefined : people.named(login),
       member = user && (rows.get(user.uuid) ?? found?.find(({ uuid }) => uuid === user.uuid)),
       name = user ? displayName(user) : `@${login}`;
     if (user && found && !member) absent.push(name);

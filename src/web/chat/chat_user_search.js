@@ -1,6 +1,7 @@
 // Searches the server for the users whom the user can write to or mention.
 import { everyoneWarning, meansEveryone } from "./chat_everyone.js";
 import { replaceFullNames } from "./chat_full_names.js";
+import { groupsBeginning } from "./chat_group_names.js";
 import { beginsQuery, byDisplayName, selectMembers, usersQuery } from "./chat_people.js";
 
 const FOUND_MAX = 12;
@@ -41,6 +42,7 @@ export class Mentions {
   /** @type {Promise<unknown> | null} */
   #searching = null;
   #hasFailed = false;
+  #lacksGroups = false;
   #state;
   #room;
   #members;
@@ -67,9 +69,22 @@ export class Mentions {
     return [...(isComplete ? rows : this.#found).values()].filter(({ disabled }) => !disabled).sort(byDisplayName);
   }
 
-  // Returns null if the candidates cover a typed text. Otherwise, call it again when the returned promise has resolved.
+  // Returns the names of the groups to choose from, or a promise while they are loaded.
+  /** @param {string} text */
+  groups(text) {
+    const names = this.#lacksGroups ? [] : groupsBeginning(this.#state, this.#room, text);
+    return Array.isArray(names) ? names : names.catch(() => (this.#lacksGroups = true));
+  }
+
+  // Returns null if the candidates and the groups cover a typed text. Otherwise, call it again when the promise has resolved.
   /** @param {string} text */
   search(text) {
+    const groups = this.groups(text);
+    return this.#searchMembers(text) ?? (Array.isArray(groups) ? null : groups);
+  }
+
+  /** @param {string} text */
+  #searchMembers(text) {
     const room = this.#room.isPublic ? this.#state.directory : this.#room;
     const isCovered = this.#searched.has(text) || this.#hasAllMatches(text);
     if (!room?.info || room.isDirect || this.#members.isComplete || isCovered) return null;
@@ -98,7 +113,7 @@ export class Mentions {
   reset() {
     this.#searched.clear();
     this.#found.clear();
-    this.#hasFailed = false;
+    this.#hasFailed = this.#lacksGroups = false;
   }
 
   // Resolves to whether a longer text needs no further request.

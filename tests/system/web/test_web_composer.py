@@ -65,6 +65,24 @@ def sends(team, chat, typed, stored):
     eventually(lambda: ("root", stored) in team.history("root", "7b"), f"{typed!r} is stored as {stored!r}")
 
 
+def test_a_group_is_offered_and_mentioned_and_no_name_captures_it(team, chat):
+    team.add_group("ops", "ann", "bob")
+    team.add_group("sales", "bob")
+    team.change("mara", name="Ops")
+    team.post("bob", "10a", "@ops before the page was open", "@sales is not for ann")
+    chat.visit("ann", "7b").wait("document.querySelector('.sidebar-mentions .badge:not([hidden])')?.textContent === '1 unread'")
+    team.post("bob", "General", "@sales is not for ann", "@OPS while the page is open")
+    chat.wait("document.querySelector('.sidebar-mentions .badge:not([hidden])')?.textContent === '2 unread'")
+    offers(chat, "@sa", "@sales")
+    chat.keys("Enter")
+    chat.wait("document.querySelector(a[0]).value === '@sales '", FIELD)
+    chat.send("and @ops, but not @opz.")
+    notice(chat, f"@opz notified nobody. {CHOOSE}")
+    chat.receives("@sales and @ops, but not @opz.")
+    drawn = "Array.from(document.querySelectorAll('.message .mention'), (one) => one.className + one.textContent).join()"
+    chat.wait(f"{drawn} === 'mention@sales,mention own@ops'")
+
+
 # A phone does not show the list of members, so it has to look the names up.
 @pytest.mark.parametrize("width", [pytest.param(1440, marks=pytest.mark.long), 360])
 def test_a_typed_full_name_mentions_its_owner_and_captures_no_other_mention(team, chat, width):
