@@ -1,7 +1,7 @@
 """Marking rooms, direct conversations and threads as unread, in Chromium."""
 
 import pytest
-from herald_harness.habits_page import chat, has_mark, mark, post_read
+from herald_harness.habits_page import chat, has_mark, mark, post_read, save
 from herald_harness.user_room_page import driver, team
 
 __all__ = ["chat", "driver", "team"]
@@ -20,6 +20,52 @@ def test_a_mark_survives_a_reload_and_navigating_to_its_room_shows_and_clears_it
     chat.is_new_from("two")
     chat.counts()
     has_mark(team, "7b", None)
+
+
+def keeps_mark(team, chat, message, thread=0):
+    """Checks the mark after a later change has reached the server, because the page sends such changes in order."""
+    chat.choose_in_sidebar("10a", "Mark as unread")
+    has_mark(team, "10a", team.request("ann", "GET", "/v1/read?to=10a")["rooms"][0]["last"])
+    has_mark(team, "7b", message, thread)
+
+
+@pytest.mark.parametrize("way", ["saved", *(pytest.param(way, marks=pytest.mark.long) for way in ("thread", "post", "unread"))])
+def test_a_mark_lasts_until_its_message_has_been_shown(team, chat, way):
+    post_read(team, "10a", "elsewhere")
+    root = post_read(team, "7b", "root")[0] if way == "thread" else 0
+    ids = [team.post("bob", "7b", f"text {n}\n.\n.", thread=root)["id"] for n in range(40)]
+    if way not in ("unread", "thread"):
+        team.request("ann", "PUT", "/v1/read?to=7b", {"id": ids[-1]})
+    marked = 30 if way == "unread" else 10
+    save(team, ids[38])
+    mark(team, "7b", ids[marked], root)
+    chat.visit("ann", "General")
+    if way == "unread":
+        chat.enter("7b")
+        chat.find(".separator.new")
+    else:
+        chat.click(".sidebar-saved")
+        chat.click(".search-results a")
+        chat.find(".highlighted")
+    if way == "post":
+        chat.send("mine")
+        chat.receives("mine")
+    keeps_mark(team, chat, ids[marked], root)
+    chat.run("document.querySelector(arguments[0]).scrollIntoView({ block: 'center' })", f"[data-key$='/{ids[marked]}']")
+    has_mark(team, "7b", None, root)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("later", [[], ["three"]])
+def test_the_actions_of_the_first_new_message_leave_its_label_visible(team, chat, later):
+    mark(team, "7b", post_read(team, "7b", "one", "two", *later)[1])
+    chat.visit("ann", "7b").is_new_from("two")
+    for width in 360, 800, 1440:
+        chat.look(width, 640)
+        chat.run("document.querySelector('.new + .message').focus()")
+        chat.wait("""((label, bar, view) => bar.height && bar.bottom <= view.bottom &&
+            (bar.top >= label.bottom || bar.left >= label.right))(...['.new span', '.new + .message .message-actions', '.timeline']
+            .map((one) => document.querySelector(one).getBoundingClientRect()))""")
 
 
 @pytest.mark.long
