@@ -260,6 +260,18 @@ async function openTab(tab, root, page, left) {
   return { shown: () => herald.recoverLater() };
 }
 
+// Tells the style sheets which kind of view is shown. With :has(), each change in a view would restyle much of the page.
+/** @param {HTMLElement} [root] */
+function announceView(root) {
+  for (const kind of ["chat", "admin", "health", "setup"])
+    document.documentElement.classList.toggle(`shows-${kind}`, Boolean(root?.classList.contains(kind)));
+}
+
+/** @param {boolean} isShown */
+function showTabs(isShown) {
+  byId("tabs").hidden = !document.documentElement.classList.toggle("has-tabs", isShown);
+}
+
 // Shows the tabs. Resolves when the user signs out or a guest chooses to sign in.
 /** @param {About} about @param {boolean} isFresh The page has just been loaded. @returns {Promise<void>} */
 function stay(about, isFresh) {
@@ -276,7 +288,7 @@ function stay(about, isFresh) {
       look = JSON.stringify([active, offered]);
     if (look === shownTabs) return;
     shownTabs = look;
-    byId("tabs").hidden = offered.length < 2;
+    showTabs(offered.length > 1);
     fill(
       byId("tabs"),
       ...offered.map(({ id, title, all }) =>
@@ -315,7 +327,8 @@ function stay(about, isFresh) {
       for (const [, { opened }] of open) opened.then((tab) => tab.close?.());
       for (const dialog of document.querySelectorAll("dialog")) dialog.close();
       for (const id of ["page", "me", "toasts"]) byId(id).replaceChildren();
-      byId("tabs").hidden = true;
+      showTabs(false);
+      announceView();
       done();
     };
     /** @type {AppPage} */
@@ -353,7 +366,11 @@ function stay(about, isFresh) {
       if (!open.has(tabs[0].id)) load(tabs[0]);
       for (const [, { root }] of open) root.hidden = root !== here.root;
       drawStatus();
-      (await here.opened).shown?.(new URLSearchParams(query));
+      announceView(here.root);
+      const opened = await here.opened;
+      // A view that has just loaded has only now set its classes.
+      if (tab === current && !left.signal.aborted) announceView(here.root);
+      opened.shown?.(new URLSearchParams(query));
     };
     const retry = () => {
       for (const button of open.get(current.id)?.root.querySelectorAll("button.retry") ?? [])
@@ -406,6 +423,10 @@ async function start() {
   navigator.serviceWorker?.addEventListener("message", ({ data }) => {
     if (data?.type === "clicked" && data.hash) location.hash = data.hash;
   });
+  // A focused field that is removed fires no event, so the style sheets combine this class with :focus-within.
+  byId("page").addEventListener("focusin", ({ target }) =>
+    byId("page").classList.toggle("typing", target instanceof HTMLTextAreaElement),
+  );
   watchAttention();
   watchBranding();
   await finishSignOut();
