@@ -97,6 +97,7 @@ export class RoomList {
           last: 0,
           unread: 0,
           marked: 0,
+          favorite: undefined,
           members: 0,
           topic: undefined,
           participants: undefined,
@@ -121,6 +122,15 @@ export class RoomList {
     for (const { message } of messages)
       if (this.#state.isOwn(message) && message.activity.id === pending.activity.id) this.#state.outbox.delivered(message);
     this.#state.outbox.searched(pending);
+  }
+
+  // A direct conversation without messages is listed only once it is a favourite.
+  /** @param {HabitEvent} event */
+  apply(event) {
+    if (event.favorite === undefined) return;
+    const room = this.#state.room(roomKey(event));
+    room.patch("favorite", event.favorite);
+    if (event.favorite && !room.info) this.lookUp(room);
   }
 
   // Loads the description of a room that is not listed, such as a new direct conversation.

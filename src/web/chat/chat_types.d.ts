@@ -41,6 +41,7 @@ interface RoomInfo extends RoomFields {
   last: number;
   unread: number;
   marked?: UnreadMark;
+  favorite?: boolean;
   members?: number;
   can_post: boolean;
   muted: boolean;
@@ -62,6 +63,14 @@ interface RoomInfo extends RoomFields {
   webhooks?: string[];
   // The user blocks the other user of this direct conversation.
   blocked?: true;
+}
+
+// What a conversation's entry in the sidebar shows as new. `href` leads to a thread.
+interface RoomNews {
+  unread: number;
+  mentions: number;
+  hasActivity: boolean;
+  href?: string;
 }
 
 // What the dialogs need to know of a room. Both an entry of GET /v1/read and a user room provide it.

@@ -9,7 +9,7 @@ from herald_harness.user_room_page import chat, driver, team, title_of
 __all__ = ["chat", "driver", "team"]
 
 TRIO = "bob-ann-mara-402917"
-DIRECT = ".sidebar section:nth-child(2)"
+DIRECT = ".sidebar-direct"
 ADMIN_CHOICE = "aside [name=default]:not([hidden] *)"
 BELL = "document.querySelector('.sidebar [aria-current] [title^=Notifies]')"
 
@@ -37,7 +37,7 @@ def test_a_conversation_names_all_current_members_and_never_passes_for_one_user(
     team.ask("DELETE", f"/v1/identities/{team['mara'].uuid}")
     chat.lists(title_of("Rob Stone", "Rita Root"))
     team.ask("DELETE", team.member_path(TRIO, "root"))
-    chat.find(f".sidebar section:first-child [href$='{team.groups[TRIO]}'] [aria-label=Private]")
+    chat.find(f".sidebar-rooms [href$='{team.groups[TRIO]}'] [aria-label=Private]")
 
 
 @pytest.mark.long

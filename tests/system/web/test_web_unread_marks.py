@@ -51,7 +51,10 @@ def test_a_mark_lasts_until_its_message_has_been_shown(team, chat, way):
         chat.send("mine")
         chat.receives("mine")
     keeps_mark(team, chat, ids[marked], root)
-    chat.run("document.querySelector(arguments[0]).scrollIntoView({ block: 'center' })", f"[data-key$='/{ids[marked]}']")
+    # Without the event, a render could return to the end before the page learns of the scrolling.
+    chat.run("""const row = document.querySelector(arguments[0]);
+        row.scrollIntoView({ block: 'center' });
+        row.closest('.timeline-scroller').dispatchEvent(new Event('scroll'));""", f"[data-key$='/{ids[marked]}']")
     has_mark(team, "7b", None, root)
 
 
@@ -64,8 +67,9 @@ def test_the_actions_of_the_first_new_message_leave_its_label_visible(team, chat
         chat.look(width, 640)
         chat.run("document.querySelector('.new + .message').focus()")
         chat.wait("""((label, bar, view) => bar.height && bar.bottom <= view.bottom &&
-            (bar.top >= label.bottom || bar.left >= label.right))(...['.new span', '.new + .message .message-actions', '.timeline']
-            .map((one) => document.querySelector(one).getBoundingClientRect()))""")
+            (bar.top >= label.bottom || bar.left >= label.right))(
+            ...['.new span', '.new + .message .message-actions', '.timeline']
+                .map((one) => document.querySelector(one).getBoundingClientRect()))""")
 
 
 @pytest.mark.long
