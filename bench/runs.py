@@ -27,7 +27,7 @@ from shared.common import BUILD, QUIET, ROOT, Failed, build, describe, run_load,
 from shared.servers import heraldds
 from signin import forward_auth, sign_in
 from stream import fanout, links
-from web import formatting, visits
+from web import formatting, switching, visits
 from year import year_runs
 
 sys.path.append(str(ROOT / "tests" / "house"))
@@ -131,7 +131,7 @@ def main():
              "forward": forward_auth, "identity": identity, "replicas": replicas, "reconnect": reconnect, "rooms": stored_rooms,
              "signin": sign_in, "organization": organization_runs, "push": push_fanout, "web": visits, "year": year_runs,
              "ldap": ldap_runs, "users": user_list, "apply": site_file, "import": import_runs, "links": links, "markdown": markdown,
-             "formatting": formatting}
+             "formatting": formatting, "switching": switching}
     if words and words[0] in pages:
         return pages[words[0]].main(words[1:])
     cut = words.index("--") if "--" in words else len(words)

@@ -3,7 +3,7 @@
 import { messageExcerpt } from "./chat_format.js";
 import { displayName } from "./chat_people.js";
 import { threadKey } from "./chat_room.js";
-import { countLabel } from "./chat_sidebar.js";
+import { countLabel } from "./chat_room_labels.js";
 import { explainImport, fill, icon, inRow, isAppleApp, make, toast } from "../dom.js";
 import { t } from "../language.js";
 import { keptStorage } from "../session.js";

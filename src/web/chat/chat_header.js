@@ -4,7 +4,7 @@ import { guardHosts } from "./chat_links.js";
 import { PRESENCE_LABELS } from "./chat_members.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
-import { roomName, roomSymbol, statusSymbol } from "./chat_sidebar.js";
+import { roomName, roomSymbol, statusSymbol } from "./chat_room_labels.js";
 import { statusLine } from "./chat_status.js";
 import { isWatched } from "./chat_timeline.js";
 import { fill, icon, make, name } from "../dom.js";
