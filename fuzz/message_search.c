@@ -107,7 +107,7 @@ static bool matches(struct message_search *search, struct str activity) {
     check(result >= 0);
     if (result == 1 && search->probe.count > 0) {
         signature_write(buf_str(&search->text), signature);
-        check(probe_passes(&search->probe, signature, signature_size(search->text.len)));
+        check(probe_passes(&search->probe, signature, signature_size_of(buf_str(&search->text))));
     }
     return result == 1;
 }

@@ -48,19 +48,33 @@ bool history_read_timeline(struct call *call, bool *timeline) {
     return true;
 }
 
+static bool read_unread(struct call *call, enum unread_place *place) {
+    struct str value;
+    bool found;
+    if (!call_parameter(call, "unread", &found, &value)) return false;
+    if (found && str_equal_text(value, "rooms")) *place = UNREAD_ROOMS;
+    if (found && str_equal_text(value, "threads")) *place = UNREAD_THREADS;
+    return !found || *place != UNREAD_OFF ||
+           call_refuse(call, PROBLEM_PARAMETER, "the value must be rooms or threads", "unread");
+}
+
 static bool read_reply_filter(struct call *call, struct page_request *request) {
     bool folds;
     if (!history_read_thread(call, &request->thread) ||
         !history_read_id(call, "fold", &folds, &request->fold) ||
-        !history_read_timeline(call, &request->timeline))
+        !history_read_timeline(call, &request->timeline) || !read_unread(call, &request->unread))
         return false;
     int filters = request->timeline + folds + (request->thread != 0);
     const char *parameter = request->timeline ? "replies" : folds ? "fold" : "thread";
     if (filters > 1)
         return call_refuse(call, PROBLEM_PARAMETER, "send only one of `thread`, `fold` and `replies=false`",
                            parameter);
+    if (filters > 0 && request->unread != UNREAD_OFF)
+        return call_refuse(call, PROBLEM_PARAMETER,
+                           "send `unread` without `thread`, `fold` and `replies=false`", parameter);
     if (filters > 0 && !request->name.given)
         return call_refuse(call, PROBLEM_PARAMETER, HISTORY_THREAD_NEEDS_ROOM, parameter);
+    request->timeline |= request->unread == UNREAD_ROOMS;
     return true;
 }
 
@@ -114,9 +128,9 @@ static enum step_result step_page_request(struct call *call) {
         return STEP_OVER;
     (void)str_copy(str_of(call->account.login), request->login, sizeof request->login);
     request->job.query = history_page_query;
-    request->job.lane = request->searches || request->mentions || request->has_author || request->files
-                            ? HISTORY_SEARCHES
-                            : HISTORY_PAGES;
+    request->job.fini = history_page_fini;
+    bool filters = request->searches || request->mentions || request->has_author || request->files;
+    request->job.lane = filters || request->unread != UNREAD_OFF ? HISTORY_SEARCHES : HISTORY_PAGES;
     request->job.direct = request->name.direct;
     return STEP_DONE;
 }
@@ -150,7 +164,7 @@ static bool prepare_deletion(struct call *call) {
 static const struct route routes[] = {
     {METHOD_GET, "/v1/messages", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = page_steps, .limited = true,
      .room = ROOM_IN_QUERY,
-     .query = "to with before after limit q pinned by mentions thread fold replies files saved",
+     .query = "to with before after limit q pinned by mentions thread fold replies files saved unread",
      .operation = "listMessages", .tag = "activities", .summary = "Read or search message history",
      .about = "Returns a page of the stored messages of one room, or of all the user's rooms. The newest "
               "message comes "
@@ -183,6 +197,9 @@ static const struct openapi_parameter parameters[] = {
      "Return only the messages that the user has saved."},
     {"mentions", "query", "{type: boolean, default: false}",
      "Return only mentions of the user or the user's groups, and `@all`, but not those by blocked users."},
+    {"unread", "query", "{type: string, enum: [rooms, threads]}",
+     "Return only the unread messages of the timelines, or of the followed threads. A page omits all but the "
+     "first 100 of each room."},
     {"files", "query", "{type: boolean, default: false}", "Return only messages that have a file."},
     {"thread", "query", "{type: integer, format: int64, minimum: 1}",
      "Selects a thread of the room by the ID of its root or of a reply."},

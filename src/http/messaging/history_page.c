@@ -1,21 +1,19 @@
 // Builds a page of stored room messages, on a thread of the history pool. See history_page.h.
 #include "http/messaging/history_page.h"
 
-#include "base/clock.h"
 #include "http/messaging/mention_filter.h"
 #include "http/messaging/page_authors.h"
-#include "store/files/files.h"
 #include "store/messages/habits.h"
 #include "store/messages/message_json.h"
+#include "store/messages/message_walk.h"
 #include "store/messages/threads.h"
 
 #include <limits.h>
+#include <stdlib.h>
 
 #define PAGE_BYTES     ((size_t)1024 * 1024) // of the messages in a page, unless it has only one
 #define MESSAGE_FIELDS 1024 // an upper bound on a message's bytes besides activity and reactions
-#define PAGE_TIME_MS   100  // A page ends after this time, even if it is empty.
-#define INDEX_TIME_MS  400  // the same for a search that can use an index, which then needs only one page
-#define SCAN_ROWS      1000 // rows between two checks of the time, if none of them is returned
+#define PAGE_TIME_MS   400  // After this time, a page ends at the next message that the user can read.
 #define CACHED_AUTHORS 61
 
 struct page {
@@ -24,29 +22,26 @@ struct page {
     struct json_writer json;
     struct message_search search;
     struct mention_filter mentions;
+    struct unread_filter unread;
+    struct message_query query;
+    struct message_walk *walk;
     struct reply_counter replies;
-    const struct probe *probe; // NULL if the search index cannot help
-    struct room_view view;     // the room of the last message
+    struct room_view view; // the room of the last message, if that was in the current snapshot
     struct page_authors authors;
     struct reply_author {
         int64_t number;
         struct uuid uuid;
     } reply_authors[CACHED_AUTHORS]; // a cache for store_author_uuid
-    uint64_t deadline_ms;
-    uint64_t last; // the ID of the last message in the page
+    uint64_t last;                   // the ID after which the next page starts
     unsigned count;
-    enum { PAGE_OPEN, PAGE_FULL, PAGE_LATE, PAGE_AT_END, PAGE_FAILED } state;
+    enum { PAGE_OPEN, PAGE_HAS_NEXT, PAGE_FAILED } state;
 };
 
-static bool fail(struct page *page) {
-    page->state = PAGE_FAILED;
-    return false;
+static int out_of_memory(struct page *page) {
+    return err_set(&page->request->job.err, ERR_MEMORY, "out of memory");
 }
 
-static bool out_of_memory(struct page *page) {
-    (void)err_set(&page->request->job.err, ERR_MEMORY, "out of memory");
-    return fail(page);
-}
+// --- writing a message ---------------------------------------------------------------------------------------
 
 static int write_reply_authors(struct page *page) {
     struct err *err = &page->request->job.err;
@@ -105,134 +100,166 @@ static int write_fields(struct page *page, const struct stored_message *message)
                                 err);
 }
 
-static bool write_message(struct page *page, const struct stored_message *message) {
-    const struct uuid *reader = &page->request->name.reader;
-    struct json_writer *json = &page->json;
-    if (page->view.number != message->room) {
-        struct room_ref room = stored_message_room(message, reader);
-        // The query has found the room in the same snapshot, so only an error can hide it.
-        if (store_room_view(page->store, reader, &room, &page->view, &page->request->job.err) != 1)
-            return fail(page);
-    }
-    json_begin_object(json, NULL);
-    if (write_fields(page, message) != 0 || write_replies(page, message) != 0) return fail(page);
-    json_end_object(json);
-    page->last = message->id;
+static int write_message(struct page *page, const struct stored_message *message) {
+    json_begin_object(&page->json, NULL);
+    if (write_fields(page, message) != 0 || write_replies(page, message) != 0) return -1;
+    json_end_object(&page->json);
     page->count++;
-    return true;
-}
-
-static bool stop_at_first(const struct stored_file *file, void *context) {
-    (void)file;
-    (void)context;
-    return false;
-}
-
-static bool take_message(const struct stored_message *message, void *context) {
-    struct page *page = context;
-    const struct page_request *request = page->request;
-    if (message->id >= request->before) {
-        page->state = PAGE_AT_END;
-        return false;
-    }
-    int matches = request->searches ? message_search_matches(&page->search, message->body) : 1;
-    if (matches < 0) return out_of_memory(page);
-    if (matches == 1 && request->mentions) matches = mention_filter_matches(&page->mentions, message);
-    if (matches == 1 && request->files)
-        matches = store_message_files(page->store, message->id, stop_at_first, NULL, &page->request->job.err);
-    if (message->kind == MESSAGE_TOMBSTONE) matches = count_replies(page, message);
-    if (matches == 1 && request->saved)
-        matches = message->kind == MESSAGE_POSTED ? store_is_saved(page->store, &request->name.reader,
-                                                                   message->id, &page->request->job.err)
-                                                  : 0;
-    if (matches < 0) return fail(page);
-    size_t size = request->job.body.len + MESSAGE_FIELDS + message->body.len;
-    if (matches == 1 && page->count > 0 && (page->count == request->limit || size > PAGE_BYTES))
-        page->state = PAGE_FULL;
-    else if (matches == 1 && !write_message(page, message))
-        return false;
-    return page->state == PAGE_OPEN;
-}
-
-static bool is_late(void *context) {
-    const struct page *page = context;
-    return clock_monotonic_ms() >= page->deadline_ms;
-}
-
-// Writes the messages, and sets *next to the ID at which the following page starts, or to 0 at the end. A page
-// counts as full only when a further message is found, so the last page of a room has no `next`.
-static int write_messages(struct page *page, uint64_t *next) {
-    const struct page_request *request = page->request;
-    const struct room_name *name = &request->name;
-    struct err *err = &page->request->job.err;
-    struct message_query query = {.position = request->forward ? request->after : request->before,
-                                  .backward = !request->forward,
-                                  .pinned = request->pinned,
-                                  .saved_by = request->saved ? &name->reader : NULL,
-                                  .thread = request->thread,
-                                  .fold = request->fold,
-                                  .timeline = request->timeline,
-                                  .kinds = MESSAGES_HISTORY,
-                                  .scan_max = SCAN_ROWS,
-                                  .probe = page->probe,
-                                  .seeks_files = request->files,
-                                  .author = request->has_author ? &request->author.uuid : NULL};
-    if (query.thread != 0 &&
-        store_thread_root(page->store, &page->view, query.thread, &query.thread, err) < 0)
-        return -1;
-    if (request->job.lane == HISTORY_SEARCHES) {
-        query.is_late = is_late;
-        query.scan_max = UINT_MAX;
-    } else if (request->timeline) {
-        query.kinds |= MESSAGE_TOMBSTONE;
-    }
-    json_begin_array(&page->json, "messages");
-    while (page->state == PAGE_OPEN) {
-        int count =
-            name->given
-                ? store_messages_in(page->store, &page->view, 1, &query, take_message, page, err)
-                : store_messages_of(page->store, &name->reader, name->scope, &query, take_message, page, err);
-        if (count < 0 || page->state == PAGE_FAILED) return -1;
-        bool ended = query.finished || (request->forward && query.position >= request->before);
-        if (ended && page->state != PAGE_FULL) page->state = PAGE_AT_END;
-        if (page->state == PAGE_OPEN && is_late(page)) page->state = PAGE_LATE;
-    }
-    json_end_array(&page->json);
-    *next = page->state == PAGE_FULL ? page->last : page->state == PAGE_LATE ? query.position : 0;
+    if (page->request->unread != UNREAD_OFF && unread_filter_count(&page->unread, message))
+        message_walk_leave(page->walk, message->room);
     return 0;
 }
 
-static int write_page(struct page *page) {
+// --- selecting messages --------------------------------------------------------------------------------------
+// These functions return 1, 0 or -1.
+
+// Access check: the user may have lost access since the walk began. This also sets page->view.
+static int is_readable(struct page *page, const struct stored_message *message) {
+    const struct room_name *name = &page->request->name;
+    struct room_view *view = &page->view;
+    if (view->number != message->room) {
+        struct room_ref room = stored_message_room(message, &name->reader);
+        int found = store_room_view(page->store, &name->reader, &room, view, &page->request->job.err);
+        if (found != 1) return found;
+    }
+    return view->number == message->room && room_view_scope(view) <= name->scope &&
+           message->id > view->floor && message->clock >= view->since;
+}
+
+// Applies the filters that the walk does not decide.
+static int matches(struct page *page, const struct stored_message *message) {
     struct page_request *request = page->request;
-    uint64_t next;
+    if (request->unread != UNREAD_OFF && !unread_filter_matches(&page->unread, message)) return 0;
+    int found = request->searches ? message_search_matches(&page->search, message->body) : 1;
+    if (found < 0) return out_of_memory(page);
+    if (found == 1 && request->mentions) found = mention_filter_matches(&page->mentions, message);
+    if (found == 1 && request->saved)
+        found = store_is_saved(page->store, &request->name.reader, message->id, &request->job.err);
+    if (found == 1) found = is_readable(page, message);
+    return found == 1 && message->kind == MESSAGE_TOMBSTONE ? count_replies(page, message) : found;
+}
+
+// A page counts as full only when a further message is found, so the last page of a room has no `next`. A page
+// that is late ends at a readable message, because any other ID would reveal when a hidden message was sent.
+static bool take_message(const struct stored_message *message, void *context) {
+    struct page *page = context;
+    const struct page_request *request = page->request;
+    size_t size = request->job.body.len + MESSAGE_FIELDS + message->body.len;
+    int found = matches(page, message);
+    if (found == 1 && page->count > 0 && (page->count == request->limit || size > PAGE_BYTES)) {
+        page->state = PAGE_HAS_NEXT;
+        return false;
+    }
+    bool is_late = message->kind == MESSAGE_POSTED && history_job_used_ms(&request->job) >= PAGE_TIME_MS;
+    if (found == 1 && write_message(page, message) != 0) found = -1;
+    if (found == 0 && is_late) found = is_readable(page, message);
+    if (found == 1) page->last = message->id;
+    if (found == 1 && is_late) page->state = PAGE_HAS_NEXT;
+    if (found < 0) page->state = PAGE_FAILED;
+    return page->state == PAGE_OPEN;
+}
+
+static bool should_pause(void *context) {
+    const struct page *page = context;
+    return page->state != PAGE_OPEN || history_job_should_pause(&page->request->job);
+}
+
+// --- the page ------------------------------------------------------------------------------------------------
+
+static int prepare_query(struct page *page) {
+    struct page_request *request = page->request;
+    struct message_query *query = &page->query;
+    struct err *err = &request->job.err;
+    *query = (struct message_query){.position = request->forward ? request->after : request->before,
+                                    .backward = !request->forward,
+                                    .kinds = MESSAGES_HISTORY,
+                                    .scan_max = UINT_MAX,
+                                    .before = request->before > 0 ? request->before : 1,
+                                    .pinned = request->pinned,
+                                    .has_files = request->files,
+                                    .author = request->has_author ? &request->author.uuid : NULL,
+                                    .saved_by = request->saved ? &request->name.reader : NULL,
+                                    .should_pause = should_pause,
+                                    .thread = request->thread,
+                                    .fold = request->fold,
+                                    .timeline = request->timeline};
+    if (request->timeline && request->job.lane == HISTORY_PAGES && !request->saved)
+        query->kinds |= MESSAGE_TOMBSTONE;
     if (request->searches && message_search_init(&page->search, str_of(request->query)) != 0)
-        return err_set(&request->job.err, ERR_MEMORY, "out of memory");
-    if (request->mentions && mention_filter_init(&page->mentions, page->store, &request->name.reader,
-                                                 request->login, &request->job.err) != 0)
+        return out_of_memory(page);
+    if (request->mentions &&
+        mention_filter_init(&page->mentions, page->store, &request->name.reader, request->login, err) != 0)
         return -1;
-    if (page->mentions.probes[0].count > 0) page->probe = page->mentions.probes;
-    if (page->search.probe.count > 0) page->probe = &page->search.probe;
-    page->deadline_ms = clock_monotonic_ms() +
-                        (page->probe || request->has_author || request->files ? INDEX_TIME_MS : PAGE_TIME_MS);
-    page->json = json_begin(&request->job.body);
-    if (write_messages(page, &next) != 0 ||
-        page_authors_write(&page->authors, &page->json, &request->job.err) != 0)
-        return -1;
-    if (next != 0)
-        json_put_int(&page->json, "next", (int64_t)next);
+    query->probe = page->search.probe.count > 0 ? &page->search.probe : page->mentions.probes;
+    if (query->thread == 0) return 0;
+    return store_thread_root(page->store, &page->view, query->thread, &query->thread, err) < 0 ? -1 : 0;
+}
+
+static int open_walk(struct page *page) {
+    struct page_request *request = page->request;
+    const struct room_name *name = &request->name;
+    struct err *err = &request->job.err;
+    struct buf views = {0};
+    int rc = name->given ? 0 : store_readable_rooms(page->store, &name->reader, name->scope, &views, err);
+    if (name->given && buf_append(&views, &page->view, sizeof page->view) != 0) rc = out_of_memory(page);
+    if (rc == 0 && request->unread != UNREAD_OFF)
+        rc = unread_filter_init(&page->unread, page->store, name, request->unread, &views, err);
+    if (rc == 0)
+        page->walk = message_walk_open(page->store, (const void *)views.data, views.len / sizeof page->view,
+                                       &page->query, err);
+    buf_free(&views);
+    return page->walk != NULL ? 0 : -1;
+}
+
+// Returns 1, or 0 if the room was not found, or -1.
+static int begin_page(struct page_request *request, struct store *store) {
+    struct page *page = request->page = malloc(sizeof *page);
+    if (page == NULL) return err_set(&request->job.err, ERR_MEMORY, "out of memory");
+    *page = (struct page){.request = request,
+                          .store = store,
+                          .json = json_begin(&request->job.body),
+                          .view.number = ROOM_UNUSED,
+                          .authors = {store, &request->name}};
+    int found =
+        request->name.given ? room_name_find(&request->name, store, &page->view, &request->job.err) : 1;
+    if (found != 1) return found;
+    json_begin_array(&page->json, "messages");
+    return prepare_query(page) != 0 || open_walk(page) != 0 ? -1 : 1;
+}
+
+static int continue_page(struct page *page) {
+    struct err *err = &page->request->job.err;
+    if (message_walk_run(page->walk, take_message, page, err) < 0 || page->state == PAGE_FAILED) return -1;
+    if (page->state == PAGE_OPEN && !page->query.finished) {
+        page->view.number = page->replies.room = ROOM_UNUSED; // These caches hold only within a snapshot.
+        return HISTORY_PAUSED;
+    }
+    json_end_array(&page->json);
+    if (page_authors_write(&page->authors, &page->json, err) != 0) return -1;
+    if (page->state == PAGE_HAS_NEXT)
+        json_put_int(&page->json, "next", (int64_t)page->last);
     else
         json_put_text(&page->json, "next", NULL);
-    return json_end(&page->json) == 0 ? 1 : err_set(&request->job.err, ERR_MEMORY, "out of memory");
+    return json_end(&page->json) == 0 ? 1 : out_of_memory(page);
 }
 
 int history_page_query(struct history_job *job, struct store *store) {
     struct page_request *request = (struct page_request *)job;
-    struct page page = {
-        .request = request, .store = store, .authors = {store, &request->name}, .view.number = ROOM_UNUSED};
-    int found = request->name.given ? room_name_find(&request->name, store, &page.view, &job->err) : 1;
-    if (found == 1) found = write_page(&page);
-    message_search_fini(&page.search);
-    mention_filter_fini(&page.mentions);
-    page_authors_fini(&page.authors);
-    return found;
+    int result = request->page != NULL ? 1 : begin_page(request, store);
+    if (result == 1) result = continue_page(request->page);
+    if (result != HISTORY_PAUSED) history_page_fini(job);
+    return result;
+}
+
+void history_page_fini(struct history_job *job) {
+    struct page_request *request = (struct page_request *)job;
+    struct page *page = request->page;
+    if (page == NULL) return;
+    message_walk_close(page->walk);
+    message_search_fini(&page->search);
+    mention_filter_fini(&page->mentions);
+    unread_filter_fini(&page->unread);
+    page_authors_fini(&page->authors);
+    free(page);
+    request->page = NULL;
 }

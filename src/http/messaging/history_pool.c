@@ -1,33 +1,163 @@
 // Runs history queries on background threads. See history_pool.h.
 #include "http/messaging/history_pool.h"
 
+#include "base/clock.h"
 #include "http/call_answer.h"
 #include "http/messaging/room_name.h"
 #include "http/server_private.h"
+#include "net/pool.h"
+#include "net/thread.h"
 
 #include <stdlib.h>
+#include <sys/resource.h>
+#include <utlist.h>
+
+static const struct {
+    const char *name;
+    size_t capacity;
+} lanes[HISTORY_LANES] = {[HISTORY_PAGES] = {"history", HISTORY_PAGES_WAITING},
+                          [HISTORY_SEARCHES] = {"search", HISTORY_SEARCHES_WAITING},
+                          [HISTORY_COUNTS] = {"count", HISTORY_COUNTS_WAITING}};
+
+struct history_thread {
+    pthread_t id;
+    const char *directory;
+    struct store *store;  // The thread opens it at first use.
+    pthread_mutex_t lock; // It guards the remaining fields.
+    pthread_cond_t changed;
+    struct history_job *jobs; // sorted by round; the first job may be running
+    bool draining, closing;
+};
+
+// --- the queue -----------------------------------------------------------------------------------------------
+
+// Puts a job into the first round after `round` that has no job of its user. Returns false if `capacity` forbids it.
+static bool enqueue(struct history_thread *thread, struct history_job *job, uint64_t round, size_t capacity) {
+    struct history_job *other, *before = NULL;
+    size_t all = 0, own = 0;
+    job->round = round + 1;
+    DL_FOREACH(thread->jobs, other) {
+        bool is_own = uuid_equal(&other->user, &job->user);
+        if (is_own && other->round >= job->round) job->round = other->round + 1;
+        if (other->round <= job->round) before = other;
+        all++;
+        own += is_own;
+    }
+    if (all >= capacity || own >= capacity / HISTORY_USER_SHARE) return false;
+    DL_APPEND_ELEM(thread->jobs, before, job);
+    return true;
+}
+
+static bool submit(struct history_thread *thread, struct history_job *job) {
+    pthread_mutex_lock(&thread->lock);
+    bool accepted = enqueue(thread, job, thread->jobs ? thread->jobs->round : 0, lanes[job->lane].capacity);
+    pthread_cond_signal(&thread->changed);
+    pthread_mutex_unlock(&thread->lock);
+    return accepted;
+}
+
+// --- the threads ---------------------------------------------------------------------------------------------
+
+bool history_job_should_pause(const struct history_job *job) {
+    return clock_monotonic_ms() - job->slice_began_ms >= HISTORY_SLICE_MS;
+}
+
+uint64_t history_job_used_ms(const struct history_job *job) {
+    return job->earlier_ms + clock_monotonic_ms() - job->slice_began_ms;
+}
+
+static int run_slice(struct history_thread *thread, struct history_job *job) {
+    if (thread->store == NULL) thread->store = store_open_reader(thread->directory, &job->err);
+    if (thread->store == NULL || store_hold(thread->store, 0, &job->err) != 0) return -1;
+    job->slice_began_ms = clock_monotonic_ms();
+    int result = job->result == HISTORY_PAUSED || store_clock(thread->store, &job->clock, &job->err) == 0
+                     ? job->query(job, thread->store)
+                     : -1;
+    job->earlier_ms = history_job_used_ms(job);
+    store_release(thread->store);
+    return result;
+}
+
+static void *run_jobs(void *context) {
+    struct history_thread *thread = context;
+    (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + POOL_NICE); // The event loops go first.
+    pthread_mutex_lock(&thread->lock);
+    while (!thread->closing) {
+        struct history_job *job = thread->jobs;
+        if (job == NULL) {
+            pthread_cond_wait(&thread->changed, &thread->lock);
+            continue;
+        }
+        pthread_mutex_unlock(&thread->lock);
+        job->result = run_slice(thread, job);
+        pthread_mutex_lock(&thread->lock);
+        DL_DELETE(thread->jobs, job);
+        if (job->result == HISTORY_PAUSED && thread->draining) job->result = -1;
+        if (job->result == HISTORY_PAUSED)
+            (void)enqueue(thread, job, job->round, SIZE_MAX);
+        else
+            mailbox_post(job->home, &job->mail);
+    }
+    pthread_mutex_unlock(&thread->lock);
+    return NULL;
+}
+
+static void free_thread(struct history_thread *thread) {
+    store_close(thread->store);
+    pthread_cond_destroy(&thread->changed);
+    pthread_mutex_destroy(&thread->lock);
+    free(thread);
+}
 
 int history_pool_open(struct history_pool *pool, const char *directory, struct err *err) {
-    static const size_t waiting[HISTORY_LANES] = {
-        [HISTORY_PAGES] = HISTORY_PAGES_WAITING, [HISTORY_SEARCHES] = HISTORY_SEARCHES_WAITING};
-    pool->directory = directory;
     for (size_t i = 0; i < HISTORY_LANES; i++) {
-        pool->threads[i].pool = pool_open(i == HISTORY_SEARCHES ? "search" : "history", 1, waiting[i], err);
-        if (pool->threads[i].pool == NULL) return -1;
+        struct history_thread *thread = calloc(1, sizeof *thread);
+        if (thread == NULL) return err_set(err, ERR_MEMORY, "out of memory");
+        thread->directory = directory;
+        pthread_mutex_init(&thread->lock, NULL);
+        pthread_cond_init(&thread->changed, NULL);
+        int errnum = thread_start(&thread->id, lanes[i].name, run_jobs, thread);
+        if (errnum != 0) {
+            free_thread(thread);
+            return err_system(err, errnum, "cannot start a thread for the history");
+        }
+        pool->threads[i] = thread;
     }
     return 0;
 }
 
-void history_pool_close(struct history_pool *pool) {
-    for (size_t i = 0; i < HISTORY_LANES; i++) {
-        pool_close(pool->threads[i].pool);
-        store_close(pool->threads[i].store);
-        pool->threads[i] = (struct history_thread){0};
-    }
+void history_pool_drain(struct history_pool *pool) {
+    struct history_thread *thread = pool->threads[HISTORY_SEARCHES];
+    pthread_mutex_lock(&thread->lock);
+    thread->draining = true;
+    pthread_mutex_unlock(&thread->lock);
 }
+
+static void close_thread(struct history_thread *thread) {
+    struct history_job *job, *next;
+    pthread_mutex_lock(&thread->lock);
+    thread->closing = true;
+    pthread_cond_signal(&thread->changed);
+    pthread_mutex_unlock(&thread->lock);
+    pthread_join(thread->id, NULL);
+    DL_FOREACH_SAFE(thread->jobs, job, next) {
+        job->result = -1;
+        mailbox_post(job->home, &job->mail);
+    }
+    free_thread(thread);
+}
+
+void history_pool_close(struct history_pool *pool) {
+    for (size_t i = 0; i < HISTORY_LANES; i++)
+        if (pool->threads[i] != NULL) close_thread(pool->threads[i]);
+    *pool = (struct history_pool){0};
+}
+
+// --- requests ------------------------------------------------------------------------------------------------
 
 static void free_job(void *kept) {
     struct history_job *job = kept;
+    if (job->fini != NULL) job->fini(job);
     buf_free(&job->body);
     free(job);
 }
@@ -41,15 +171,6 @@ void *history_job_new(struct call *call, size_t size) {
     call->kept = job;
     call->forget = free_job;
     return job;
-}
-
-static void run_query(struct job *pool_job) {
-    struct history_job *job = (struct history_job *)pool_job;
-    struct history_thread *thread = &job->pool->threads[job->lane];
-    if (thread->store == NULL) thread->store = store_open_reader(job->pool->directory, &job->err);
-    if (thread->store == NULL || store_hold(thread->store, 0, &job->err) != 0) return;
-    if (store_clock(thread->store, &job->clock, &job->err) == 0) job->result = job->query(job, thread->store);
-    store_release(thread->store);
 }
 
 static void on_finished(struct mail *mail, void *context) {
@@ -78,12 +199,12 @@ enum step_result step_history_query(struct call *call) {
             return step_refuse(call, PROBLEM_STOPPING, "use another server, or try again later", NULL);
         return step_fail(call, &job->err);
     }
-    job->job = (struct job){.home = call->worker->mailbox, .work = run_query, .mail.deliver = on_finished};
+    job->mail.deliver = on_finished;
+    job->home = call->worker->mailbox;
     job->call = call;
-    job->pool = &call->worker->server->history;
-    job->result = -1;
-    struct pool *pool = job->pool->threads[job->lane].pool;
-    if (pool != NULL && pool_submit(pool, &job->job)) return STEP_WAITING;
+    job->user = call->account.uuid;
+    struct history_thread *thread = call->worker->server->history.threads[job->lane];
+    if (thread != NULL && submit(thread, job)) return STEP_WAITING;
     return step_refuse(call, PROBLEM_BUSY, "too many history requests are waiting; try again", NULL);
 }
 

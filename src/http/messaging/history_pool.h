@@ -1,42 +1,65 @@
-// Runs the queries for message history outside the event loops. Rows of a large history come from the disk,
-// and a search takes up to 400 ms. Searches have a thread of their own, so they never delay a page.
+// Runs the queries for message history outside the event loops, because the rows of a large history come from the disk.
+//
+// No short request waits for a long one. A long query pauses after a slice of time and queues again. The users take
+// turns, so a request waits for at most two slices of each other user, however many requests they have sent:
+//
+//   waiting   ann 1, ann 2, ann 3, bob 1, bob 2, cem 1   ──►   run   ann 1, bob 1, cem 1, ann 2, bob 2, ann 3
 #pragma once
 
 #include "http/call.h"
 
-enum history_lane { HISTORY_PAGES, HISTORY_SEARCHES, HISTORY_LANES };
+// Each lane has a thread.
+enum history_lane {
+    HISTORY_PAGES,
+    HISTORY_SEARCHES,
+    HISTORY_COUNTS, // The queries of admins that count large parts of the history cannot pause.
+    HISTORY_LANES
+};
 
-#define HISTORY_PAGES_WAITING    4096 // requests that can wait for each thread
-#define HISTORY_SEARCHES_WAITING 64
+// The requests that each lane holds. A paused request keeps its partial response and about 1 MiB of buffers.
+#define HISTORY_PAGES_WAITING    4096
+#define HISTORY_SEARCHES_WAITING 1024
+#define HISTORY_COUNTS_WAITING   64
+#define HISTORY_USER_SHARE       4 // One user can fill this fraction of a lane.
+#define HISTORY_SLICE_MS         3
 
 struct history_pool { // zero-initialised
-    const char *directory;
-    struct history_thread {
-        struct pool *pool;
-        struct store *store; // The thread opens it at first use.
-    } threads[HISTORY_LANES];
+    struct history_thread *threads[HISTORY_LANES];
 };
 
 // Call history_pool_close also after a failure.
 int history_pool_open(struct history_pool *pool, const char *directory, struct err *err);
+// From now on, a search fails instead of pausing, so that a full queue cannot delay a shutdown. Call it after worker_drain.
+void history_pool_drain(struct history_pool *pool);
 // Returns the waiting jobs to their workers as failed. Call it after the worker threads have ended.
 void history_pool_close(struct history_pool *pool);
 
 // One request's query. It is the first field of a larger struct with the request's parameters.
 struct history_job {
-    struct job job;
+    struct mail mail;
     struct call *call;
-    struct history_pool *pool;
     enum history_lane lane;
     // Runs on the pool's thread within one snapshot, and must not use `call`. It writes the JSON response to
-    // `body` and returns 1, or returns 0 if the room was not found, or -1 with `err`.
+    // `body` and returns 1, or returns 0 if the room was not found, or -1 with `err`. If it returns HISTORY_PAUSED, it
+    // runs again later, with the same `store` in a newer snapshot.
     int (*query)(struct history_job *job, struct store *store);
+    void (*fini)(struct history_job *job); // If it is set, it frees what a paused query has kept.
     bool direct; // The request names a direct room. This selects the error for a room that was not found.
     int result;
-    uint64_t clock; // the database revision of the snapshot
+    uint64_t clock; // the database revision of the first snapshot
     struct buf body;
     struct err err;
+    // The remaining fields belong to the pool.
+    struct mailbox *home;
+    struct uuid user;
+    uint64_t round, slice_began_ms, earlier_ms;
+    struct history_job *prev, *next;
 };
+#define HISTORY_PAUSED 2
+
+// A running query can ask whether its slice is over, and how long it has run in all its slices.
+bool history_job_should_pause(const struct history_job *job);
+uint64_t history_job_used_ms(const struct history_job *job);
 
 // Allocates a zeroed job of `size` bytes, which the call owns as call->kept. Returns NULL after it has sent
 // an error response.

@@ -27,7 +27,6 @@ static_assert(SIGNATURE_MAX < 1 << SIZE_BITS && MESSAGE_ID_MAX - 1 <= UINT64_MAX
 #define STEP_ROWS   4096
 #define STEP_BYTES  (UINT64_C(2) << 20)
 #define STEP_BLOCKS 256 // outdated blocks that one step deletes
-#define SCAN_BLOCKS 8   // blocks that a search reads from one room before it considers the other rooms
 
 // Removes the entry of a message. If `size` is not 0, it then adds a new entry.
 struct edit {
@@ -245,7 +244,7 @@ static int queue_entry(struct index_writer *index, int64_t room, uint64_t id, st
         text = buf_str(&index->search.text);
     }
     if (text.len > 0) {
-        edit.size = signature_size(text.len);
+        edit.size = signature_size_of(text);
         if (buf_reserve(&index->signatures, edit.size) != 0) return -1;
         signature_write(text, (uint8_t *)index->signatures.data + edit.offset);
         index->signatures.len += edit.size;
@@ -358,38 +357,44 @@ int store_index_step(struct store *writer, struct err *err) {
 
 // --- searching -----------------------------------------------------------------------------------------------
 
-// Finds the block's candidate that is nearest in the direction of the scan. Returns false if the block is damaged.
-// It does not stop at an ID beyond the scan's range, because a damaged ID would then hide the entries behind it.
-static bool scan_block(struct str rest, const struct index_scan *scan, uint64_t *found) {
+// Appends the block's candidates in the direction of the scan. It does not stop at an ID beyond the scan's range,
+// because a damaged ID would then hide the entries behind it.
+static int scan_block(struct row *row, const struct index_scan *scan, const struct probe *probe,
+                      struct buf *ids, struct err *err) {
+    struct str rest;
     struct entry entry;
-    while (take_entry(&rest, &entry)) {
-        if (entry.id <= scan->above || entry.id >= scan->below ||
-            !probe_passes(scan->probe, (const uint8_t *)entry.signature.ptr, entry.signature.len))
-            continue;
-        *found = entry.id;
-        if (!scan->backward) return true;
+    size_t start = ids->len / sizeof entry.id;
+    if (!row_str(row, 1, &rest)) return row_damaged(row, err);
+    while (take_entry(&rest, &entry))
+        if (entry.id > scan->above && entry.id < scan->below &&
+            probe_passes(probe, (const uint8_t *)entry.signature.ptr, entry.signature.len) &&
+            buf_append(ids, &entry.id, sizeof entry.id) != 0)
+            return out_of_memory(err);
+    uint64_t *found = (void *)ids->data;
+    for (size_t end = ids->len / sizeof *found; scan->backward && start + 1 < end; start++, end--) {
+        uint64_t id = found[start];
+        found[start] = found[end - 1];
+        found[end - 1] = id;
     }
-    return rest.len == 0;
+    return rest.len == 0 ? 0 : row_damaged(row, err);
 }
 
-int message_index_scan(struct store *store, const struct index_scan *scan, uint64_t *next, bool *is_candidate,
-                       struct err *err) {
-    struct row row = ROW_BEGIN(store, scan->backward ? STATEMENT_INDEX_BEFORE : STATEMENT_INDEX_AFTER,
-                               AS_NUMBER(scan->room), AS_NATURAL(scan->backward ? scan->below : scan->above));
-    struct str entries;
-    int more = 0;
-    *next = 0;
-    *is_candidate = false;
-    for (unsigned blocks = 1; *next == 0 && (more = row_next(&row, err)) == 1; blocks++) {
+int message_index_scan(struct store *store, struct index_scan *scan, const struct probe *probe,
+                       unsigned blocks, struct buf *ids, struct err *err) {
+    struct row row =
+        ROW_BEGIN(store, scan->backward ? STATEMENT_INDEX_BEFORE : STATEMENT_INDEX_AFTER,
+                  AS_NUMBER(scan->room), AS_NATURAL(scan->backward ? scan->below : scan->above + 1));
+    int more = 1;
+    // Forwards, only the next block tells where a block ends.
+    while (more == 1 && (blocks > 0 || !scan->backward) && !index_scan_is_empty(scan) &&
+           (more = row_next(&row, err)) == 1) {
         uint64_t first = row_natural(&row, 0);
-        if (!row_str(&row, 1, &entries) || !scan_block(entries, scan, next)) {
-            more = row_damaged(&row, err);
-            break;
-        }
-        *is_candidate = *next != 0;
-        if (*is_candidate || (scan->backward ? first <= scan->above : first >= scan->below)) break;
-        if (blocks == SCAN_BLOCKS) *next = first;
+        if (!scan->backward && first > 0) index_scan_skip(scan, first - 1);
+        if (blocks-- == 0) break;
+        if (scan_block(&row, scan, probe, ids, err) != 0) more = -1;
+        if (scan->backward) index_scan_skip(scan, first);
     }
     row_end(&row);
+    if (more == 0) index_scan_end(scan);
     return more < 0 ? -1 : 0;
 }

@@ -20,13 +20,30 @@ void message_index_discard(struct store *store);
 
 // Gets the ID up to which the index is complete.
 int message_index_boundary(struct store *store, uint64_t *until, struct err *err);
+
+// The IDs that remain to be read from any index of a room.
 struct index_scan {
-    const struct probe *probe;
     int64_t room;
     uint64_t above, below; // The scan excludes both IDs.
     bool backward;
 };
-// Sets *next to the nearest candidate, or to 0 if there is none. A long scan stops early: *next is then not a
-// candidate, and nor is any ID between the start and *next.
-int message_index_scan(struct store *store, const struct index_scan *scan, uint64_t *next, bool *is_candidate,
-                       struct err *err);
+
+static inline bool index_scan_is_empty(const struct index_scan *scan) {
+    return scan->above + 1 >= scan->below;
+}
+
+// Excludes an ID, and all IDs that come before it in the direction of the scan.
+static inline void index_scan_skip(struct index_scan *scan, uint64_t id) {
+    if (scan->backward && id < scan->below) scan->below = id;
+    if (!scan->backward && id > scan->above) scan->above = id;
+}
+
+static inline void index_scan_end(struct index_scan *scan) {
+    scan->below = 0;
+}
+
+struct probe;
+// Appends the IDs of the candidates in the next `blocks` blocks to `ids`, in the direction of the scan, and excludes
+// those blocks from the scan.
+int message_index_scan(struct store *store, struct index_scan *scan, const struct probe *probe,
+                       unsigned blocks, struct buf *ids, struct err *err);

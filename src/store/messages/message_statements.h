@@ -33,19 +33,12 @@
     "ELSE m.mentioned_groups END "                                                                           \
     "FROM messages m CROSS JOIN rooms r ON r.id = m.room CROSS JOIN usage u ON u.author = m.author "
 
-// Only the index of rooms has both columns. A UUID that was deleted and imported again has several numbers.
-#define AUTHORED_SELECT                                                                                      \
-    "SELECT id FROM messages INDEXED BY messages_room WHERE room = ?1 AND id > ?2 AND id < ?3 "              \
-    "AND author IN (SELECT author FROM usage WHERE uuid = ?4) "
-
-// The index of files has no room, so these statements jump to the next message with a file in any room, and return
-// the nearest row of the room ?1 from there. Each takes two lookups, and never returns an ID of another room.
-#define FILE_INDEX       "FROM files INDEXED BY files_message "
-#define NEAR_FILE_SELECT "SELECT id FROM messages INDEXED BY messages_room WHERE room = ?1 "
-#define NEAR_FILE_AFTER_SELECT                                                                               \
-    NEAR_FILE_SELECT "AND id >= (SELECT min(message) " FILE_INDEX "WHERE message > ?2) AND id < ?3 "
-#define NEAR_FILE_BEFORE_SELECT                                                                              \
-    NEAR_FILE_SELECT "AND id <= (SELECT max(message) " FILE_INDEX "WHERE message < ?3) AND id > ?2 "
+// These select the IDs between ?2 and ?3 from one index (message_walk.c). ?1 is the room or the author.
+#define IDS_OF_ROOM "SELECT id FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 "
+#define IDS_OF_AUTHOR                                                                                        \
+    "SELECT id FROM messages INDEXED BY messages_author WHERE author = ?1 AND id > ?2 AND id < ?3 "
+#define IDS_WITH_FILES                                                                                       \
+    "SELECT DISTINCT message FROM files INDEXED BY files_message WHERE message > ?2 AND message < ?3 "
 
 // Unread counts use these columns, of which the last says whether the row is a readable message (markers.c).
 #define UNREAD_SELECT "SELECT id, author, kind = 1 AND clock >= ?3 AND NOT " MESSAGE_IS_PURGED " "
@@ -142,14 +135,13 @@
     X(MESSAGES, true, MESSAGE_SELECT "WHERE m.id > ?1 AND m.id <= ?2 ORDER BY m.id")                         \
     X(MESSAGE_NAMED, true, "SELECT id FROM messages WHERE origin = ?1 AND number = ?2 AND target IS NULL")   \
     X(MESSAGE_KEYED, true, "SELECT id, fingerprint FROM messages WHERE key = ?1")                            \
-    X(MESSAGE_AFTER, true,                                                                                   \
-      "SELECT id FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 ORDER BY id LIMIT 1")                 \
-    X(MESSAGE_BEFORE, true,                                                                                  \
-      "SELECT id FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 ORDER BY id DESC LIMIT 1")            \
-    X(AUTHORED_AFTER, true, AUTHORED_SELECT "ORDER BY id LIMIT 1")                                           \
-    X(AUTHORED_BEFORE, true, AUTHORED_SELECT "ORDER BY id DESC LIMIT 1")                                     \
-    X(NEAR_FILE_AFTER, true, NEAR_FILE_AFTER_SELECT "ORDER BY id LIMIT 1")                                   \
-    X(NEAR_FILE_BEFORE, true, NEAR_FILE_BEFORE_SELECT "ORDER BY id DESC LIMIT 1")                            \
+    X(MESSAGES_AFTER, true, IDS_OF_ROOM "ORDER BY id")                                                       \
+    X(MESSAGES_BEFORE, true, IDS_OF_ROOM "ORDER BY id DESC")                                                 \
+    X(AUTHORED_AFTER, true, IDS_OF_AUTHOR "ORDER BY id")                                                     \
+    X(AUTHORED_BEFORE, true, IDS_OF_AUTHOR "ORDER BY id DESC")                                               \
+    X(WITH_FILES_AFTER, true, IDS_WITH_FILES "ORDER BY message")                                             \
+    X(WITH_FILES_BEFORE, true, IDS_WITH_FILES "ORDER BY message DESC")                                       \
+    X(AUTHOR_NUMBERS, true, "SELECT author FROM usage WHERE uuid = ?1")                                      \
     X(MESSAGE_NEXT_AGE, true, "SELECT elapsed_ms, id FROM messages WHERE id > ?1 ORDER BY id LIMIT 1")       \
     X(MESSAGE_AFTER_EXPIRED, false,                                                                          \
       "SELECT id FROM messages WHERE id >= (SELECT min(next_removal) FROM rooms "                            \

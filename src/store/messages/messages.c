@@ -1,11 +1,8 @@
 // Reads stored room messages. See messages.h.
-#include "store/messages/message_index_private.h"
 #include "store/messages/messages_private.h"
-#include "store/messages/signature.h"
 #include "store/messages/threads.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { // the columns of MESSAGE_SELECT
@@ -132,8 +129,6 @@ int message_id_of(struct store *store, struct str origin, uint64_t number, uint6
 
 struct filter {
     unsigned kinds;
-    uint64_t since; // the lowest database revision to pass
-    const struct uuid *author;
     message_callback *each;
     void *context;
     bool hidden; // This describes the current row.
@@ -141,11 +136,13 @@ struct filter {
     int count;
 };
 
+bool stored_message_is(const struct stored_message *message, unsigned kinds) {
+    return (kinds & message->kind) != 0 && (!message->imported || (kinds & MESSAGE_IMPORTED) != 0);
+}
+
 static bool pass(const struct stored_message *message, void *context) {
     struct filter *filter = context;
-    if (filter->hidden || (filter->kinds & message->kind) == 0 || message->clock < filter->since) return true;
-    if (message->imported && (filter->kinds & MESSAGE_IMPORTED) == 0) return true;
-    if (filter->author && !uuid_equal(&message->author, filter->author)) return true;
+    if (filter->hidden || !stored_message_is(message, filter->kinds)) return true;
     filter->count++;
     filter->ended = !filter->each(message, filter->context);
     return true;
@@ -201,11 +198,6 @@ int message_find_readable(struct store *store, const struct room_user *user, boo
     return id > view->floor && place.clock >= view->since;
 }
 
-static void finish(struct message_query *query, uint64_t last_id) {
-    query->finished = true;
-    if (!query->backward && query->position < last_id) query->position = last_id;
-}
-
 // --- all rooms -----------------------------------------------------------------------------------------------
 
 // Examines the rows of the table `messages` up to the ID `until`, while *budget lasts. Returns 0 if it has reached
@@ -246,7 +238,8 @@ int store_messages_all(struct store *store, struct message_query *query, message
         if (find_update_notice(store, query, &notice, err) < 0) return -1;
         int more =
             scan_rows(store, query, notice > 0 ? (uint64_t)notice : state.last_id, &budget, &filter, err);
-        if (more == 0 && notice == 0) finish(query, state.last_id);
+        query->finished = more == 0 && notice == 0;
+        if (query->finished && query->position < state.last_id) query->position = state.last_id;
         if (more != 0 || notice == 0) return more < 0 ? -1 : filter.count;
         query->position = (uint64_t)notice;
         if (update_notice_read(store, query->position, &filter.hidden, pass, &filter, err) < 0) return -1;
@@ -254,201 +247,17 @@ int store_messages_all(struct store *store, struct message_query *query, message
 }
 
 // --- one account's rooms -------------------------------------------------------------------------------------
-// Each room has a cursor on the index of its rows, and the query takes the nearest of them in turn. In the range of
-// IDs that the search index covers, a cursor stops only at candidates. Update notices need a second cursor.
-
-enum cursor_source {
-    SOURCE_ROWS,
-    SOURCE_AUTHOR,
-    SOURCE_PINS,
-    SOURCE_SAVED,
-    SOURCE_UPDATE_NOTICES,
-    SOURCE_THREAD,
-    SOURCE_FILES
-};
-
-struct room_cursor {
-    enum cursor_source source;
-    int64_t room;
-    const struct uuid *account; // only for SOURCE_AUTHOR and SOURCE_SAVED
-    uint64_t thread;            // as in the query
-    bool timeline;              // as in the query
-    struct thread_fold *fold;   // NULL unless the query folds threads
-    uint64_t floor, since;      // See struct room_view.
-    uint64_t next;              // The room's next stop in the direction of the query, or 0 if there is none.
-    bool is_row; // Otherwise a scan of the search index or of folded rows has paused at `next`.
-};
-
-struct id_range {
-    uint64_t indexed; // The query uses the search index up to this ID.
-    uint64_t last;
-};
-
-static int find_row(struct store *store, struct room_cursor *cursor, struct index_scan scan, uint64_t indexed,
-                    struct err *err) {
-    static const enum statement statements[][2] = {
-        [SOURCE_ROWS] = {STATEMENT_MESSAGE_AFTER, STATEMENT_MESSAGE_BEFORE},
-        [SOURCE_FILES] = {STATEMENT_NEAR_FILE_AFTER, STATEMENT_NEAR_FILE_BEFORE},
-        [SOURCE_AUTHOR] = {STATEMENT_AUTHORED_AFTER, STATEMENT_AUTHORED_BEFORE},
-        [SOURCE_PINS] = {STATEMENT_PIN_AFTER, STATEMENT_PIN_BEFORE},
-        [SOURCE_SAVED] = {STATEMENT_SAVED_AFTER, STATEMENT_SAVED_BEFORE},
-        [SOURCE_UPDATE_NOTICES] = {STATEMENT_UPDATE_NOTICE_AFTER}};
-    int64_t next = 0;
-    if (scan.above < indexed) scan.above = indexed;
-    if (scan.above + 1 >= scan.below) return 0;
-    cursor->is_row = true;
-    if (cursor->source == SOURCE_THREAD) return thread_scan(store, cursor->thread, &scan, &cursor->next, err);
-    if (cursor->source == SOURCE_ROWS && cursor->fold)
-        return thread_fold_scan(store, cursor->fold, &scan, &cursor->next, &cursor->is_row, err);
-    enum statement which = statements[cursor->source][scan.backward];
-    if (cursor->source == SOURCE_ROWS && cursor->timeline)
-        which = scan.backward ? STATEMENT_TIMELINE_BEFORE : STATEMENT_TIMELINE_AFTER;
-    struct row row = cursor->source == SOURCE_AUTHOR || cursor->source == SOURCE_SAVED
-                         ? ROW_BEGIN(store, which, AS_SCAN(&scan), AS_ID(cursor->account))
-                         : ROW_BEGIN(store, which, AS_SCAN(&scan));
-    int found = row_take_number(&row, &next, err);
-    cursor->next = (uint64_t)next;
-    return found < 0 ? -1 : 0;
-}
-
-static int find_candidate(struct store *store, struct room_cursor *cursor, struct index_scan scan,
-                          uint64_t indexed, struct err *err) {
-    if (scan.below > indexed + 1) scan.below = indexed + 1;
-    if (scan.above + 1 >= scan.below) return 0;
-    return message_index_scan(store, &scan, &cursor->next, &cursor->is_row, err);
-}
-
-static int advance(struct store *store, struct room_cursor *cursor, const struct message_query *query,
-                   struct id_range ids, struct err *err) {
-    struct index_scan scan = {query->probe, cursor->room, cursor->floor, ids.last + 1, query->backward};
-    if (query->backward && query->position < scan.below) scan.below = query->position;
-    if (!query->backward && query->position > scan.above) scan.above = query->position;
-    if (cursor->source != SOURCE_ROWS) ids.indexed = 0;
-    cursor->next = 0;
-    if ((query->backward ? find_row : find_candidate)(store, cursor, scan, ids.indexed, err) != 0) return -1;
-    if (cursor->next != 0) return 0;
-    return (query->backward ? find_candidate : find_row)(store, cursor, scan, ids.indexed, err);
-}
-
-// An import can reuse the ID at which another room's scan has paused. The row then comes first.
-static bool is_nearer(const struct room_cursor *one, const struct room_cursor *other, bool backward) {
-    return one->next == other->next ? one->is_row : (one->next > other->next) == backward;
-}
-
-static struct room_cursor *nearest(struct room_cursor *cursors, size_t count, bool backward) {
-    struct room_cursor *best = NULL;
-    for (size_t i = 0; i < count; i++)
-        if (cursors[i].next != 0 && (!best || is_nearer(&cursors[i], best, backward))) best = &cursors[i];
-    return best;
-}
-
-struct stop {
-    struct store *store;
-    const struct room_cursor *cursor;
-    struct filter *filter;
-    struct err *err;
-    int folded; // the result of thread_fold_covers
-};
-
-static bool pass_stop(const struct stored_message *message, void *context) {
-    struct stop *stop = context;
-    const struct room_cursor *cursor = stop->cursor;
-    // Access check: the ID of a root comes from the client, and may belong to any room.
-    if (message->room != cursor->room) return true;
-    if (cursor->thread != 0 && message->thread != cursor->thread && message->id != cursor->thread)
-        return true;
-    if (cursor->timeline && message->thread != 0 && !message->in_room) return true;
-    if (cursor->fold)
-        stop->folded = thread_fold_covers(stop->store, cursor->fold, message->id, message->thread, stop->err);
-    return stop->folded != 0 || pass(message, stop->filter);
-}
-
-static int read_stop(struct store *store, const struct room_cursor *cursor, struct filter *filter,
-                     struct err *err) {
-    if (cursor->source == SOURCE_UPDATE_NOTICES)
-        return update_notice_read(store, cursor->next, &filter->hidden, pass, filter, err);
-    struct stop stop = {store, cursor, filter, err, 0};
-    int found =
-        cursor->is_row ? message_read(store, cursor->next, &filter->hidden, pass_stop, &stop, err) : 0;
-    return stop.folded < 0 ? -1 : found;
-}
-
-static bool uses_index(const struct message_query *query) {
-    return query->probe && query->probe->count > 0;
-}
-
-static int merge_rooms(struct store *store, struct room_cursor *cursors, size_t count,
-                       struct message_query *query, struct filter *filter, struct err *err) {
-    struct history_state state;
-    struct room_cursor *cursor;
-    query->finished = false;
-    if (store_history_state(store, &state, err) != 0) return -1;
-    struct id_range ids = {.last = state.last_id};
-    if (uses_index(query) && message_index_boundary(store, &ids.indexed, err) != 0) return -1;
-    for (size_t i = 0; i < count; i++)
-        if (advance(store, &cursors[i], query, ids, err) != 0) return -1;
-    for (unsigned scanned = 0; (cursor = nearest(cursors, count, query->backward)) != NULL; scanned++) {
-        if (filter->ended || scanned == query->scan_max) return filter->count;
-        filter->since = cursor->since;
-        query->position = cursor->next;
-        if (cursor->fold && !cursor->is_row) return filter->count;
-        if (read_stop(store, cursor, filter, err) < 0 || advance(store, cursor, query, ids, err) != 0)
-            return -1;
-        filter->ended |= query->is_late && query->is_late(filter->context);
-    }
-    finish(query, state.last_id);
-    return filter->count;
-}
-
-static enum cursor_source source_for(const struct message_query *query) {
-    if (query->pinned) return SOURCE_PINS;
-    if (query->saved_by != NULL) return SOURCE_SAVED;
-    if (query->thread != 0) return SOURCE_THREAD;
-    if (query->seeks_files && !uses_index(query)) return SOURCE_FILES;
-    return query->author && !uses_index(query) ? SOURCE_AUTHOR : SOURCE_ROWS;
-}
-
-static struct room_cursor cursor_of(const struct room_view *view, enum cursor_source source) {
-    return (struct room_cursor){
-        .source = source, .room = view->number, .floor = view->floor, .since = view->since};
-}
-
-int store_messages_in(struct store *store, const struct room_view *views, size_t count,
-                      struct message_query *query, message_callback *each, void *context, struct err *err) {
-    struct filter filter = {.kinds = query->kinds, .author = query->author, .each = each, .context = context};
-    bool notices = (query->kinds & MESSAGE_UPDATE_NOTICE) != 0;
-    size_t total = notices ? 2 * count : count;
-    struct thread_fold fold = {.view = views, .until = query->fold};
-    assert(!notices || !query->backward);
-    assert(count == 1 || (query->thread == 0 && query->fold == 0));
-    struct room_cursor *cursors = calloc(total + 1, sizeof *cursors);
-    if (cursors == NULL) return err_set(err, ERR_MEMORY, "out of memory");
-    for (size_t i = 0; i < count; i++) {
-        cursors[i] = cursor_of(&views[i], source_for(query));
-        cursors[i].account = cursors[i].source == SOURCE_SAVED ? query->saved_by : query->author;
-        cursors[i].thread = query->thread;
-        cursors[i].timeline = query->timeline;
-        cursors[i].fold = query->fold != 0 ? &fold : NULL;
-        if (notices) cursors[count + i] = cursor_of(&views[i], SOURCE_UPDATE_NOTICES);
-    }
-    int rc = merge_rooms(store, cursors, total, query, &filter, err);
-    free(cursors);
-    return rc;
-}
 
 static bool add_view(const struct room_view *view, void *views) {
     return buf_append(views, view, sizeof *view) == 0;
 }
 
-int store_messages_of(struct store *store, const struct uuid *account, enum room_scope scope,
-                      struct message_query *query, message_callback *each, void *context, struct err *err) {
-    struct buf views = {0};
-    int rc = store_room_views(store, account, scope, add_view, &views, err);
-    size_t count = views.len / sizeof(struct room_view);
-    if (rc >= 0 && (size_t)rc != count) rc = err_set(err, ERR_MEMORY, "out of memory");
-    if (rc >= 0) rc = store_messages_in(store, (const void *)views.data, count, query, each, context, err);
-    buf_free(&views);
-    return rc;
+int store_readable_rooms(struct store *store, const struct uuid *account, enum room_scope scope,
+                         struct buf *views, struct err *err) {
+    int count = store_room_views(store, account, scope, add_view, views, err);
+    if (count < 0) return -1;
+    return views->len == (size_t)count * sizeof(struct room_view) ? 0
+                                                                  : err_set(err, ERR_MEMORY, "out of memory");
 }
 
 // --- removed rows --------------------------------------------------------------------------------------------

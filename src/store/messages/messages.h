@@ -11,6 +11,7 @@
 // from several calls, make them between store_hold and store_release.
 #pragma once
 
+#include "base/buf.h"
 #include "store/messages/rooms.h"
 
 #define MESSAGE_OVERHEAD 150 // Each row counts as this many bytes more than its content.
@@ -108,6 +109,8 @@ struct stored_message {
 // false ends the list after this row.
 typedef bool message_callback(const struct stored_message *message, void *context);
 
+// Returns whether the MESSAGE_... bits in `kinds` select the row.
+bool stored_message_is(const struct stored_message *message, unsigned kinds);
 // Returns the room of a row as one of its readers sees it.
 struct room_ref stored_message_room(const struct stored_message *message, const struct uuid *reader);
 
@@ -123,37 +126,37 @@ int store_find_imported(struct store *store, const struct change *change, uint64
 
 struct message_query {
     // The query starts next to this ID, which it excludes, and moves the position over every row that it
-    // examines. After the last row, a forward query moves it to history_state.last_id. Start a backward query
-    // at MESSAGE_ID_MAX for the newest rows.
+    // examines, including hidden rows. After the last row, a forward query moves it to history_state.last_id.
+    // Start a backward query at MESSAGE_ID_MAX for the newest rows.
     uint64_t position;
     bool backward;
-    bool pinned;                 // The query returns only pinned messages. store_messages_all ignores this.
-    unsigned kinds;              // The MESSAGE_... bits of the rows to return.
-    unsigned scan_max;           // The most rows to examine, including those that are skipped.
-    bool finished;               // Set by the query: no rows remain in its direction.
-    bool seeks_files;            // The query may skip rows without files. The caller must check the others.
-    const struct uuid *saved_by; // The same applies to the rows that this account has not saved.
-    // The next three fields are optional, and store_messages_all ignores them. With a probe (signature.h), the
-    // query may skip rows that are not messages or cannot match.
-    const struct probe *probe;
-    const struct uuid *author;      // The query returns only the rows of this author.
-    bool (*is_late)(void *context); // It is called after each step, and ends the query by returning true.
-    // Only store_messages_in with a single view accepts one of these three fields.
-    uint64_t thread; // The query returns only this root and its replies.
-    uint64_t fold;   // The query skips the replies up to this ID whose root the view allows.
-    bool timeline;   // The query skips the replies without `in_room`.
+    unsigned kinds;    // The MESSAGE_... bits of the rows to return.
+    unsigned scan_max; // The most rows to examine, including those that are skipped.
+    bool finished;     // Set by the query: no rows remain in its direction.
+
+    // The remaining fields are optional, and store_messages_all ignores them.
+    uint64_t before;                     // The query returns only lower IDs.
+    bool pinned, has_files;              // It returns only pinned messages, or only those with files.
+    const struct uuid *author;           // It returns only the rows of this author.
+    const struct uuid *saved_by;         // It may skip the rows that this account has not saved.
+    const struct probe *probe;           // It may skip the rows that cannot match (signature.h).
+    bool (*should_pause)(void *context); // It returns early if this is true after any step.
+    // A query has at most one of these fields, and the first two need a single view.
+    uint64_t thread; // It returns only this root and its replies.
+    uint64_t fold;   // It skips the replies up to this ID whose root the view allows.
+    bool timeline;   // It skips the replies without `in_room`.
 };
 
 // Lists the rows of all rooms, forwards, without checking permissions. Live delivery and merging use this.
 int store_messages_all(struct store *store, struct message_query *query, message_callback *each,
                        void *context, struct err *err);
-// Lists the rows that any of `count` views allows, in the order of their IDs.
+// Lists the rows that any of `count` views allows, in the order of their IDs (message_walk.h). The time depends on
+// the number of those rooms and rows, and not on the traffic of other rooms.
 int store_messages_in(struct store *store, const struct room_view *views, size_t count,
                       struct message_query *query, message_callback *each, void *context, struct err *err);
-// Lists the rows that `account` can read in any of its rooms, in the order of their IDs. The time depends on
-// the number of those rooms and rows, and not on the traffic of other rooms.
-int store_messages_of(struct store *store, const struct uuid *account, enum room_scope scope,
-                      struct message_query *query, message_callback *each, void *context, struct err *err);
+// Fills an empty buffer with the struct room_view of each room that `account` can read. Returns 0 or -1.
+int store_readable_rooms(struct store *store, const struct uuid *account, enum room_scope scope,
+                         struct buf *views, struct err *err);
 
 // --- removed rows ------------------------------------------------------------------------------------------------
 

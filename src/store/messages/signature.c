@@ -7,6 +7,8 @@
 #define SHORT_TEXT     256    // Beyond this many bytes, many n-grams are repeats.
 #define FIRST_SYMBOL   0x2000 // From here on, one character can be a word.
 #define CHARACTER_BITS 21
+#define GRAMS_MAX      3 // that end with one character
+#define RARE_WEIGHT    3 // The pairs of a rare character need as much space as this many bytes of text.
 
 // --- n-grams -------------------------------------------------------------------------------------------------
 
@@ -36,17 +38,29 @@ static inline uint32_t read_character(struct gram_reader *reader) {
     return character;
 }
 
+static inline bool is_rare(uint64_t character) {
+    static const bool rare[128] = {
+        ['0'] = 1, 1,         1,         1,         1,         1,         1,         1,         1,
+        1,         ['j'] = 1, ['q'] = 1, ['x'] = 1, ['z'] = 1, ['#'] = 1, ['&'] = 1, ['+'] = 1, ['@'] = 1};
+    return character < sizeof rare && rare[character];
+}
+
 // Reads one character, and returns the number of n-grams that end with it. A quote separates words like a space,
 // because a query may use it to mark a phrase.
-static inline unsigned read_grams(struct gram_reader *reader, struct gram grams[2]) {
+static inline unsigned read_grams(struct gram_reader *reader, struct gram grams[GRAMS_MAX]) {
     uint32_t character = read_character(reader);
     bool separates = character <= ' ' || character == '"';
     reader->window = separates ? 0 : last_characters(reader->window << CHARACTER_BITS | character, 3);
+    uint64_t pair = last_characters(reader->window, 2), previous = pair >> CHARACTER_BITS;
     if (character < FIRST_SYMBOL) {
+        unsigned count = reader->window != pair;
         grams[0] = gram_of(reader->window);
-        return reader->window >> (2 * CHARACTER_BITS) != 0;
+        if (!(is_rare(previous) | is_rare(character)) || previous == 0) return count;
+        // A query may have only this pair, and four bits would pass one message in 25.
+        grams[count++] = gram_of(pair);
+        grams[count++] = gram_of(~pair);
+        return count;
     }
-    uint64_t pair = last_characters(reader->window, 2);
     grams[0] = gram_of(character);
     grams[1] = gram_of(pair);
     return pair == character ? 1 : 2;
@@ -82,20 +96,26 @@ size_t signature_size(size_t len) {
     return size < SIGNATURE_MAX ? size : SIGNATURE_MAX;
 }
 
+size_t signature_size_of(struct str text) {
+    size_t rare = 0;
+    for (size_t i = 0; i < text.len; i++) rare += is_rare((uint8_t)text.ptr[i]);
+    return signature_size(text.len + RARE_WEIGHT * rare);
+}
+
 void signature_write(struct str text, uint8_t *signature) {
-    size_t size = signature_size(text.len);
-    struct gram grams[2];
+    size_t size = signature_size_of(text);
+    struct gram grams[GRAMS_MAX];
     memset(signature, 0, size);
     for (struct gram_reader reader = reader_of(text); reader.at < reader.end;) {
         unsigned count = read_grams(&reader, grams);
         // The ends of words are unpredictable, so setting no bits is faster than a branch.
         set_bits(signature + offset_of(grams[0], size), grams[0].bits & -(uint32_t)(count > 0));
-        if (count == 2) set_bits(signature + offset_of(grams[1], size), grams[1].bits);
+        for (unsigned i = 1; i < count; i++) set_bits(signature + offset_of(grams[i], size), grams[i].bits);
     }
 }
 
 void probe_init(struct probe *probe, struct str query) {
-    struct gram grams[2];
+    struct gram grams[GRAMS_MAX];
     *probe = (struct probe){0};
     for (struct gram_reader reader = reader_of(query); reader.at < reader.end;)
         for (unsigned count = read_grams(&reader, grams); count > 0 && probe->count < PROBE_GRAMS;)

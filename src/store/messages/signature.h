@@ -3,7 +3,9 @@
 // It holds the text's n-grams. Alphabets give every three consecutive characters of a word. Chinese and Japanese
 // characters, emoji and symbols give each character and each pair, because their words are that short:
 //
-//   "fjord 北京"  ──►  fjo jor ord 北 京 北京  ──►  four bits for each
+//   "fjord 北京"  ──►  fjo jor ord fj jo 北 京 北京  ──►  four bits for each
+//
+// Alphabets also give the pairs with a rare character, as in Q3. A search for a frequent pair fills its page at once.
 //
 // Every n-gram of a substring is an n-gram of the text, so a signature never rules out a match. Signatures are
 // stored, and are the same on every architecture. Increase SIGNATURE_VERSION whenever the signature of any
@@ -14,14 +16,16 @@
 
 #include <stdint.h>
 
-#define SIGNATURE_VERSION 3
+#define SIGNATURE_VERSION 4
 #define SIGNATURE_MIN     4 // bytes
 #define SIGNATURE_MAX     2047
 #define PROBE_GRAMS       32
 
-// Returns the size of the signature for a text of `len` bytes.
+// Returns the size of the signature for a text of `len` bytes without rare characters.
 size_t signature_size(size_t len);
-// Writes signature_size(text.len) bytes. The text is folded UTF-8 from message_search.h.
+// Returns the size of the signature for a text, which is folded UTF-8 from message_search.h.
+size_t signature_size_of(struct str text);
+// Writes signature_size_of(text) bytes.
 void signature_write(struct str text, uint8_t *signature);
 
 // The n-grams that every match of a query contains.

@@ -1,19 +1,14 @@
-"""Rooms at their limits: full queues, slow searches, lagging nodes, and refusals that must not reveal or lose anything."""
+"""Rooms at their limits: full queues, lagging nodes, and refusals that must not reveal or lose anything."""
 
 import json
-import select
-import socket
 import sqlite3
 from contextlib import closing
 
 import pytest
 from herald_harness import eventually
-from herald_harness.clock import patience
 from herald_harness.cluster import await_tree, needs_etcd
 from herald_harness.freezer import frozen
-from herald_harness.http import basic
 from herald_harness.places import Volume
-from herald_harness.preload import preload
 from herald_harness.room_delivery import Subscriber, message, post, posted, request
 from herald_harness.room_requests import texts
 from herald_harness.rooms import Pupil, School
@@ -78,59 +73,6 @@ def test_a_full_disk_keeps_old_messages_and_accepts_new_ones_after_a_deletion(st
     assert request(school, "x", "GET", "/v1/messages?to=7b&after=0&limit=1").json["messages"][0]["id"] == oldest
     school.ask("DELETE", "/v1/messages?to=7b")
     eventually(lambda: post(school, "x", "to=7b", "x" * 200_000).status == 202, "messages are accepted again")
-
-
-# The search thread's clock runs 50 times as fast, so that a fast machine also reaches the time limit.
-SLOW_SEARCH = """
-#include <string.h>
-#include <sys/prctl.h>
-#include <sys/syscall.h>
-#include <time.h>
-#include <unistd.h>
-
-int clock_gettime(clockid_t id, struct timespec *now) {
-    char thread[16];
-    int status = (int)syscall(SYS_clock_gettime, id, now);
-    if (id == CLOCK_MONOTONIC && prctl(PR_GET_NAME, thread) == 0 && strcmp(thread, "search") == 0)
-        *now = (struct timespec){now->tv_sec * 50 + now->tv_nsec / 20000000, now->tv_nsec % 20000000 * 50};
-    return status;
-}
-"""
-
-
-def test_a_slow_search_returns_early_and_can_be_continued(start, tmp_path):
-    school = School(start(max_message="1MiB", publish_limit=0, env=preload(tmp_path, SLOW_SEARCH)), {"7b": ["x"]})
-    wanted = posted(school, "x", "to=7b", "needle")["id"]
-
-    def search(before=""):
-        return request(school, "x", "GET", f"/v1/messages?to=7b&q=needle{before}").json
-
-    for doubling in range(7):
-        for _ in range(2 ** doubling):
-            posted(school, "x", "to=7b", "Éé " * 70_000)
-        if (page := search())["next"]:
-            break
-    assert page["next"], "The search reaches its time limit."
-    found = page["messages"]
-    while page["next"]:
-        page = search(f"&before={page['next']}")
-        found += page["messages"]
-    assert [each["id"] for each in found] == [wanted]
-
-
-def test_searches_beyond_the_queue_get_503_and_the_others_are_answered(start):
-    school = School(start(), {"7b": ["x"]})
-    posted(school, "x", "to=7b", 1)
-    head = f"GET /v1/messages?q=word HTTP/1.1\r\nHost: localhost\r\nAuthorization: {basic(school['x'].user)}\r\n\r\n".encode()
-    address = school.server.host, school.server.http_port
-    sockets = [start.keep(socket.create_connection(address, patience())) for _ in range(64 + 3)]
-    with frozen(school.server, "search"):
-        for each in sockets:
-            each.sendall(head)
-        eventually(lambda: len(select.select(sockets, [], [], 0)[0]) == 3, "three searches are refused")
-    responses = sorted(each.recv(4096) for each in sockets)
-    assert [response[9:12] for response in responses] == [b"200"] * 64 + [b"503"] * 3
-    assert b"too many history requests" in responses[-1]
 
 
 @pytest.mark.long

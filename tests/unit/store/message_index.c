@@ -4,11 +4,10 @@
 
 #include "backup_file.h"
 #include "base/dice.h"
-#include "base/glyph.h"
 #include "chat.h"
 #include "store/backup/image.h"
 #include "store/messages/message_search.h"
-#include "wire/value.h"
+#include "store/messages/message_walk.h"
 
 #include <endian.h>
 #include <fcntl.h>
@@ -49,23 +48,67 @@ static bool note_match(const struct stored_message *message, void *context) {
     return true;
 }
 
+static bool pause_sometimes(void *context) {
+    (void)context;
+    return dice_below(&dice, 8) == 0;
+}
+
 static struct found search(struct store *store, unsigned reader, const char *words,
-                           struct message_query query, bool uses_index) {
+                           struct message_query query) {
     struct found found = {0};
+    struct buf views = {0};
     struct uuid account = uuid_of(reader);
     assert_int_equal(message_search_init(&found.search, str_of(words)), 0);
     query.kinds = MESSAGES_HISTORY;
-    query.probe = uses_index ? &found.search.probe : NULL;
-    while (!query.finished)
-        assert_true(store_messages_of(store, &account, ROOMS_ALL, &query, note_match, &found, NULL) >= 0);
+    query.probe = &found.search.probe;
+    assert_int_equal(store_readable_rooms(store, &account, ROOMS_ALL, &views, NULL), 0);
+    struct message_walk *walk = message_walk_open(store, (const void *)views.data,
+                                                  views.len / sizeof(struct room_view), &query, NULL);
+    while (!query.finished) assert_true(message_walk_run(walk, note_match, &found, NULL) >= 0);
+    message_walk_close(walk);
+    buf_free(&views);
     message_search_fini(&found.search);
     return found;
+}
+
+struct plain_scan {
+    struct found found;
+    const struct message_query *query;
+    struct buf views;
+};
+
+static bool note_if_wanted(const struct stored_message *message, void *context) {
+    struct plain_scan *scan = context;
+    const struct message_query *query = scan->query;
+    const struct room_view *views = (const void *)scan->views.data;
+    if (query->backward ? message->id >= query->position : message->id <= query->position) return true;
+    if (query->before != 0 && message->id >= query->before) return true;
+    if (query->author && !uuid_equal(query->author, &message->author)) return true;
+    for (size_t i = 0; i < scan->views.len / sizeof *views; i++)
+        if (views[i].number == message->room && message->id > views[i].floor &&
+            message->clock >= views[i].since)
+            return note_match(message, &scan->found);
+    return true;
+}
+
+// Reads the whole table without any index, and returns the IDs in ascending order.
+static struct buf scan_plainly(struct store *store, unsigned reader, const char *words,
+                               const struct message_query *query) {
+    struct plain_scan scan = {.query = query};
+    struct message_query all = {.kinds = MESSAGES_HISTORY, .scan_max = UINT_MAX};
+    struct uuid account = uuid_of(reader);
+    assert_int_equal(message_search_init(&scan.found.search, str_of(words)), 0);
+    assert_int_equal(store_readable_rooms(store, &account, ROOMS_ALL, &scan.views, NULL), 0);
+    assert_true(store_messages_all(store, &all, note_if_wanted, &scan, NULL) >= 0);
+    buf_free(&scan.views);
+    message_search_fini(&scan.found.search);
+    return scan.found.ids;
 }
 
 // Returns the number of matches, and sets *examined to the number of messages that the index let through.
 static size_t count_matches(struct store *store, const char *words, unsigned *examined) {
     struct message_query query = {.position = MESSAGE_ID_MAX, .backward = true, .scan_max = UINT_MAX};
-    struct found found = search(store, ANN, words, query, true);
+    struct found found = search(store, ANN, words, query);
     size_t count = found.ids.len / sizeof(uint64_t);
     buf_free(&found.ids);
     *examined = found.examined;
@@ -103,7 +146,7 @@ static void assert_index_is_exact(struct store *store) {
     while (sqlite3_step(rows) == SQLITE_ROW) {
         struct str text;
         if (message_search_text(&reader, blob_of(rows, 1), &text) != 1 || text.len == 0) continue;
-        size_t size = signature_size(text.len);
+        size_t size = signature_size_of(text);
         uint64_t head = htole64((uint64_t)sqlite3_column_int64(rows, 0) << 11 | size);
         signature_write(text, signature);
         assert_int_equal(buf_append(&expected, &head, sizeof head), 0);
@@ -123,9 +166,10 @@ static const char *const words[] = {"fjord",   "Fjords", "quiz",  "ox",       "a
                                     "京都",    "熊猫",   "猫",    "ｑｕｉｚ", "한국어",   "がっこう",
                                     "привет",  "😀",     "x😀y",  "ab北c",    "“so”",     "…"};
 static const char *const queries[] = {
-    "fjord", "jor", "ords",    "quiz ox", "ox",   "strasse", "ubung",  "don't",          "c++",       "0.0.",
-    "北京",  "京",  "猫 京都", "한국",    "がっ", "ПРИВ",    "😀",     "\"fjord quiz\"", "\"so\" ox", "b北c",
-    "...",   "\"",  "",        "absent",  "a",    "x😀",     "\"ox a", "北京京都"};
+    "fjord",     "jor",  "ords", "quiz ox", "ox",   "strasse", "ubung", "don't", "c++",
+    "0.0.",      "北京", "京",   "猫 京都", "한국", "がっ",    "ПРИВ",  "😀",    "\"fjord quiz\"",
+    "\"so\" ox", "b北c", "...",  "\"",      "",     "absent",  "a",     "x😀",   "\"ox a",
+    "北京京都",  "fj",   "10",   "c+",      "qu"};
 
 #define RARE_WORD "zebra"
 
@@ -193,12 +237,18 @@ static void compare_random_search(struct store *store, const char *query_words) 
     const unsigned readers[] = {ANN, BOB, CEM}, reader = PICK(readers);
     struct message_query query = {.backward = dice_below(&dice, 2), .scan_max = UINT_MAX};
     query.position = dice_below(&dice, 3) == 0 ? random_id(store) : query.backward ? MESSAGE_ID_MAX : 0;
-    struct found plain = search(store, reader, query_words, query, false);
+    const struct uuid author = uuid_of(PICK(readers));
+    if (dice_below(&dice, 2) == 0) query.author = &author;
+    if (dice_below(&dice, 4) == 0) query.before = random_id(store);
+    struct buf plain = scan_plainly(store, reader, query_words, &query);
     query.scan_max = (unsigned)dice_between(&dice, 1, 20);
-    struct found indexed = search(store, reader, query_words, query, true);
-    if (!str_equal(buf_str(&plain.ids), buf_str(&indexed.ids)))
-        fail_msg("results differ for %s", query_words);
-    buf_free(&plain.ids);
+    query.should_pause = pause_sometimes;
+    struct found indexed = search(store, reader, query_words, query);
+    const uint64_t *expected = (const void *)plain.data, *ids = (const void *)indexed.ids.data;
+    size_t count = plain.len / sizeof *ids;
+    if (plain.len != indexed.ids.len) fail_msg("results differ for %s", query_words);
+    for (size_t i = 0; i < count; i++) assert_int_equal(ids[i], expected[query.backward ? count - 1 - i : i]);
+    buf_free(&plain);
     buf_free(&indexed.ids);
 }
 
@@ -318,7 +368,7 @@ static void the_index_is_built_in_steps_and_then_skips_other_messages(void **sta
         assert_int_equal(examined, 2);
     }
     struct message_query forward = {.scan_max = 1};
-    struct found found = search(store, ANN, "fjord", forward, true);
+    struct found found = search(store, ANN, "fjord", forward);
     assert_int_equal(found.ids.len, 2 * sizeof(uint64_t));
     buf_free(&found.ids);
     struct secret_digest after = digest_of(store);
@@ -327,6 +377,49 @@ static void the_index_is_built_in_steps_and_then_skips_other_messages(void **sta
     done(store, erasing_all(ERASE_ROOM, ANN, group_room(CLASS)));
     while (ask(store, "SELECT count(*) FROM messages") > 0) tick(store, 1000);
     assert_int_equal(ask(store, "SELECT count(*) FROM signatures"), 0);
+}
+
+// Returns how many rows a search has read, including those of other rooms.
+static int rows_read(struct store *store, unsigned reader, const char *text, unsigned author,
+                     size_t matches) {
+    const struct uuid uuid = uuid_of(author);
+    struct message_query query = {.scan_max = UINT_MAX, .author = author ? &uuid : NULL};
+    assert_int_equal(statement_prepare(store, STATEMENT_MESSAGE), SQLITE_OK);
+    (void)sqlite3_stmt_status(store->statements[STATEMENT_MESSAGE], SQLITE_STMTSTATUS_RUN, true);
+    struct found found = search(store, reader, text, query);
+    assert_int_equal(found.ids.len, matches * sizeof(uint64_t));
+    buf_free(&found.ids);
+    return sqlite3_stmt_status(store->statements[STATEMENT_MESSAGE], SQLITE_STMTSTATUS_RUN, true);
+}
+
+static void a_search_reads_only_the_rows_that_its_narrowest_index_lists(void **state) {
+    struct store *store = store_of(state);
+    flood(store, ANN, group_room(CLASS), "[\"the usual\"]", 1000);
+    post(store, BOB, group_room(CLASS), "[\"the usual\"]");
+    post(store, ANN, general_room(), "[\"figures for Q3\"]");
+    build(store);
+    assert_int_equal(rows_read(store, BOB, "q3", 0, 1), 1);
+    assert_int_equal(rows_read(store, BOB, "usual", BOB, 1), 1);
+    assert_in_range(rows_read(store, BOB, "figures", ANN, 1), 1, 100);
+    assert_in_range(rows_read(store, CEM, "", ANN, 1), 1, 100);
+}
+
+// A node that installs a snapshot gets the other node's index.
+static void a_paused_search_is_complete_although_the_index_has_shrunk(void **state) {
+    struct store *store = store_of(state);
+    struct found found = {0};
+    post(store, ANN, group_room(CLASS), "[\"fjord\"]");
+    build(store);
+    struct room_view view = view_of(store, ANN, group_room(CLASS));
+    assert_int_equal(message_search_init(&found.search, STR("fjord")), 0);
+    struct message_query query = {.kinds = MESSAGES_HISTORY, .probe = &found.search.probe, .scan_max = 9};
+    struct message_walk *walk = message_walk_open(store, &view, 1, &query, NULL);
+    assert_int_equal(store_exec(store, "DELETE FROM signatures; UPDATE signatures_until SET id = 0", NULL),
+                     0);
+    assert_int_equal(message_walk_run(walk, note_match, &found, NULL), 1);
+    message_walk_close(walk);
+    message_search_fini(&found.search);
+    buf_free(&found.ids);
 }
 
 static void an_index_of_another_format_is_ignored_and_replaced(void **state) {
@@ -379,116 +472,9 @@ static void a_damaged_block_fails_a_search_instead_of_hiding_results(void **stat
     assert_int_equal(message_search_init(&found.search, STR("fjord")), 0);
     struct message_query query = {
         .kinds = MESSAGES_HISTORY, .probe = &found.search.probe, .scan_max = UINT_MAX};
-    assert_int_equal(store_messages_of(store, &account, ROOMS_ALL, &query, note_match, &found, &err), -1);
+    assert_int_equal(messages_of(store, &account, ROOMS_ALL, &query, note_match, &found, &err), -1);
     assert_non_null(strstr(err.text, STORE_DAMAGED));
     message_search_fini(&found.search);
-}
-
-// A query is folded as a whole, and a message character by character.
-static void a_message_and_a_query_are_folded_alike(void **state) {
-    static const uint32_t ranges[][2] = {
-        {0, 0x7f},          {' ', ' '},       {0x80, 0x24f},    {0x300, 0x3ff},   {0x340, 0x345},
-        {0x590, 0x6ff},     {0x93c, 0x95f},   {0xe38, 0xe4b},   {0xf71, 0xf81},   {0x11a6, 0x11a8},
-        {0x1100, 0x1175},   {0xac00, 0xac1c}, {0x1f80, 0x2030}, {0x3000, 0x309f}, {0x3099, 0x309a},
-        {0xfb00, 0xffee},   {0xff9c, 0xffa2}, {0x80, 0xd7ff},   {0x4e00, 0x4e03}, {0x1d15e, 0x1d172},
-        {0x10000, 0x10ffff}};
-    struct message_search reader, whole;
-    struct buf text = {0}, json = {0};
-    (void)state;
-    dice_seed(&dice, 1);
-    assert_int_equal(message_search_init(&reader, STR("")), 0);
-    for (unsigned i = 0; i < 1000; i++) {
-        struct str folded;
-        char bytes[GLYPH_MAX_BYTES];
-        text.len = json.len = 0;
-        for (unsigned count = 0; count < 12; count++) {
-            const uint32_t *range = PICK(ranges);
-            unsigned len = glyph_encode((uint32_t)dice_between(&dice, range[0], range[1]), bytes);
-            assert_int_equal(buf_append(&text, bytes, len), 0);
-        }
-        assert_int_equal(buf_append_text(&json, "["), 0);
-        assert_int_equal(value_write_text(&json, buf_str(&text)), 0);
-        assert_int_equal(buf_append_text(&json, "]"), 0);
-        assert_int_equal(message_search_text(&reader, buf_str(&json), &folded), 1);
-        assert_int_equal(message_search_init(&whole, buf_str(&text)), 0);
-        assert_int_equal(buf_append_text(&whole.words, "\n"), 0);
-        if (!str_equal(folded, buf_str(&whole.words))) fail_msg("%.*s", (int)json.len, json.data);
-        message_search_fini(&whole);
-    }
-    message_search_fini(&reader);
-    buf_free(&text);
-    buf_free(&json);
-}
-
-static bool matches(const char *query, const char *activity) {
-    struct message_search search;
-    assert_int_equal(message_search_init(&search, str_of(query)), 0);
-    int found = message_search_matches(&search, str_of(activity));
-    message_search_fini(&search);
-    return found == 1;
-}
-
-static void a_message_of_an_unknown_type_is_found_by_the_text_that_users_see(void **state) {
-    const char *alert = "{\"type\":\"alert\",\"host\":\"db1\",\"code\":507,\"authenticated_user\":\"ann\"}";
-    (void)state;
-    assert_true(matches("507 alert", alert));
-    assert_true(matches("\"[alert] host: db1, code: 507\"", alert));
-    assert_false(matches("ann", alert));
-    assert_true(matches("ida shown deep", "{\"type\":\"t\",\"actor\":{\"name\":\"ida\"},"
-                                          "\"x\":[[[[[[[[\"shown\",[\"deep\"]]]]]]]]]}"));
-    assert_false(matches("507", "{\"type\":\"alert\",\"content\":\"full\",\"code\":507}"));
-}
-
-static void a_search_skips_the_references_that_clients_add(void **state) {
-    const char *reply =
-        "{\"authenticated_user\":\"ann\",\"actor\":{\"name\":\"ann\"},\"object\":{\"content\":\"Yes\","
-        "\"inReplyTo\":\"log.rooms/17\",\"tag\":[{\"type\":\"Mention\",\"name\":\"@bob\"}],"
-        "\"attachment\":[{\"name\":\"cat.jpg\",\"mediaType\":\"image/jpeg\",\"url\":\"/v1/files/abc\","
-        "\"preview\":{\"url\":\"/v1/files/def\"}},{\"url\":\"https://example.org/menu\"}]}}";
-    const char *const hidden[] = {"ann", "room", "17", "bob", "image", "file", "abc", "def"};
-    (void)state;
-    for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++) assert_false(matches(hidden[i], reply));
-    assert_true(matches("yes cat.jpg example.org/menu", reply));
-    assert_true(matches("files rooms bob", "{\"content\":\"/v1/files/abc log.rooms/17 @bob\"}"));
-    assert_true(matches("ida", "{\"authenticated_user\":\"ann\",\"actor\":{\"name\":\"ida\"}}"));
-    assert_true(matches("bob", "{\"type\":\"Add\",\"object\":{\"type\":\"Mention\",\"name\":\"bob\"}}"));
-    assert_true(
-        matches("abc mail7", "{\"type\":\"alert\",\"url\":\"/v1/files/abc\",\"inReplyTo\":\"mail7\"}"));
-}
-
-static void a_search_skips_a_color_only_in_a_card(void **state) {
-    const char *message = "{\"object\":{\"content\":\"Hi\",\"cards\":[{\"color\":\"#d00000\",\"footer\":1}],"
-                          "\"pages\":[{\"color\":\"teal\",\"footer\":1}]},\"color\":\"plum\"}";
-    (void)state;
-    assert_false(matches("d00000", message));
-    assert_true(matches("teal plum", message));
-}
-
-static void a_search_ignores_the_width_of_characters(void **state) {
-    (void)state;
-    assert_true(matches("ガイド・ページ ¥5 ㅋㅏㅠㅣ pdf", "[\"ｶﾞｲﾄﾞ･ﾍﾟｰｼﾞ ￥５ ﾻￂￗￜ ＰＤＦ\"]"));
-    assert_true(matches("ｶﾞｲﾄﾞ･ﾍﾟｰｼﾞ　￥５ ﾻￂￗￜ ＰＤＦ", "[\"ガイド・ページ ¥5 ㅋㅏㅠㅣ pdf\"]"));
-    assert_false(matches("カイト", "[\"ｶﾞｲﾄﾞ\"]"));
-}
-
-// If this test fails, stored signatures would hide results. Increase SIGNATURE_VERSION, and then update it.
-static void signatures_keep_their_bytes_within_a_version(void **state) {
-    struct message_search reader;
-    struct str text;
-    uint8_t signature[SIGNATURE_MAX];
-    char hex[128] = "";
-    (void)state;
-    assert_int_equal(message_search_init(&reader, STR("")), 0);
-    assert_int_equal(
-        message_search_text(&reader,
-                            STR("{\"type\":\"Note\",\"x\":[\"Größe don’t\",\"北京😀 ｑｕｉｚ ｶﾞ\"]}"), &text),
-        1);
-    assert_true(str_starts_with(text, "[note] x: ")); // The strings do not also precede the fields.
-    signature_write(text, signature);
-    hex_write(signature, signature_size(text.len), hex);
-    assert_int_equal(SIGNATURE_VERSION, 3);
-    assert_string_equal(hex, "0402845f630cfac404485750e046200240ab062b83a84b3a32220282");
-    message_search_fini(&reader);
 }
 
 int main(int argc, char **argv) {
@@ -497,15 +483,11 @@ int main(int argc, char **argv) {
         cmocka_unit_test(search_agrees_with_and_without_the_index),
         CHAT_TEST(expiry_does_not_depend_on_the_index_on_snapshots_or_on_the_grouping_of_batches),
         CHAT_TEST(the_index_is_built_in_steps_and_then_skips_other_messages),
+        CHAT_TEST(a_search_reads_only_the_rows_that_its_narrowest_index_lists),
+        CHAT_TEST(a_paused_search_is_complete_although_the_index_has_shrunk),
         CHAT_TEST(an_index_of_another_format_is_ignored_and_replaced),
         CHAT_TEST(a_damaged_block_is_reported_and_stops_the_build),
         CHAT_TEST(a_damaged_block_fails_a_search_instead_of_hiding_results),
-        cmocka_unit_test(a_message_and_a_query_are_folded_alike),
-        cmocka_unit_test(a_message_of_an_unknown_type_is_found_by_the_text_that_users_see),
-        cmocka_unit_test(a_search_skips_the_references_that_clients_add),
-        cmocka_unit_test(a_search_skips_a_color_only_in_a_card),
-        cmocka_unit_test(a_search_ignores_the_width_of_characters),
-        cmocka_unit_test(signatures_keep_their_bytes_within_a_version),
     };
     return cmocka_run_group_tests_name("message_index", tests, NULL, NULL);
 }

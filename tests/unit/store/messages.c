@@ -251,13 +251,13 @@ static void a_query_merges_the_rooms_of_one_account(void **state) {
     uint64_t last = post(store, CEM, direct_room(BOB), "private");
     struct message_query back = {
         .position = MESSAGE_ID_MAX, .backward = true, .kinds = MESSAGES_HISTORY, .scan_max = 3};
-    assert_int_equal(store_messages_of(store, &ann, ROOMS_ALL, &back, append_body, &text, NULL), 3);
+    assert_int_equal(messages_of(store, &ann, ROOMS_ALL, &back, append_body, &text, NULL), 3);
     assert_false(back.finished);
-    assert_int_equal(store_messages_of(store, &ann, ROOMS_ALL, &back, append_body, &text, NULL), 1);
+    assert_int_equal(messages_of(store, &ann, ROOMS_ALL, &back, append_body, &text, NULL), 1);
     assert_true(back.finished);
     assert_text(&text, "4 3 2 1 ");
     struct message_query forward = {.kinds = MESSAGES_LIVE, .scan_max = 10};
-    assert_int_equal(store_messages_of(store, &ann, ROOMS_GROUPS, &forward, append_body, &text, NULL), 2);
+    assert_int_equal(messages_of(store, &ann, ROOMS_GROUPS, &forward, append_body, &text, NULL), 2);
     assert_text(&text, "1 4 ");
     assert_int_equal(forward.position, last);
 }

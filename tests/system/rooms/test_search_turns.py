@@ -1,0 +1,106 @@
+"""Searches run in slices and take turns, so no short request waits for a long one."""
+
+import select
+import socket
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from herald_harness import eventually
+from herald_harness.clock import patience
+from herald_harness.followers import Forum
+from herald_harness.http import basic
+from herald_harness.search_clock import SearchClock
+
+SEARCHES_SHARE, PAGES_SHARE = 256, 1024
+
+
+@pytest.fixture(scope="module")
+def clock(tmp_path_factory):
+    return SearchClock(tmp_path_factory.mktemp("clock"))
+
+
+@pytest.fixture
+def forum(start, clock):
+    return Forum(start(env=clock.env))
+
+
+def ids_of(page):
+    return [message["id"] for message in page["messages"]]
+
+
+def answered(sockets):
+    poll = select.poll()
+    for each in sockets:
+        poll.register(each, select.POLLIN)
+    ready = dict(poll.poll(0))
+    return [each for each in sockets if each.fileno() in ready]
+
+
+def fill_queue(start, forum, query, share):
+    """Sends two requests more than ann's share of the queue, and returns the sockets of those that wait."""
+    head = f"GET /v1/messages?{query} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {basic(forum['ann'].user)}\r\n\r\n".encode()
+    address = forum.server.host, forum.server.http_port
+    sockets = [start.keep(socket.create_connection(address, patience())) for _ in range(share + 2)]
+    for each in sockets:
+        each.sendall(head)
+    eventually(lambda: len(answered(sockets)) == 2, "two requests are refused")
+    for each in answered(sockets):
+        response = each.recv(4096)
+        assert response[9:12] == b"503" and b"too many history requests" in response
+        sockets.remove(each)
+    return sockets
+
+
+@pytest.mark.parametrize("slow, short, share", [
+    ("q=of", "mentions=true&unread=rooms", SEARCHES_SHARE),
+    pytest.param("to=7b", "limit=1", PAGES_SHARE, marks=pytest.mark.long)])
+def test_a_user_who_fills_the_queue_gets_503_and_does_not_hold_up_others(start, forum, clock, slow, short, share):
+    for _ in range(4):
+        forum.post("ann", "nothing")
+    mention = forum.post("ann", "@bob", room="with=bob")
+    forum.room("bob")  # The server now knows the password.
+    with clock.slow():
+        sockets = fill_queue(start, forum, slow, share)
+        assert ids_of(forum.get("bob", f"/v1/messages?with=ann&{short}")) == [mention]
+        assert answered(sockets) == []
+    assert {each.recv(4096)[9:12] for each in sockets} == {b"200"}
+
+
+def test_a_late_page_ends_at_a_readable_message_and_can_be_continued(forum):
+    wanted = forum.post("ann", "needle")
+    readable = [forum.post("ann", "hay") for _ in range(3)]
+    for _ in range(45):
+        forum.post("ann", "needle", room="with=cem")
+    first = forum.get("bob", "/v1/messages?by=ann&q=needle")
+    assert (first["messages"], first["next"]) == ([], readable[-1])
+    rest = forum.get("bob", f"/v1/messages?by=ann&q=needle&before={first['next']}")
+    assert (ids_of(rest), rest["next"]) == ([wanted], None)
+
+
+@pytest.mark.parametrize("rejoins", [False, True])
+def test_a_paused_search_returns_nothing_more_from_a_room_that_the_user_has_left(forum, clock, rejoins):
+    direct = forum.post("ann", "needle", room="with=bob")
+    edited = forum.post("ann", "hay")
+    for _ in range(5):
+        forum.post("ann", "hay")
+    with ThreadPoolExecutor() as threads:
+        with clock.hold():
+            page = threads.submit(forum.get, "bob", "/v1/messages?q=needle")
+            clock.await_held()
+            forum.take_out("bob", "7b")
+            forum.expect(204, "ann", "PUT", f"/v1/activities/log.rooms/{edited}", {"content": "a secret needle"})
+            if rejoins:
+                forum.put("bob", "7b")
+        assert ids_of(page.result()) == [direct]
+
+
+@pytest.mark.long
+def test_paused_searches_get_503_and_do_not_delay_a_shutdown(start, forum, clock):
+    for _ in range(20):
+        forum.post("ann", "hay")
+    with clock.slow():
+        sockets = fill_queue(start, forum, "q=of", SEARCHES_SHARE)
+        forum.server.process.terminate()
+        eventually(lambda: answered(sockets), "a search has ended")
+    assert forum.server.wait_exit() == 0
+    assert {each.recv(4096)[9:12] for each in sockets} == {b"503"}
