@@ -3931,6 +3931,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Return only the messages that the user has saved."
+        - name: unread
+          in: query
+          schema: {type: string, enum: [rooms, threads]}
+          description: "Return only the unread messages of the timelines, or of the followed threads. A page omits all but the first 100 of each room."
         - name: Herald-Clock
           in: header
           schema: {type: string}

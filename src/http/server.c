@@ -273,6 +273,7 @@ void http_server_drain(struct http_server *server, void (*drained)(void *context
         server->drain_mails[i].deliver = on_gate_drained;
         worker_drain(&server->workers[i], &server->drain_mails[i]);
     }
+    history_pool_drain(&server->history);
 }
 
 void http_server_stop(struct http_server *server) {

@@ -68,7 +68,7 @@ static enum step_result step_count_request(struct call *call) {
     bool has_value;
     if (known == NULL || !call_search_parameter(call, "value", &has_value, &value)) return STEP_OVER;
     request->job.query = query_loss;
-    request->job.lane = HISTORY_SEARCHES;
+    request->job.lane = HISTORY_COUNTS;
     if (!has_value) value = STR("");
     if (request->limit.kind == RETENTION_ROOM_AGE && str_equal_text(value, "0")) return STEP_DONE;
     if (!known_setting_accept(known, value, spelling, &value)) {

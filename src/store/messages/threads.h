@@ -38,7 +38,7 @@ int store_count_replies(struct store *store, const struct room_view *view, uint6
 // Returns 0 or -1. The UUID is nil for an unknown author of an imported message.
 int store_author_uuid(struct store *store, int64_t author, struct uuid *uuid, struct err *err);
 
-// --- for messages.c ------------------------------------------------------------------------------------------
+// --- for message_walk.c --------------------------------------------------------------------------------------
 
 #define FOLD_SCAN_ROWS 1000 // A query returns to its caller after this many folded rows.
 #define FOLD_ROOTS     127

@@ -56,15 +56,15 @@ export class RoomList {
   checkPast(isShown) {
     const state = this.#state;
     if (this.isRefreshing || state.herald.offline) return;
-    for (const [room, id] of this.#readable) {
+    const doubted = [...this.#readable].filter(([room, id]) => room.info && room.info.last !== id),
+      unshown = doubted.map(([room]) => room).filter((room) => !isShown(room));
+    for (const [room, id] of doubted) {
       const check = async () => (await state.pages.find(room, id)) ?? state.doubtPast(room);
-      if (
-        room.info &&
-        room.info.last !== id &&
-        (isShown(room) || room.unreadMentions > 0 || state.mentions.inReplies(room).length > 0)
-      )
-        state.delays.soon(`past ${id}`, () => state.persist(check));
+      if (isShown(room)) state.delays.soon(`past ${id}`, () => state.persist(check));
     }
+    // Of the other rooms, the page keeps only the mentions.
+    const checkMentions = async () => (await state.mentions.findLost(unshown)).forEach((room) => state.doubtPast(room));
+    if (unshown.length > 0) state.delays.soon(unshown, () => state.persist(checkMentions));
     this.#readable.clear();
   }
 

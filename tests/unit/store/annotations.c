@@ -55,7 +55,7 @@ static void assert_stream(struct store *store, const char *expected) {
         struct buf live = {0}, replayed = {0};
         while (!all.finished) assert_true(store_messages_all(store, &all, append_row, &live, NULL) >= 0);
         while (!own.finished)
-            assert_true(store_messages_of(store, &reader, ROOMS_ALL, &own, append_row, &replayed, NULL) >= 0);
+            assert_true(messages_of(store, &reader, ROOMS_ALL, &own, append_row, &replayed, NULL) >= 0);
         assert_text(&live, expected);
         assert_text(&replayed, expected);
     }

@@ -106,6 +106,19 @@ static inline void assert_text(struct buf *text, const char *expected) {
     buf_free(text);
 }
 
+// Lists the rows of all rooms that an account can read.
+static inline int messages_of(struct store *store, const struct uuid *account, enum room_scope scope,
+                              struct message_query *query, message_callback *each, void *context,
+                              struct err *err) {
+    struct buf views = {0};
+    int rc = store_readable_rooms(store, account, scope, &views, err);
+    if (rc == 0)
+        rc = store_messages_in(store, (const void *)views.data, views.len / sizeof(struct room_view), query,
+                               each, context, err);
+    buf_free(&views);
+    return rc;
+}
+
 // Compares the messages that an account can read in a room, each followed by a space.
 static inline void assert_history(struct store *store, unsigned reader, struct room_ref room,
                                   const char *expected) {
