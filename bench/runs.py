@@ -15,6 +15,7 @@ import sys
 import tempfile
 
 from backup import backup
+from chat import chat_runs
 from cluster import cluster, replicas
 from files import file_runs
 from history_import import import_runs
@@ -131,7 +132,7 @@ def main():
              "forward": forward_auth, "identity": identity, "replicas": replicas, "reconnect": reconnect, "rooms": stored_rooms,
              "signin": sign_in, "organization": organization_runs, "push": push_fanout, "web": visits, "year": year_runs,
              "ldap": ldap_runs, "users": user_list, "apply": site_file, "import": import_runs, "links": links, "markdown": markdown,
-             "formatting": formatting, "switching": switching}
+             "formatting": formatting, "switching": switching, "chat": chat_runs}
     if words and words[0] in pages:
         return pages[words[0]].main(words[1:])
     cut = words.index("--") if "--" in words else len(words)

@@ -136,6 +136,6 @@ class Connection:
             size = int((yield from self._read_until(b"\r\n")), 16)
             self.events += (yield from self._read(size + 2))[:size]
         block, _, self.events = self.events.partition(b"\n\n")
-        fields = dict(line.split(": ", 1) for line in block.decode().split("\n"))
+        fields = dict(line.split(": ", 1) for line in block.decode().split("\n") if not line.startswith(":"))
         self.cursor = fields.get("id", self.cursor)
         return fields

@@ -38,9 +38,9 @@ class Package:
     root: pathlib.Path
 
     def program(self, name):
-        for place in ("usr/sbin", "usr/bin"):
-            if (self.root / place / name).exists():
-                return str(self.root / place / name)
+        for place in ("usr/sbin", "usr/bin", "usr/lib/postgresql/*/bin", "usr/lib/erlang/erts-*/bin"):
+            for path in self.root.glob(f"{place}/{name}"):
+                return str(path)
         raise Unavailable(f"{self.name} {self.version} has no {name}")
 
     def environment(self):
@@ -232,6 +232,8 @@ class Kind:
     words: tuple = ()  # that precede the configuration's path
     program: str = ""  # if it is not named like its package
     prepare: object = lambda package, config, site: None
+    suffix: str = "conf"  # of the configuration file
+    option: str = ""  # the start of the argument that names this file
 
 
 # For scripts/bench fanout: they broadcast.
@@ -262,14 +264,14 @@ class Running:
     def __init__(self, kind, package, folder, site, prefix):
         self.address = f"127.0.0.1:{site.port}"
         self.name = kind.name
-        config = pathlib.Path(folder).resolve() / f"{kind.name}{site.number}.conf"
+        config = pathlib.Path(folder).resolve() / f"{kind.name}{site.number}.{kind.suffix}"
         config.write_text("\n".join(kind.config(site)) + "\n")
         if not any(site.folder.iterdir()):
             kind.prepare(package, config, site)
         self.log = config.with_suffix(".log")
         with open(self.log, "wb") as log:
             command = [*prefix, package.program(kind.program or kind.package),
-                       *(word.format(port=site.port) for word in kind.words), str(config)]
+                       *(word.format(port=site.port) for word in kind.words), kind.option + str(config)]
             self.process = subprocess.Popen(command, cwd=folder, env=package.environment(), stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=subprocess.STDOUT, process_group=0)
         self.pid = self.process.pid

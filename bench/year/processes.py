@@ -8,6 +8,7 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from cluster.replicas import children
 from identity.identity import HERALD_IS_TOLD
 from shared.common import Failed
 from shared.servers import heraldds
@@ -41,6 +42,16 @@ def data_of(folder: pathlib.Path) -> pathlib.Path:
 def cpu_time(*pids: int) -> float:
     """Reads the CPU clocks of processes, as clock_getcpuclockid(3) numbers them. /proc/PID/stat counts only in steps of 10 ms."""
     return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
+
+
+def family_cpu_time(*pids: int) -> float:
+    """Adds all descendants to cpu_time. Those that have exited count in steps of 10 ms."""
+    total = 0.0
+    for pid in pids:
+        with contextlib.suppress(OSError):  # The process has just exited.
+            exited = pathlib.Path(f"/proc/{pid}/stat").read_text(encoding="ascii").rpartition(")")[2].split()[13:15]
+            total += cpu_time(pid) + sum(map(int, exited)) / 100 + family_cpu_time(*children(pid))
+    return total
 
 
 def bytes_written(*pids: int) -> int:
