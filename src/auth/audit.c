@@ -32,6 +32,18 @@ static struct log_field uuid_field(const char *key, const struct uuid *uuid, cha
     return L_STR(key, text);
 }
 
+// `text` has UUID_TEXT_SIZE bytes for each of the UUIDs in `uuids`, and at least one byte.
+static struct log_field uuid_list_field(const char *key, struct str uuids, char *text) {
+    struct uuid uuid;
+    text[0] = '\0';
+    for (size_t i = 0; i < uuids.len / sizeof uuid; i++) {
+        if (i > 0) text[i * UUID_TEXT_SIZE - 1] = ',';
+        memcpy(&uuid, uuids.ptr + i * sizeof uuid, sizeof uuid);
+        uuid_format(&uuid, text + i * UUID_TEXT_SIZE);
+    }
+    return L_STR(key, text);
+}
+
 static struct log_field flag_field(const char *key, bool value) {
     return L_STR(key, value ? "yes" : "no");
 }
@@ -83,9 +95,10 @@ static struct log_field name_changed(unsigned sets, char text[CHANGED_SIZE]) {
                  {CHANGE_SETS_DISABLED, "disabled"},     {CHANGE_SETS_ADMIN, "admin"},
                  {CHANGE_SETS_SPEAKERS, "speakers"},     {ROOM_SETS_HISTORY << ROOM_SHIFT, "history"},
                  {ROOM_SETS_PAST << ROOM_SHIFT, "past"}, {ROOM_SETS_MAX_AGE << ROOM_SHIFT, "max_age"},
-                 {CHANGE_SETS_EXPIRY, "expires_at"},     USER_ATTRIBUTES(ATTRIBUTE_NAME)};
-    static_assert(1 << (CHANGE_SETS_ATTRIBUTE_SHIFT + USER_ATTRIBUTE_COUNT) <= CHANGE_SETS_EXPIRY,
-                  "the bits of the attributes must end below CHANGE_SETS_EXPIRY");
+                 {CHANGE_SETS_EXPIRY, "expires_at"},     {CHANGE_SETS_ROOMS, "rooms"},
+                 USER_ATTRIBUTES(ATTRIBUTE_NAME)};
+    static_assert(1 << (CHANGE_SETS_ATTRIBUTE_SHIFT + USER_ATTRIBUTE_COUNT) <= CHANGE_SETS_ROOMS,
+                  "the bits of the attributes must end below CHANGE_SETS_ROOMS");
     static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the audit log");
     size_t len = 0;
     text[0] = '\0';
@@ -119,18 +132,15 @@ static void audit_account(enum audit_event event, const struct change *change, c
 static void audit_signup_link(const struct change *change, struct audit what) {
     static const char *const approvals[] = {
         [APPROVAL_NEVER] = "no", [APPROVAL_ALWAYS] = "yes", [APPROVAL_WITH_APPS] = "default"};
-    char link[UUID_TEXT_SIZE], groups[SIGNUP_GROUPS_MAX * UUID_TEXT_SIZE] = "";
+    char link[UUID_TEXT_SIZE], groups[SIGNUP_GROUPS_MAX * UUID_TEXT_SIZE];
     struct signup_terms terms;
     bool adds = change->kind == CHANGE_SIGNUP_ADD && signup_terms_decode(change->value, &terms);
     add_detail(&what, uuid_field("signup", &change->uuid, link));
     if (adds) {
-        for (size_t i = 0; i < terms.groups.count; i++) {
-            if (i > 0) groups[i * UUID_TEXT_SIZE - 1] = ',';
-            uuid_format(&terms.groups.uuids[i], groups + i * UUID_TEXT_SIZE);
-        }
+        const struct str uuids = {(const char *)terms.groups.uuids, terms.groups.count * sizeof(struct uuid)};
         add_detail(&what, L_INT("uses", terms.uses));
         add_detail(&what, L_STR("approve", approvals[terms.approval]));
-        add_detail(&what, L_STR("groups", groups));
+        add_detail(&what, uuid_list_field("groups", uuids, groups));
     }
     audit(adds ? AUDIT_signup_made : AUDIT_signup_deleted, &what);
 }
@@ -160,7 +170,8 @@ static void audit_unix(enum audit_event event, const struct change *change, cons
 // For changes of groups, answer->account holds the group's name and the member's login.
 static void audit_group(enum audit_event event, const struct change *change, const struct answer *answer,
                         struct audit what) {
-    char changed[CHANGED_SIZE], group[UUID_TEXT_SIZE], speakers[UUID_TEXT_SIZE];
+    char changed[CHANGED_SIZE], group[UUID_TEXT_SIZE], speakers[UUID_TEXT_SIZE],
+        rooms[GROUP_ROOMS_MAX * UUID_TEXT_SIZE];
     add_detail(&what, L_STR("group", answer->account.name));
     add_detail(&what, uuid_field("group_uuid", &change->uuid, group));
     if (change->kind == CHANGE_MEMBER_ADD || change->kind == CHANGE_MEMBER_REMOVE) {
@@ -172,9 +183,12 @@ static void audit_group(enum audit_event event, const struct change *change, con
     if (change->room.sets & ROOM_SETS_MODERATOR)
         add_detail(&what, flag_field("moderator", change->room.moderator));
     if (change->kind == CHANGE_GROUP_MODIFY)
-        add_detail(&what, name_changed(change->sets | change->room.sets << ROOM_SHIFT, changed));
+        add_detail(&what,
+                   name_changed(change->sets | answer->also_sets | change->room.sets << ROOM_SHIFT, changed));
     if (!uuid_is_nil(&change->speakers))
         add_detail(&what, uuid_field("speakers", &change->speakers, speakers));
+    if (change->extension.sets_rooms)
+        add_detail(&what, uuid_list_field("rooms", change->extension.rooms, rooms));
     audit(event, &what);
 }
 

@@ -362,7 +362,7 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
 
 bool args_takes_room(enum cli_option option) {
     return option == CLI_OPTION_to || option == CLI_OPTION_stored_to || option == CLI_OPTION_webhook_to ||
-           option == CLI_OPTION_app_room;
+           option == CLI_OPTION_app_room || option == CLI_OPTION_group_room;
 }
 
 // These options choose a destination, or whom a command affects, so a later value must not replace an earlier one.

@@ -173,6 +173,8 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_by] = "Name a deleted account by its UUID.",
     [CLI_OPTION_private_room] = "The room can never become open.",
     [CLI_OPTION_temporary] = "The room starts with the default notification level none. It never expires.",
+    [CLI_OPTION_group_room] = "The options replace the whole list. The present members join the rooms that "
+                              "are new in it, and nobody leaves a room.",
     [CLI_OPTION_notify] = "With none, the chat also folds the room away, which suits the data of programs.",
     [CLI_OPTION_online] =
         "They are the members who are connected to their rooms. Only a member can see this.",

@@ -217,6 +217,9 @@
     X(max_age, "--max-age", NULL, "TIME", ONE, CLI_IN(group),                                                \
       "delete messages after TIME, such as 90d, or default")                                                 \
     X(notify, "--notify", NULL, "all|mentions|none", ONE, CLI_IN(group), "the default notification level")   \
+    X(group_room, "--room", NULL, "ROOM", ONE, CLI_IN(group),                                                \
+      "an open user room that members join (repeatable)")                                                    \
+    X(no_rooms, "--no-rooms", NULL, NULL, NONE, CLI_IN(group), "members join no user room")                  \
     X(mail, "--mail", NULL, NULL, NONE, CLI_IN(link), "send the link to the user's e-mail address")          \
     X(unsent, "--unsent", NULL, NULL, NONE, CLI_IN(mail), "skip members who have a valid invitation")        \
     X(webhook_to, "--to", NULL, "ROOM", ONE, CLI_IN(webhook),                                                \

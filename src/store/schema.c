@@ -406,6 +406,7 @@ static const struct {
     // The state behind batch level 33.
     {38, FAVORITES_MIGRATION},
     {38, MENTIONED_GROUPS_MIGRATION},
+    {38, GROUP_ROOMS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -15,6 +15,7 @@
 #include "store/journal_sql.h"
 #include "store/messages/annotations_sql.h"
 #include "store/messages/follows_sql.h"
+#include "store/messages/group_rooms_sql.h"
 #include "store/messages/habits_sql.h"
 #include "store/messages/history_import_sql.h"
 #include "store/messages/markers_sql.h"
@@ -116,6 +117,7 @@ enum {
     SEND_CURSOR_STATEMENTS(X)                                                                                \
     SESSION_STATEMENTS(X)                                                                                    \
     SIGNIN_STATEMENTS(X)                                                                                     \
+    GROUP_ROOM_STATEMENTS(X)                                                                                 \
     USER_ROOM_STATEMENTS(X)                                                                                  \
     WEBHOOK_STATEMENTS(X)                                                                                    \
     SIGNUP_STATEMENTS(X)                                                                                     \

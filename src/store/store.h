@@ -156,7 +156,7 @@ struct answer {
     bool ended;           // DONE: whoever was let in as `whose` before must go
     struct uuid whose;    // an account: CHANGE_SETS_ENDING, or it was deleted; a token that was revoked
     struct account_before before; // DONE of a MODIFY or of a change of credentials
-    unsigned also_sets;           // DONE of a MODIFY: the result of attributes_apply, and CHANGE_SETS_EXPIRY
+    unsigned also_sets;           // DONE: the CHANGE_SETS_... bits that only apply knows
     char app[APP_NAME_MAX + 1];   // DONE of a CREDENTIAL_ADD: the application of an app password, or empty
     bool ban_lifted;              // DONE of a ROOM_MEMBER_SET: The account may join again, but was not added.
     // DONE: The room of a message that was deleted, pinned or unpinned, or lost an emoji. `account` is its author.

@@ -137,6 +137,12 @@ static void code_room_kind(struct coder *coder, struct change *change) {
     change->extension.room_kind = (enum room_kind)kind;
 }
 
+static void code_group_rooms(struct coder *coder, struct change *change) {
+    coder_require(coder, change->kind == CHANGE_GROUP_ADD || change->kind == CHANGE_GROUP_MODIFY);
+    code_value(coder, &change->extension.rooms, GROUP_ROOMS_MAX * sizeof(struct uuid));
+    coder_require(coder, change->extension.rooms.len % sizeof(struct uuid) == 0);
+}
+
 void change_extension_code(struct coder *coder, struct change *change) {
     struct change_extension *extension = &change->extension;
     code_flags(coder, extension);
@@ -171,4 +177,6 @@ void change_extension_code(struct coder *coder, struct change *change) {
         coder_require(coder, posts(change->kind) || change->kind == CHANGE_EDIT);
         group_mentions_code(coder, &extension->groups);
     }
+    if (extension->sets_rooms) code_group_rooms(coder, change);
+    coder_require(coder, !extension->stays_out || change->kind == CHANGE_ROOM_MEMBER_LEAVE);
 }

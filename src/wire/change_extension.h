@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #define CHANGE_ADDRESS_MAX 64 // a numeric address
+#define GROUP_ROOMS_MAX    64 // user rooms that one group names; their UUIDs fit in a line of the audit log
 
 // Each row has a flag and the batch level that introduced it. batch_choose_rules sets those that select a rule.
 //   recorded  Applying the change adds to the history of its account (store/directory/account_history.h). Its
@@ -44,6 +45,9 @@
 //             any change with a known kind, unless the cluster has an older node.
 //   mentions_groups  A MESSAGE, WEBHOOK_POST, EDIT or IMPORT stores `groups`. The flag is set for any change that has
 //             them, unless the cluster has an older node.
+//   sets_rooms  A GROUP_ADD or GROUP_MODIFY gives the group the user rooms in `rooms` (store/messages/group_rooms.h).
+//             Such a GROUP_MODIFY needs no bit in `sets`.
+//   stays_out  A ROOM_MEMBER_LEAVE keeps groups from adding the user to the room, even if the user is no member now.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -66,8 +70,13 @@
     X(tracks_secrets, 30)                                                                                    \
     X(ignores_private, 30)                                                                                   \
     X(sets_room_kind, 32)                                                                                    \
-    X(mentions_groups, 33)
+    X(mentions_groups, 33)                                                                                   \
+    X(sets_rooms, 33)                                                                                        \
+    X(stays_out, 33)
 // clang-format on
+
+// The change log and the audit log add this to the CHANGE_SETS_... bits of a GROUP_MODIFY with `sets_rooms`.
+#define CHANGE_SETS_ROOMS (1u << 14)
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
 // without an `app` is a sign-out.
@@ -103,6 +112,7 @@ struct change_extension {
     struct str mentioned; // an array of struct reply_mention, which is borrowed like change.value
     struct str groups;    // the list of group_mentions.h, which is borrowed too
     enum room_kind room_kind;
+    struct str rooms; // an array of UUIDs, which is borrowed like change.value
 };
 
 struct change;

@@ -115,6 +115,17 @@ def write_groups(site: WritingSite) -> None:
     site.manage("DELETE", f"/v1/groups/{site.add_group(staying)['uuid']}")
 
 
+def write_group_rooms(site: WritingSite) -> None:
+    staying, leaving, newcomer = (site.add_user() for _ in range(3))
+    kept, closed = (site.manage("POST", "/v1/rooms", {"name": new_name()})["uuid"] for _ in range(2))
+    path = f"/v1/groups/{site.add_group(staying, leaving)['uuid']}"
+    site.manage("PATCH", path, {"rooms": [kept, closed]})
+    as_user(site, leaving, "DELETE", f"/v1/rooms/{kept}/members/{leaving.uuid}")
+    site.manage("PATCH", f"/v1/rooms/{closed}", {"private": True})
+    site.manage("PUT", f"{path}/members/{newcomer.uuid}", {})
+    site.manage("POST", "/v1/groups", {"name": new_name("group"), "rooms": [kept]})
+
+
 def write_sessions(site: WritingSite) -> None:
     user, other = site.add_user(), site.add_user()
     site.sign_out(site.sign_in(user))
@@ -527,7 +538,7 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     27: [write_follows, write_program_rooms],
     29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions],
     31: [write_job_title],
-    33: [write_favorites],
+    33: [write_group_rooms, write_favorites],
 }
 
 

@@ -21,11 +21,9 @@ static const struct option_field user_fields[] = {
     USER_ATTRIBUTES(ATTRIBUTE_FIELD){0},
 };
 static const struct option_field group_fields[] = {
-    {CLI_OPTION_keep_history, FIELD_FLAG, "history"},
-    {CLI_OPTION_past, FIELD_TEXT, "past"},
-    {CLI_OPTION_max_age, FIELD_TEXT, "max_age"},
-    {CLI_OPTION_notify, FIELD_TEXT, "notify"},
-    {0},
+    {CLI_OPTION_keep_history, FIELD_FLAG, "history"}, {CLI_OPTION_past, FIELD_TEXT, "past"},
+    {CLI_OPTION_max_age, FIELD_TEXT, "max_age"},      {CLI_OPTION_notify, FIELD_TEXT, "notify"},
+    {CLI_OPTION_group_room, FIELD_LIST, "rooms"},     {0},
 };
 static const struct option_field webhook_fields[] = {
     {CLI_OPTION_webhook_to, FIELD_TEXT, "to"},
@@ -93,6 +91,7 @@ static const struct {
     {SITE_USER, "group groups", "list the user under members in the section groups"},
     {SITE_USER, "absent", "a file never deletes a user; write disabled: yes, or use herald user delete"},
     {SITE_GROUP, "absent", "a file never deletes a group with its messages; use herald group delete"},
+    {SITE_GROUP, "no-rooms", "a file states the whole list; write room: []"},
     {SITE_GROUP, "yes", "a file cannot confirm the deletion of messages; use herald group options"},
 };
 

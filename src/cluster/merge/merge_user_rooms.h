@@ -14,6 +14,7 @@
 //     protects it, its deletion is a conflict, because the change log does not say whether an admin deleted it.
 //     A deletion in the cluster cannot be undone, so an admin's restriction of a member is then a conflict.
 //     In a cluster that is too old, a temporary room becomes an ordinary room.
+//  8. A user who has left a room that a group names stays out, also if a group adds the user in the cluster.
 #pragma once
 
 #include "cluster/merge/merge.h"
@@ -25,7 +26,7 @@ int merge_advise_user_room(const struct merge *merge, const struct logged *logge
 
 struct private_room_scan {
     uint64_t room;   // The `created` of the last finished room in the abandoned database, or 0.
-    uint64_t member; // The `joined` of the last examined member of the next room in the cluster, or 0.
+    uint64_t member; // The `position` of the last examined member of the next room in the cluster, or 0.
 };
 // Applies rule 3 to the rooms that the abandoned side made private. Members read the whole past of a room, so this must
 // finish after the change log and before the first message. It also carries over the protection of rule 7, which an

@@ -27,7 +27,7 @@ bool edit_password(struct call *call, struct str secret);
 step_function step_check_password;
 void edit_free(struct edit *edit);
 
-// Completes the change from the stored account, before each attempt to propose it. It works like a step.
+// Completes the change from the database, before each attempt to propose it. It works like a step.
 enum step_result edit_settle(struct call *call);
 // Returns true if the change was refused for a version that the client did not ask for, and must be proposed again.
 bool edit_retries(struct edit *edit);

@@ -1,11 +1,14 @@
 // The routes for groups. Only members and admins can see a group. Other users get 404, as if it did not
 // exist.
+#include "http/directory/groups.h"
+
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
+#include "http/directory/group_room_list.h"
 #include "http/fields.h"
 #include "http/handlers.h"
 #include "http/json_entries.h"
@@ -31,20 +34,31 @@ void room_options_write(struct json_writer *json, const struct room_options *opt
                   options->max_age_ms > 0 ? quantity_spell_duration(options->max_age_ms, age) : NULL);
 }
 
-static void put_group(struct json_writer *json, const struct group *group) {
+// Only admins see a group's rooms, because a member's token may be limited to other rooms. Returns 0 or -1.
+static int put_group(struct call *call, struct json_writer *json, const struct group *group,
+                     struct err *err) {
+    struct buf rooms = {0};
+    int count = call_is_admins(call)
+                    ? group_room_list_write(&rooms, worker_store(call->worker), &group->uuid, err)
+                    : 0;
     json_put_uuid(json, "uuid", &group->uuid);
     json_put_text(json, "name", group->name);
     json_put_int(json, "members", (int64_t)group->members);
     if (!uuid_is_nil(&group->speakers)) json_put_uuid(json, "speakers", &group->speakers);
+    if (count > 0) json_put_raw(json, "rooms", buf_str(&rooms));
     room_options_write(json, &group->room);
     json_put_time(json, "created_at", group->created_ms);
     json_put_time(json, "modified_at", group->modified_ms);
+    buf_free(&rooms);
+    return count < 0 ? -1 : 0;
 }
 
-int group_write(struct buf *out, const struct group *group) {
-    struct json_writer json = json_begin(out);
-    put_group(&json, group);
-    return json_end(&json);
+bool groups_write_body(struct call *call, const struct group *group) {
+    struct json_writer json = json_begin(&call->worker->body);
+    struct err err;
+    if (put_group(call, &json, group, &err) != 0) return call_fail(call, &err);
+    if (json_end(&json) != 0) call->conn->doomed = true;
+    return true;
 }
 
 // --- reading --------------------------------------------------------------------------------------------
@@ -74,8 +88,7 @@ static void give(struct call *call, int found, const struct group *group, struct
     call_saw(call, group->version);
     call_fresh(call);
     call_put_tag(call, group->version);
-    if (group_write(&call->worker->body, group) != 0) call->conn->doomed = true;
-    call_json(call, 200);
+    if (groups_write_body(call, group)) call_json(call, 200);
 }
 
 void groups_get(struct call *call) {
@@ -99,27 +112,39 @@ static void give_named(struct call *call, struct str text) {
 
 // --- pagination -------------------------------------------------------------------------------------------
 
+struct group_page {
+    struct call *call;
+    struct list_page page;
+    bool failed;
+    struct err err;
+};
+
 static bool add_group_of(const struct group *group, const struct membership *membership, void *context) {
-    struct list_page *page = context;
+    struct group_page *groups = context;
+    struct list_page *page = &groups->page;
     json_begin_object(&page->json, NULL);
-    put_group(&page->json, group);
+    groups->failed = put_group(groups->call, &page->json, group, &groups->err) != 0;
     member_write_flags(&page->json, membership);
     json_end_object(&page->json);
     page->last = group->created;
-    return true;
+    return !groups->failed;
 }
 
 static bool add_group(const struct group *group, void *context) {
     return add_group_of(group, &(struct membership){0}, context);
 }
 
+// Lists all groups if `account` is NULL.
 static void give_groups_of(struct call *call, const struct uuid *account) {
-    struct list_page page;
-    struct err err;
-    if (!list_page_begin(call, "groups", &page)) return;
+    struct group_page groups = {.call = call};
+    struct list_page *page = &groups.page;
+    if (!list_page_begin(call, "groups", page)) return;
+    struct store *store = call->worker->store;
     int count =
-        store_groups_of(call->worker->store, account, page.last, page.limit, add_group_of, &page, &err);
-    list_page_finish(call, &page, count, &err);
+        account != NULL
+            ? store_groups_of(store, account, page->last, page->limit, add_group_of, &groups, &groups.err)
+            : store_groups(store, page->last, page->limit, add_group, &groups, &groups.err);
+    list_page_finish(call, page, groups.failed ? -1 : count, &groups.err);
 }
 
 void groups_of(struct call *call) {
@@ -136,22 +161,13 @@ void groups_of(struct call *call) {
 }
 
 void groups_list(struct call *call) {
-    struct list_page page;
     struct str name;
     bool named;
-    struct err err;
     if (!call_parameter(call, "name", &named, &name)) return;
-    if (named) {
+    if (named)
         give_named(call, name);
-        return;
-    }
-    if (!call_is_admins(call)) {
-        give_groups_of(call, &call->account.uuid);
-        return;
-    }
-    if (!list_page_begin(call, "groups", &page)) return;
-    int count = store_groups(call->worker->store, page.last, page.limit, add_group, &page, &err);
-    list_page_finish(call, &page, count, &err);
+    else
+        give_groups_of(call, call_is_admins(call) ? NULL : &call->account.uuid);
 }
 
 // The members of General are all users, so its list is as private as the directory.
@@ -186,7 +202,7 @@ void groups_members(struct call *call) {
 
 // --- writing ----------------------------------------------------------------------------------------------
 
-enum { FIELD_NAME, FIELD_SPEAKERS, FIELD_HISTORY, FIELD_PAST, FIELD_MAX_AGE, FIELDS };
+enum { FIELD_NAME, FIELD_SPEAKERS, FIELD_HISTORY, FIELD_PAST, FIELD_MAX_AGE, FIELD_ROOMS, FIELDS };
 
 static bool take_room_options(struct call *call, const struct field fields[FIELDS],
                               struct room_change *room) {
@@ -226,11 +242,16 @@ static bool take_fields(struct call *call, bool whole, unsigned *sets) {
                                    [FIELD_SPEAKERS] = {.name = "speakers", .nullable = true},
                                    [FIELD_HISTORY] = {.name = "history", .is_bool = true},
                                    [FIELD_PAST] = {.name = "past"},
-                                   [FIELD_MAX_AGE] = {.name = "max_age", .nullable = true}};
+                                   [FIELD_MAX_AGE] = {.name = "max_age", .nullable = true},
+                                   [FIELD_ROOMS] = {.name = "rooms", .nullable = true, .any_kind = true}};
     struct change *change = &call->edit->proposal.change;
     const struct value *speakers;
     struct err err;
     if (!fields_read(call, fields, FIELDS) || !take_room_options(call, fields, &change->room)) return false;
+    // The client is not authenticated yet, so groups_settle_rooms looks the rooms up.
+    const struct value *rooms = fields[FIELD_ROOMS].value;
+    if (rooms && value_write(call->worker->parser, rooms, &call->edit->value) != 0)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
     if (fields[FIELD_NAME].value) {
         *sets |= CHANGE_SETS_NAME;
         if (group_name_parse(value_text(fields[FIELD_NAME].value), &change->login, &err) != 0)
@@ -247,6 +268,25 @@ static bool take_fields(struct call *call, bool whole, unsigned *sets) {
                        "speakers must be the UUID of a group, or null to let all members post", "speakers");
 }
 
+enum step_result groups_settle_rooms(struct call *call) {
+    struct buf *value = &call->edit->value;
+    struct change_extension *extension = &call->edit->proposal.change.extension;
+    struct group_rooms rooms;
+    struct err err;
+    if (value->len == 0 || extension->sets_rooms) return STEP_DONE;
+    const struct value *list = value_read(call->worker->parser, buf_str(value), &err);
+    int valid = list != NULL ? group_room_list_read(worker_store(call->worker), list, &rooms, &err) : -1;
+    if (valid < 0) return step_fail(call, &err);
+    if (valid == 0)
+        return steps_catch_up(call) ? STEP_WAITING : step_refuse(call, PROBLEM_FIELD, err.text, "rooms");
+    buf_truncate(value, 0);
+    if (buf_append_str(value, group_rooms_bytes(&rooms)) != 0)
+        return step_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+    extension->sets_rooms = true;
+    extension->rooms = buf_str(value);
+    return STEP_DONE;
+}
+
 bool groups_create(struct call *call) {
     unsigned sets = 0;
     if (!edit_new(call, CHANGE_GROUP_ADD) || !take_fields(call, true, &sets)) return false;
@@ -259,11 +299,12 @@ bool groups_modify(struct call *call) {
     unsigned sets = 0;
     if (!edit_new(call, CHANGE_GROUP_MODIFY) || !take_fields(call, false, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
-    if (sets == 0 && change->room.sets == 0)
-        return call_refuse(call, PROBLEM_FIELD,
-                           "the body has no field to change; send name, speakers, history, past or max_age",
-                           "name");
-    if (room_is_general(&call->target) && (sets != CHANGE_SETS_SPEAKERS || change->room.sets != 0))
+    bool sets_options = change->room.sets != 0 || call->edit->value.len > 0;
+    if (sets == 0 && !sets_options)
+        return call_refuse(
+            call, PROBLEM_FIELD,
+            "the body has no field to change; send name, speakers, rooms, history, past or max_age", "name");
+    if (room_is_general(&call->target) && (sets != CHANGE_SETS_SPEAKERS || sets_options))
         return call_refuse(
             call, PROBLEM_FIELD,
             "only the speakers of General can be changed; its history follows the settings herald.history.*",

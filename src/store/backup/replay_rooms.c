@@ -140,7 +140,7 @@ int replay_deleted_group(struct replay *replay, const struct named *named) {
 // --- user rooms ----------------------------------------------------------------------------------------------
 
 static int change_user_room(struct replay *replay, const struct named *named, enum change_kind kind,
-                            const struct user_room_change *fields, unsigned locks) {
+                            const struct user_room_change *fields, unsigned locks, bool stays_out) {
     struct buf value = {0};
     if (user_room_change_encode(fields, &value) != 0) return replay_out_of_memory(replay);
     int rc = replay_apply(replay, named,
@@ -148,7 +148,8 @@ static int change_user_room(struct replay *replay, const struct named *named, en
                                            .uuid = named->key.subject,
                                            .member = named->key.other,
                                            .value = buf_str(&value),
-                                           .moderation.locks = locks});
+                                           .moderation.locks = locks,
+                                           .extension.stays_out = stays_out});
     buf_free(&value);
     return rc;
 }
@@ -163,8 +164,8 @@ int replay_user_room(struct replay *replay, const struct named *named) {
     fields.sets =
         (fields.is_private ? USER_ROOM_SETS_PRIVATE : 0u) | (fields.archived ? USER_ROOM_SETS_ARCHIVED : 0u);
     if (fields.sets == 0) return 0;
-    if (change_user_room(replay, named, CHANGE_USER_ROOM_MODIFY, &fields, earlier.locks & LOCK_ARCHIVED) !=
-            0 ||
+    if (change_user_room(replay, named, CHANGE_USER_ROOM_MODIFY, &fields, earlier.locks & LOCK_ARCHIVED,
+                         false) != 0 ||
         (fields.is_private && replay_list(replay, (struct undo){0},
                                           "%s is private; only --exact opens it again", restored.name) != 0))
         return -1;
@@ -195,11 +196,13 @@ int replay_room_member(struct replay *replay, const struct named *named) {
     struct user_room_change fields = {.muted = earlier.muted && !restored.muted};
     fields.sets =
         (fields.muted ? USER_ROOM_SETS_MUTED : 0u) | (is_demoted && !is_out ? USER_ROOM_SETS_MODERATOR : 0u);
-    if (!is_banned && !has_left && fields.sets == 0) return 0;
-    enum change_kind kind = is_banned  ? CHANGE_ROOM_MEMBER_REMOVE
-                            : has_left ? CHANGE_ROOM_MEMBER_LEAVE
-                                       : CHANGE_ROOM_MEMBER_SET;
-    if (change_user_room(replay, named, kind, &fields, earlier.locks & LOCKS_AGAINST_MEMBER) != 0 ||
+    bool stays_out = earlier.stays_out && !is_banned && (has_left || !room_member_is_known(&restored));
+    if (!is_banned && !has_left && !stays_out && fields.sets == 0) return 0;
+    enum change_kind kind = is_banned               ? CHANGE_ROOM_MEMBER_REMOVE
+                            : has_left || stays_out ? CHANGE_ROOM_MEMBER_LEAVE
+                                                    : CHANGE_ROOM_MEMBER_SET;
+    if (change_user_room(replay, named, kind, &fields, earlier.locks & LOCKS_AGAINST_MEMBER, stays_out) !=
+            0 ||
         (fields.muted && list_member(replay, &names, NULL, "is muted in") != 0) ||
         (is_demoted && list_member(replay, &names, NULL, "no longer moderates") != 0))
         return -1;

@@ -70,6 +70,9 @@ struct membership {
     // The member can read the messages from this revision on. It equals `joined`, unless the account was later
     // re-enabled by a change without the flag `revised`.
     uint64_t since;
+    // The sort key of the room's member list. It equals `joined`, but can be higher in a user room, which many members
+    // can join in one revision.
+    uint64_t position;
     bool muted;
     bool moderator; // A moderator can delete messages and mute members, and can post in a read-only room.
     unsigned locks; // LOCK_MUTED or 0. Lists leave it 0.
@@ -90,7 +93,7 @@ int store_membership(struct store *store, const struct uuid *group, const struct
 // Lists the groups created after database revision `after`, one page at a time, like store_accounts.
 int store_groups(struct store *store, uint64_t after, unsigned limit,
                  bool (*each)(const struct group *group, void *context), void *context, struct err *err);
-// Lists a group's members in the order in which they joined. For the next page, pass the `joined` revision of
+// Lists a group's members in the order in which they joined. For the next page, pass the `position` of
 // the last member as the cursor. For room_general, it lists all enabled accounts in order of creation.
 typedef bool member_callback(const struct account *account, const struct membership *membership,
                              void *context);

@@ -1,6 +1,7 @@
 // Groups and their members. See directory.h.
 #include "base/translatable.h"
 #include "store/directory/account_history.h"
+#include "store/messages/group_rooms.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/moderation.h"
 #include "store/signin/logouts.h"
@@ -60,6 +61,7 @@ struct membership membership_at(struct row *row, int column) {
     uint64_t joined = row_natural(row, column), restarted = row_natural(row, column + 3);
     return (struct membership){.joined = joined,
                                .since = restarted > joined ? restarted : joined,
+                               .position = joined,
                                .muted = row_number(row, column + 1) != 0,
                                .moderator = row_number(row, column + 2) != 0};
 }
@@ -116,6 +118,9 @@ int give_members(struct row row, member_callback *each, void *context, struct er
     int count = 0, more;
     while ((more = row_next(&row, err)) == 1) {
         struct membership membership = membership_at(&row, ACCOUNT_END);
+        // Only the lists of user rooms have this column.
+        if (sqlite3_column_count(row.statement) > ACCOUNT_END + 4)
+            membership.position = row_natural(&row, ACCOUNT_END + 4);
         if (!row_account(&row, &account)) {
             more = row_damaged(&row, err);
             break;
@@ -170,6 +175,14 @@ static void note_name(struct answer *answer, const struct change *change, const 
     (void)str_copy(str_of(name), answer->account.name, sizeof answer->account.name);
 }
 
+static enum outcome set_rooms_and_options(struct store *store, const struct change *change,
+                                          const struct group *group, struct err *err) {
+    return room_set_options(store, group, &change->room, err) == 0 &&
+                   group_rooms_set(store, change, group->created, err) == 0
+               ? OUTCOME_DONE
+               : OUTCOME_FAILED;
+}
+
 enum outcome apply_group_add(struct store *store, const struct change *change, struct answer *answer,
                              struct err *err) {
     assert(change->login.name[0] && change->login.fold[0]);
@@ -184,7 +197,7 @@ enum outcome apply_group_add(struct store *store, const struct change *change, s
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     store->meta.groups++;
     note_name(answer, change, change->login.name);
-    return room_set_options(store, &group, &change->room, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    return set_rooms_and_options(store, change, &group, err);
 }
 
 static enum outcome meet(struct store *store, const struct change *change, struct group *group,
@@ -199,7 +212,8 @@ static enum outcome meet(struct store *store, const struct change *change, struc
 }
 
 static enum outcome modify_general(struct store *store, const struct change *change, struct err *err) {
-    if (change->sets != CHANGE_SETS_SPEAKERS || change->room.sets != 0) return OUTCOME_FORBIDDEN;
+    if (change->sets != CHANGE_SETS_SPEAKERS || change->room.sets != 0 || change->extension.sets_rooms)
+        return OUTCOME_FORBIDDEN;
     int rc = STORE_RUN(store, STATEMENT_GENERAL_MODIFY, err, AS_ID_OR_NULL(&change->speakers),
                        AS_NATURAL(store->meta.clock + 1), AS_NUMBER(change->at_ms));
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
@@ -208,7 +222,8 @@ static enum outcome modify_general(struct store *store, const struct change *cha
 enum outcome apply_group_modify(struct store *store, const struct change *change, struct answer *answer,
                                 struct err *err) {
     struct group group = {0};
-    assert((change->sets || change->room.sets) && (change->sets & ~(unsigned)CHANGE_SETS_GROUP) == 0);
+    assert((change->sets || change->room.sets || change->extension.sets_rooms) &&
+           (change->sets & ~(unsigned)CHANGE_SETS_GROUP) == 0);
     enum outcome outcome = meet(store, change, &group, answer, err);
     if (outcome == OUTCOME_DONE && group.created == ROOM_GENERAL) return modify_general(store, change, err);
     bool renames = change->sets & CHANGE_SETS_NAME;
@@ -223,7 +238,8 @@ enum outcome apply_group_modify(struct store *store, const struct change *change
         return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     if (renames) note_name(answer, change, change->login.name);
-    return room_set_options(store, &group, &change->room, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
+    if (change->extension.sets_rooms) answer->also_sets = CHANGE_SETS_ROOMS;
+    return set_rooms_and_options(store, change, &group, err);
 }
 
 static int record_membership(struct store *store, const struct change *change, const struct group *group,
@@ -257,6 +273,7 @@ enum outcome apply_group_delete(struct store *store, const struct change *change
     if (record_all_members(store, change, &group, err) != 0 ||
         STORE_RUN(store, STATEMENT_GROUP_EMPTY, err, AS_NUMBER((int64_t)group.created)) != 0 ||
         STORE_RUN(store, STATEMENT_GROUP_DELETE, err, AS_NUMBER((int64_t)group.created)) != 0 ||
+        group_rooms_drop_group(store, group.created, err) != 0 ||
         unix_entry_end(store, group.created, err) != 0 || logouts_follow_group(store, change, err) != 0 ||
         retention_delete_room(store, group.created, err) != 0)
         return OUTCOME_FAILED;
@@ -339,6 +356,7 @@ enum outcome apply_member_add(struct store *store, const struct change *change, 
             AS_NUMBER(change->room.sets & ROOM_SETS_MODERATOR ? change->room.moderator : before.moderator),
             AS_NATURAL(store->history.last_id), AS_NUMBER(muted ? locks & LOCK_MUTED : 0)) != 0 ||
         (!is_member && (grow(store, group.created, 1, err) != 0 ||
+                        group_rooms_admit_member(store, group.created, err) != 0 ||
                         record_membership(store, change, &group, &account, err) != 0)))
         return OUTCOME_FAILED;
     return OUTCOME_DONE;

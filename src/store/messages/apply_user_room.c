@@ -1,5 +1,6 @@
 // Applies the changes of user rooms, their names and their members. See wire/user_room_change.h.
 #include "base/translatable.h"
+#include "store/messages/group_rooms.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/moderation.h"
 #include "store/messages/room_joins.h"
@@ -132,6 +133,13 @@ static int record_join(struct room_edit *edit, bool joins) {
     return join.kind == JOIN_NONE ? 0 : room_joins_add(edit->store, edit->room.created, &join, edit->err);
 }
 
+// Returns 1 if a non-member without restrictions needs a row, so that no group adds the account, 0 if not, or -1.
+static int stays_out(struct room_edit *edit) {
+    if (edit->of_account.stays_out || edit->change->extension.stays_out) return 1;
+    if (!room_member_is_known(&edit->of_account)) return 0;
+    return group_rooms_is_named(edit->store, edit->room.created, edit->err);
+}
+
 // Stores the account's new relation to the room, with the flags that the change sets, unless that overrules an admin.
 static enum outcome save_member(struct room_edit *edit, uint64_t joined, bool removed) {
     const struct user_room_change *fields = &edit->fields;
@@ -155,7 +163,9 @@ static enum outcome save_member(struct room_edit *edit, uint64_t joined, bool re
         STORE_RUN(edit->store, STATEMENT_USER_ROOM_GROW, edit->err, AS_NUMBER(room), AS_NUMBER(growth)) != 0)
         return OUTCOME_FAILED;
     if (record_join(edit, growth > 0) != 0) return OUTCOME_FAILED;
-    if (joined == 0 && !after.muted && !removed && after.locks == 0)
+    int needs_row = joined != 0 || room_member_is_known(&after) ? 1 : stays_out(edit);
+    if (needs_row < 0) return OUTCOME_FAILED;
+    if (needs_row == 0)
         return outcome_of(STORE_RUN(edit->store, STATEMENT_ROOM_MEMBER_DELETE, edit->err, AS_NUMBER(account),
                                     AS_NUMBER(room)));
     return outcome_of(STORE_RUN(edit->store, STATEMENT_ROOM_MEMBER_PUT, edit->err, AS_NUMBER(account),
@@ -233,8 +243,9 @@ static enum outcome leave(struct room_edit *edit) {
     if (!edit->admin && (!is_about_actor(edit) || edit->fields.sets != 0)) return OUTCOME_FORBIDDEN;
     enum outcome outcome = find_account(edit, NOT_A_MEMBER);
     if (outcome != OUTCOME_DONE) return outcome;
-    return edit->of_account.joined != 0 ? save_member(edit, 0, false)
-                                        : refuse(edit, OUTCOME_ABSENT, NOT_A_MEMBER);
+    if (edit->of_account.joined == 0 && !edit->change->extension.stays_out)
+        return refuse(edit, OUTCOME_ABSENT, NOT_A_MEMBER);
+    return save_member(edit, 0, edit->of_account.removed);
 }
 
 // Users cannot evade their removal from an open room by leaving it first. A merge repeats any removal.
@@ -401,6 +412,9 @@ static enum outcome modify_room(struct room_edit *edit) {
     enum outcome outcome = renames ? exchange_names(edit) : OUTCOME_DONE;
     if (outcome != OUTCOME_DONE) return outcome;
     if (decided & LOCK_RENAMED && save_kind(edit) != 0) return OUTCOME_FAILED;
+    if ((archived || room->private_since != 0) &&
+        group_rooms_drop_room(edit->store, room->created, edit->err) != 0)
+        return OUTCOME_FAILED;
     return outcome_of(
         STORE_RUN(edit->store, STATEMENT_USER_ROOM_MODIFY, edit->err, AS_NATURAL(room->created),
                   AS_NATURAL(next_revision(edit)), AS_TEXT_OR_NULL(renames ? fields->name.name : ""),
@@ -431,6 +445,7 @@ static enum outcome delete_room(struct room_edit *edit) {
     if (rc != 0 || STORE_RUN(store, STATEMENT_ROOM_MEMBERS_OF_ROOM_DELETE, edit->err, AS_NUMBER(room)) != 0 ||
         STORE_RUN(store, STATEMENT_ROOM_JOINS_OF_ROOM_DELETE, edit->err, AS_NUMBER(room)) != 0 ||
         STORE_RUN(store, STATEMENT_USER_ROOM_DELETE, edit->err, AS_NUMBER(room)) != 0 ||
+        group_rooms_drop_room(store, edit->room.created, edit->err) != 0 ||
         preferences_drop_room(store, &edit->room.uuid, edit->err) != 0)
         return OUTCOME_FAILED;
     return outcome_of(retention_delete_room(store, edit->room.created, edit->err));

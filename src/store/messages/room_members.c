@@ -9,10 +9,11 @@ int store_member_of(struct store *store, const struct room_view *room, const str
                                AS_NATURAL(account->created), AS_NUMBER(room->number));
     int found = row_next(&row, err);
     *membership = found == 1 ? membership_at(&row, 0) : (struct membership){0};
+    if (found == 1 && room->user_room) membership->position = row_natural(&row, 4);
     row_end(&row);
     if (found < 0 || room->number != ROOM_GENERAL) return found;
     // General has every enabled account, and keeps rows only for the flags.
-    membership->joined = membership->since = account->created;
+    membership->joined = membership->since = membership->position = account->created;
     return !account->disabled;
 }
 
@@ -36,5 +37,5 @@ void member_write_fields(struct json_writer *json, const struct account *account
     if (account->avatar != 0) json_put_int(json, "avatar", (int64_t)account->avatar);
     member_write_flags(json, membership);
     if (account->disabled) json_put_bool(json, "disabled", true);
-    if (with_position) json_put_int(json, "position", (int64_t)membership->joined);
+    if (with_position) json_put_int(json, "position", (int64_t)membership->position);
 }

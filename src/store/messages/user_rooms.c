@@ -34,11 +34,14 @@ static bool copy_room(struct row *row, struct user_room *room) {
 
 // Reads ROOM_MEMBER_COLUMNS, which start at `column`.
 static struct room_member member_at(struct row *row, int column) {
-    return (struct room_member){.joined = row_natural(row, column),
-                                .muted = row_number(row, column + 1) != 0,
-                                .moderator = row_number(row, column + 2) != 0,
-                                .removed = row_number(row, column + 3) != 0,
-                                .locks = (unsigned)row_natural(row, column + 4) & LOCKS_ALL};
+    struct room_member member = {.joined = row_natural(row, column),
+                                 .muted = row_number(row, column + 1) != 0,
+                                 .moderator = row_number(row, column + 2) != 0,
+                                 .removed = row_number(row, column + 3) != 0,
+                                 .locks = (unsigned)row_natural(row, column + 4) & LOCKS_ALL};
+    member.stays_out =
+        sqlite3_column_type(row->statement, column) != SQLITE_NULL && !room_member_is_known(&member);
+    return member;
 }
 
 static int take_room(struct row *row, struct user_room *room, struct err *err) {
@@ -67,7 +70,7 @@ int store_room_creator(struct store *store, const struct user_room *room, struct
     return found;
 }
 
-static int give_rooms(struct row *row, user_room_callback *each, void *context, struct err *err) {
+int give_user_rooms(struct row *row, user_room_callback *each, void *context, struct err *err) {
     struct user_room room;
     int count = 0, more;
     while ((more = row_next(row, err)) == 1) {
@@ -89,13 +92,13 @@ int store_user_rooms(struct store *store, const struct user_room_query *query, u
         ROW_BEGIN(store, STATEMENT_USER_ROOMS, AS_ID(&query->account), AS_NATURAL(query->after),
                   AS_NATURAL(query->limit), AS_NUMBER(query->all), AS_NUMBER(query->own_private),
                   AS_TEXT(query->part), AS_NUMBER(query->omits_temporary), AS_NUMBER(query->only_temporary));
-    return give_rooms(&row, each, context, err);
+    return give_user_rooms(&row, each, context, err);
 }
 
 int store_user_rooms_of(struct store *store, const struct uuid *account, user_room_callback *each,
                         void *context, struct err *err) {
     struct row row = ROW_BEGIN(store, STATEMENT_USER_ROOMS_OF, AS_ID(account));
-    return give_rooms(&row, each, context, err);
+    return give_user_rooms(&row, each, context, err);
 }
 
 // --- members -------------------------------------------------------------------------------------------------

@@ -34,7 +34,13 @@ struct room_member {
     bool moderator;
     bool removed;   // The account was removed, and only a moderator or an admin can add it again.
     unsigned locks; // The LOCK_... bits of what an admin has decided about the account.
+    bool stays_out; // The other fields are zero, but no group may add the account again (group_rooms.h).
 };
+
+// Returns true if the account has a row in the database.
+static inline bool room_member_is_known(const struct room_member *member) {
+    return member->joined != 0 || member->muted || member->removed || member->locks != 0 || member->stays_out;
+}
 
 int store_user_room(struct store *store, const struct uuid *uuid, struct user_room *room, struct err *err);
 // `fold` is the case-folded name, with its "@".
@@ -63,6 +69,10 @@ int store_user_rooms(struct store *store, const struct user_room_query *query, u
 // Lists the rooms of which the account is a member.
 int store_user_rooms_of(struct store *store, const struct uuid *account, user_room_callback *each,
                         void *context, struct err *err);
+
+struct row;
+// For the store: runs and ends a query for USER_ROOM_COLUMNS and ROOM_MEMBER_COLUMNS.
+int give_user_rooms(struct row *row, user_room_callback *each, void *context, struct err *err);
 
 // These two work like store_members and store_flagged_members.
 int store_room_members(struct store *store, const struct uuid *room, uint64_t after, unsigned limit,

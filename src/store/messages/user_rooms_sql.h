@@ -16,7 +16,7 @@
     "  creator INTEGER NOT NULL" /* The account's `created`, or 0. */                                        \
     ") STRICT;"                                                                                              \
     "CREATE INDEX user_rooms_creator ON user_rooms (creator);"                                               \
-    "CREATE TABLE user_room_members (" /* A former member keeps a row only for a restriction. */             \
+    "CREATE TABLE user_room_members (" /* Non-members need no row: see struct room_member. */                \
     "  account INTEGER NOT NULL,"                                                                            \
     "  room INTEGER NOT NULL,"                                                                               \
     "  joined INTEGER NOT NULL," /* The revision of joining, or 0 for a former member. */                    \
@@ -48,6 +48,9 @@
 #define ROOM_MEMBER_COLUMNS "m.joined, m.muted, m.moderator, m.removed, m.locks "
 #define ACCOUNT_OF_UUID     "(SELECT created FROM accounts WHERE uuid = ?1) "
 #define ROOMS_OF_MEMBER     "FROM user_room_members m CROSS JOIN user_rooms u ON u.id = m.room "
+// The position of a member who joins `room` at `revision`. It is that revision, unless a group has added many members at once.
+#define NEXT_POSITION(room, revision)                                                                        \
+    "max(" revision ", (SELECT ifnull(max(position), 0) + 1 FROM user_room_members WHERE room = " room ")) "
 
 // The columns of every query for a room (rooms.c), and four more. A removed user counts as muted, because a token can
 // post on behalf of a user who is not a member.
@@ -97,17 +100,22 @@
       "SELECT " ROOM_MEMBER_COLUMNS "FROM user_room_members m WHERE account = " ACCOUNT_OF_UUID              \
       "AND room = (SELECT id FROM user_rooms WHERE uuid = ?2)")                                              \
     X(ROOM_MEMBER_JOINED, true,                                                                              \
-      "SELECT joined, muted, moderator, 0 FROM user_room_members WHERE account = ?1 AND room = ?2 AND "      \
+      "SELECT joined, muted, moderator, 0, position FROM user_room_members WHERE account = ?1 AND room = "   \
+      "?2 AND "                                                                                              \
       "joined > 0")                                                                                          \
     X(ROOM_MEMBERS, true,                                                                                    \
-      "SELECT " ACCOUNT_COLUMNS "secret_hash IS NOT NULL, joined, muted, moderator, 0 "                      \
+      "SELECT " ACCOUNT_COLUMNS "secret_hash IS NOT NULL, joined, muted, moderator, 0, position "            \
       "FROM user_room_members CROSS JOIN accounts ON created = account "                                     \
-      "WHERE room = (SELECT id FROM user_rooms WHERE uuid = ?1) AND joined > ?2 "                            \
-      "AND (NOT ?4 OR muted OR moderator) ORDER BY joined LIMIT ?3")                                         \
+      "WHERE room = (SELECT id FROM user_rooms WHERE uuid = ?1) AND position > ?2 "                          \
+      "AND (NOT ?4 OR muted OR moderator) ORDER BY position LIMIT ?3")                                       \
     X(ROOM_MEMBER_COUNT, false, "SELECT count(*) FROM user_room_members WHERE account = ?1 AND joined > 0")  \
     X(ROOM_MEMBER_PUT, false,                                                                                \
-      "INSERT OR REPLACE INTO user_room_members (account, room, joined, muted, moderator, removed, locks) "  \
-      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)")                                                                 \
+      "INSERT INTO user_room_members (account, room, joined, muted, moderator, removed, locks, position) "   \
+      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, iif(?3, " NEXT_POSITION(                                          \
+          "?2", "?3") ", 0)) "                                                                               \
+                      "ON CONFLICT DO UPDATE SET position = iif(joined = ?3, position, excluded.position), " \
+                      "joined = ?3, "                                                                        \
+                      "muted = ?4, moderator = ?5, removed = ?6, locks = ?7")                                \
     X(ROOM_MEMBER_DELETE, false, "DELETE FROM user_room_members WHERE account = ?1 AND room = ?2")           \
     X(ROOM_MEMBERS_OF_ROOM_DELETE, false, "DELETE FROM user_room_members WHERE room = ?1")                   \
     X(ROOM_MEMBERS_OF_ACCOUNT_UNCOUNT, false,                                                                \

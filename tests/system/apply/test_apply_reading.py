@@ -6,6 +6,7 @@ import re
 import pytest
 import yaml
 from herald_harness.command import DONE, REFUSED, USAGE
+from herald_harness.rooms import School
 from herald_harness.site_files import Site, secret, signing_secret
 
 SECRET = secret("any")
@@ -196,7 +197,7 @@ SAMPLES = {
         "email": ({}, ("", "a@a.example")), "email-verified": ({"email": "a@a.example"}, FLAG), "expires": ({}, DATES)},
     ("groups", "group options"): {
         "history": ({}, FLAG), "past": ({}, ("joined", "all")), "max-age": ({}, ("30d", "default")),
-        "notify": ({}, ("all", "none"))},
+        "notify": ({}, ("all", "none")), "room": ({}, ([], "@lunch"))},
     ("apps", "app add"): {
         **dict.fromkeys(["redirect", "after-logout", "backchannel-logout", "forward", "url"], (OIDC, URLS)),
         **dict.fromkeys(["display-name", "group", "account"], (OIDC, NAMES)),
@@ -220,6 +221,8 @@ def test_each_option_of_the_commands_is_compared_or_refused_with_a_reason(site, 
     def options(words):
         return set(re.findall(r"(?m)^ +(?:-\w, )?--([a-z-]+)", site.by_hand(*words.split(), "--help")))
     site.apply({"users": dict.fromkeys(NAMES), "groups": dict.fromkeys(NAMES)})
+    if section == "groups":
+        School(site.server, {}).ask("POST", "/v1/rooms", {"name": "lunch"})
     samples = SAMPLES[section, command]
     own = {name.replace("secret-file", "secret") for name in options(command) - options("webhook list")}
     assert own >= samples.keys()

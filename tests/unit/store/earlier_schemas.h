@@ -13,7 +13,16 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_37(struct store *store) {
+    const char *sql = "DROP TABLE favorites; ALTER TABLE messages DROP COLUMN mentioned_groups;"
+                      "DROP TABLE group_rooms; DROP INDEX user_room_members_position;"
+                      "ALTER TABLE user_room_members DROP COLUMN position;"
+                      "CREATE INDEX user_room_members_joined ON user_room_members (room, joined)";
+    assert_int_equal(store_exec(store, sql, NULL), 0);
+}
+
 static inline void undo_migrations_after_36(struct store *store) {
+    undo_migrations_after_37(store);
     const char *sql = "ALTER TABLE user_rooms DROP COLUMN kind; ALTER TABLE history DROP COLUMN import_end;"
                       "DROP TABLE imported_authors";
     assert_int_equal(store_exec(store, sql, NULL), 0);

@@ -167,6 +167,7 @@ static const char *const other_tables[] = {
     "deleted_files",
     "found_*",
     "general",
+    "group_rooms",
     "groups",
     "history",
     "journal",

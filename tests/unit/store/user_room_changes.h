@@ -3,7 +3,7 @@
 #pragma once
 
 #include "signin_changes.h"
-#include "store/messages/user_rooms.h"
+#include "store/messages/group_rooms.h"
 #include "wire/user_room_change.h"
 
 #include <assert.h>
@@ -76,4 +76,15 @@ static inline struct change joining_room(unsigned room, unsigned member) {
 static inline struct change flagging_member(unsigned room, unsigned member, unsigned flag, bool value) {
     return changing_room(CHANGE_ROOM_MEMBER_SET, 0, room, member,
                          (struct user_room_change){.sets = flag, .muted = value, .moderator = value});
+}
+
+// NAMING_ROOMS(group, rooms...) gives a group these user rooms. The room 0 ends the list.
+#define NAMING_ROOMS(group, ...) naming_rooms(group, (const unsigned[]){__VA_ARGS__, 0})
+static inline struct change naming_rooms(unsigned group, const unsigned *rooms) {
+    static struct group_rooms list;
+    struct change change = change_of(CHANGE_GROUP_MODIFY, group);
+    for (list.count = 0; rooms[list.count] != 0; list.count++)
+        list.uuids[list.count] = id_of(rooms[list.count]);
+    change.extension = (struct change_extension){.sets_rooms = true, .rooms = group_rooms_bytes(&list)};
+    return change;
 }

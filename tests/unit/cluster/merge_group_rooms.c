@@ -1,0 +1,190 @@
+// The user rooms that groups name, and their members, in the merge after a split.
+#include "cluster/merge/merge.h"
+
+#include "../store/user_room_changes.h"
+#include "sides.h"
+#include "wire/batch_rules.h"
+
+enum { ANN = 1, BOB, CY = 10, DEE, LUNCH = 20, NEWS, FRESH, RIVAL, STAFF = 30, CHOIR };
+
+static struct sides sides;
+static struct store *abandoned, *cluster;
+static uint64_t shared;
+
+static struct change creating_group(unsigned group, const char *name) {
+    struct change change = change_of(CHANGE_GROUP_ADD, group);
+    assert_int_equal(group_name_parse(str_of(name), &change.login, NULL), 0);
+    return change;
+}
+
+static struct change about_group_member(enum change_kind kind, unsigned group, unsigned account) {
+    return (struct change){.kind = kind, .uuid = id_of(group), .member = id_of(account), .machine = true};
+}
+
+static void apply_to_both(struct change change) {
+    apply(abandoned, change);
+    apply(cluster, change);
+    shared++;
+}
+
+// On both sides, Ann and Bob are the staff, whose room is "lunch". No group names the room "news".
+static int set_up(void **state) {
+    (void)state;
+    begin(&sides);
+    cluster = sides.now;
+    abandoned = store_open_writer(sides.before, NULL);
+    shared = SHARED;
+    apply_to_both(change_creating("cy", CY));
+    apply_to_both(change_creating("dee", DEE));
+    apply_to_both(creating_room(0, LUNCH, "lunch", false));
+    apply_to_both(creating_room(0, NEWS, "news", false));
+    apply_to_both(creating_group(STAFF, "staff"));
+    apply_to_both(NAMING_ROOMS(STAFF, LUNCH));
+    apply_to_both(about_group_member(CHANGE_MEMBER_ADD, STAFF, ANN));
+    apply_to_both(about_group_member(CHANGE_MEMBER_ADD, STAFF, BOB));
+    found_next(cluster);
+    return 0;
+}
+
+static int tear_down(void **state) {
+    (void)state;
+    end(&sides);
+    return 0;
+}
+
+// As in a cluster, a whole page of changes is chosen before the first of them is applied.
+static void merge(uint64_t conflicts) {
+    struct merger *merger;
+    struct proposal *wanted;
+    struct buf bytes = {0};
+    struct change change;
+    int more;
+    store_close(abandoned);
+    mark_for_merge(&sides, shared);
+    assert_int_equal(merger_open(&merger, sides.home, sides.scratch.directory, NULL), 1);
+    for (unsigned step = 0; (more = merger_step(merger, &wanted, &(struct err){0})) > 0; step++) {
+        assert_in_range(step, 0, 100);
+        for (; wanted != NULL; wanted = wanted->next) {
+            batch_choose_rules(&wanted->change, true);
+            buf_truncate(&bytes, 0);
+            assert_true(change_encode(&wanted->change, &bytes) == 0 &&
+                        change_decode(buf_str(&bytes), &change) == 0);
+            wanted->answer.outcome = try_apply(cluster, &change);
+            merger_take(merger, wanted);
+        }
+    }
+    assert_int_equal(more, 0);
+    assert_int_equal(merger_sum(merger).left, conflicts);
+    merger_close(merger);
+    buf_free(&bytes);
+}
+
+static bool is_member(unsigned room, unsigned account) {
+    const struct uuid room_id = id_of(room), account_id = id_of(account);
+    struct room_member member;
+    assert_int_equal(store_room_member(cluster, &room_id, &account_id, &member, NULL), 0);
+    return member.joined != 0;
+}
+
+static bool names(unsigned group, unsigned room) {
+    const struct uuid group_id = id_of(group), room_id = id_of(room);
+    struct group_rooms rooms;
+    assert_int_equal(store_group_rooms(cluster, &group_id, &rooms, NULL), 0);
+    return group_rooms_have(&rooms, &room_id);
+}
+
+static void the_lists_arrive_and_the_members_of_both_sides_join(void **state) {
+    (void)state;
+    apply(abandoned, creating_room(0, FRESH, "fresh", false));
+    apply(abandoned, NAMING_ROOMS(STAFF, NEWS, FRESH));
+    apply(abandoned, creating_group(CHOIR, "choir"));
+    apply(abandoned, about_group_member(CHANGE_MEMBER_ADD, CHOIR, CY));
+    apply(abandoned, NAMING_ROOMS(CHOIR, LUNCH));
+    apply(cluster, about_group_member(CHANGE_MEMBER_ADD, STAFF, DEE));
+    merge(0);
+    assert_true(names(STAFF, NEWS) && names(STAFF, FRESH) && !names(STAFF, LUNCH) && names(CHOIR, LUNCH));
+    assert_true(is_member(FRESH, ANN) && is_member(FRESH, DEE) && is_member(LUNCH, CY));
+}
+
+static void lists_that_both_sides_have_changed_are_a_conflict(void **state) {
+    (void)state;
+    apply(abandoned, NAMING_ROOMS(STAFF, NEWS));
+    apply(cluster, NAMING_ROOMS(STAFF, 0));
+    merge(1);
+    assert_false(names(STAFF, NEWS) || names(STAFF, LUNCH));
+}
+
+static void a_group_arrives_without_a_room_whose_name_is_taken(void **state) {
+    (void)state;
+    apply(abandoned, creating_room(0, FRESH, "fresh", false));
+    apply(abandoned, creating_group(CHOIR, "choir"));
+    apply(abandoned, NAMING_ROOMS(CHOIR, FRESH, NEWS));
+    apply(cluster, creating_room(0, RIVAL, "fresh", false));
+    merge(2);
+    assert_true(names(CHOIR, NEWS) && !names(CHOIR, FRESH) && !names(CHOIR, RIVAL));
+}
+
+static void nobody_joins_a_room_that_the_cluster_has_made_private(void **state) {
+    (void)state;
+    apply(abandoned, NAMING_ROOMS(STAFF, LUNCH, NEWS));
+    apply(abandoned, about_group_member(CHANGE_MEMBER_ADD, STAFF, CY));
+    apply(cluster, flagging_room(LUNCH, USER_ROOM_SETS_PRIVATE));
+    apply(cluster, flagging_room(NEWS, USER_ROOM_SETS_PRIVATE));
+    merge(0);
+    assert_false(names(STAFF, LUNCH) || names(STAFF, NEWS) || is_member(LUNCH, CY) || is_member(NEWS, ANN));
+}
+
+static void
+a_room_that_the_abandoned_side_has_made_private_keeps_only_the_members_of_that_side(void **state) {
+    (void)state;
+    apply(abandoned, creating_group(CHOIR, "choir"));
+    apply(abandoned, about_group_member(CHANGE_MEMBER_ADD, CHOIR, CY));
+    apply(abandoned, NAMING_ROOMS(CHOIR, NEWS));
+    apply(abandoned, flagging_room(NEWS, USER_ROOM_SETS_PRIVATE));
+    apply(cluster, about_group_member(CHANGE_MEMBER_ADD, STAFF, DEE));
+    apply(cluster, NAMING_ROOMS(STAFF, NEWS));
+    merge(0);
+    assert_true(is_member(NEWS, CY) && !names(STAFF, NEWS) && !names(CHOIR, NEWS));
+    assert_false(is_member(NEWS, ANN) || is_member(NEWS, BOB) || is_member(NEWS, DEE));
+}
+
+static void a_user_who_has_left_only_the_group_stays_in_its_room(void **state) {
+    (void)state;
+    apply(abandoned, about_group_member(CHANGE_MEMBER_ADD, STAFF, CY));
+    apply(abandoned, about_group_member(CHANGE_MEMBER_REMOVE, STAFF, CY));
+    merge(0);
+    assert_true(is_member(LUNCH, CY));
+}
+
+static void users_who_left_or_were_removed_on_either_side_stay_out(void **state) {
+    (void)state;
+    apply(abandoned, NAMING_ROOMS(STAFF, LUNCH, NEWS));
+    for (unsigned account = CY; account <= DEE; account++) {
+        apply(abandoned, about_group_member(CHANGE_MEMBER_ADD, STAFF, account));
+        apply(abandoned, about_member(CHANGE_ROOM_MEMBER_LEAVE, account, LUNCH, account));
+    }
+    apply(abandoned, about_member(CHANGE_ROOM_MEMBER_LEAVE, ANN, NEWS, ANN));
+    apply(abandoned, about_member(CHANGE_ROOM_MEMBER_LEAVE, BOB, NEWS, BOB));
+    apply(cluster, about_group_member(CHANGE_MEMBER_ADD, STAFF, DEE));
+    apply(cluster, about_member(CHANGE_ROOM_MEMBER_REMOVE, 0, NEWS, CY));
+    apply(cluster, joining_room(NEWS, BOB));
+    merge(0);
+    assert_false(is_member(LUNCH, CY) || is_member(LUNCH, DEE) || is_member(NEWS, ANN) ||
+                 is_member(NEWS, CY));
+    assert_true(is_member(NEWS, BOB) && is_member(NEWS, DEE));
+}
+
+#define SPLIT(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        SPLIT(the_lists_arrive_and_the_members_of_both_sides_join),
+        SPLIT(lists_that_both_sides_have_changed_are_a_conflict),
+        SPLIT(a_group_arrives_without_a_room_whose_name_is_taken),
+        SPLIT(nobody_joins_a_room_that_the_cluster_has_made_private),
+        SPLIT(a_room_that_the_abandoned_side_has_made_private_keeps_only_the_members_of_that_side),
+        SPLIT(a_user_who_has_left_only_the_group_stays_in_its_room),
+        SPLIT(users_who_left_or_were_removed_on_either_side_stay_out),
+    };
+    return cmocka_run_group_tests_name("merge of the rooms of groups", tests, NULL, NULL);
+}
