@@ -5,7 +5,6 @@
 
 #include "store/directory/directory_json.h"
 
-int group_write(struct buf *out, const struct group *group);
 struct json_writer;
 // Writes the fields `history`, `past` and `max_age`.
 void room_options_write(struct json_writer *json, const struct room_options *options);

@@ -291,6 +291,8 @@ const char *const core_schemas[] = {
     "        members: {type: integer, format: int32, minimum: 0, description: \"The number of members.\"}",
     ("        speakers: {type: string, description: \"The UUID of a group. Only members who are also in that "
      "group can post. If absent, all members can post.\"}"),
+    ("        rooms: {type: array, items: {type: string}, description: \"The names of the user rooms that "
+     "its members join. Present only for admins, and if there are any.\"}"),
     "        history: {type: boolean, description: \"False means that messages are only delivered live.\"}",
     "        past: {enum: [joined, all], description: \"`all` shows new members the earlier messages.\"}",
     "        max_age: {type: [string, 'null'], description: \"How long messages are kept, such as `90d`.\"}",
@@ -317,6 +319,8 @@ const char *const core_schemas[] = {
     "        name: {type: string}",
     ("        speakers: {type: [string, 'null'], description: \"The UUID of the group whose members can "
      "post, or null to let all members post.\"}"),
+    ("        rooms: {type: [array, 'null'], maxItems: 64, items: {type: string}, description: \"The names "
+     "or UUIDs of open user rooms, which its members join.\"}"),
     "        history: {type: boolean}",
     "        past: {enum: [joined, all]}",
     ("        max_age: {type: [string, 'null'], description: \"null means the setting "
@@ -328,6 +332,8 @@ const char *const core_schemas[] = {
     "      properties:",
     "        name: {type: string}",
     "        speakers: {type: [string, 'null']}",
+    ("        rooms: {type: [array, 'null'], maxItems: 64, items: {type: string}, description: \"Replaces "
+     "the list. The members join the rooms that are new in it.\"}"),
     "        history: {type: boolean}",
     "        past: {enum: [joined, all]}",
     ("        max_age: {type: [string, 'null'], description: \"null means the setting "

@@ -63,7 +63,7 @@ static bool add_member(const struct account *account, const struct membership *m
     struct json_writer *json = &members->page.json;
     struct stream *stream = members->call->worker->stream;
     const struct uuid *room = &members->call->target;
-    members->page.last = members->searches ? account->created : membership->joined;
+    members->page.last = members->searches ? account->created : membership->position;
     if (members->online && !stream_is_online(stream, &account->uuid, members->here ? room : NULL))
         return true;
     json_begin_object(json, NULL);

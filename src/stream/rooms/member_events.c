@@ -331,11 +331,34 @@ static void announce_details(struct pass *pass) {
     buf_free(&pass->details);
 }
 
+// A user who joins a group joins its user rooms in the same revision (store/messages/group_rooms.h).
+static bool visit_joined_room(const struct user_room *room, const struct room_member *member, void *context) {
+    const struct room_walk *walk = context;
+    struct announcement detail = walk->announcement;
+    if (member->joined != detail.clock) return true;
+    detail.room = room->uuid;
+    announce_member(walk->pass, &detail.user, &detail.room, true, detail.clock);
+    announce(walk->pass, detail);
+    return true;
+}
+
+static void report_group_rooms(struct pass *pass, const struct logged *logged) {
+    struct room_walk walk = {pass,
+                             {.subject = DETAIL_MEMBER, .user = logged->member, .clock = logged->clock}};
+    if (logged->kind == CHANGE_MEMBER_ADD &&
+        store_user_rooms_of(pass->store, &logged->member, visit_joined_room, &walk, &pass->err) < 0)
+        pass->failed = true;
+    // A whole group may have joined, and the change log names neither the users nor the rooms.
+    if (logged->kind == CHANGE_GROUP_MODIFY && logged->sets & CHANGE_SETS_ROOMS)
+        leave_out(pass, ROOM_WANTS_MEMBERS);
+}
+
 static bool take_change(const struct logged *logged, void *context) {
     struct pass *pass = context;
     const int *takers = pass->takers;
     if (takers[PRESENCE] + takers[MEMBERS] > 0) report_membership(pass, logged);
     if (takers[DETAIL_MEMBER] > 0) collect_details(pass, logged);
+    if (takers[PRESENCE] + takers[MEMBERS] + takers[DETAIL_MEMBER] > 0) report_group_rooms(pass, logged);
     return !pass->failed && takers[PRESENCE] + takers[MEMBERS] + takers[DETAIL_MEMBER] > 0;
 }
 
