@@ -132,6 +132,8 @@ static int open_database(struct store *store, struct err *err) {
     if (rc == SQLITE_OK) rc = sqlite3_db_config(store->db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
     if (rc == SQLITE_OK) rc = sqlite3_db_config(store->db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
     if (rc == SQLITE_OK) rc = sqlite3_db_config(store->db, SQLITE_DBCONFIG_ENABLE_FKEY, 1, NULL);
+    // Otherwise a statement is compiled for each run if the value of a parameter could select a partial index.
+    if (rc == SQLITE_OK) rc = sqlite3_db_config(store->db, SQLITE_DBCONFIG_ENABLE_QPSG, 1, NULL);
     return rc == SQLITE_OK ? 0 : store_refused(store, rc, err);
 }
 
@@ -236,15 +238,22 @@ void store_use(struct store *store, struct cache *cache) {
     store->cache = cache;
 }
 
-int store_hold(struct store *reader, uint64_t as_of, struct err *err) {
-    if (STORE_RUN(reader, STATEMENT_SNAPSHOT, err) != 0) return -1;
-    reader->as_of = as_of;
-    return 0;
+// Inside a transaction, the writer answers queries about these rows from memory.
+static int read_totals(struct store *writer, struct err *err) {
+    return meta_read(writer, &writer->meta, err) == 0 ? history_begin(writer, err) : -1;
 }
 
-void store_release(struct store *reader) {
+int store_hold(struct store *store, uint64_t as_of, struct err *err) {
+    if (STORE_RUN(store, STATEMENT_SNAPSHOT, err) != 0) return -1;
+    store->as_of = as_of;
+    if (!store->writer || read_totals(store, err) == 0) return 0;
+    store_release(store);
+    return -1;
+}
+
+void store_release(struct store *store) {
     struct err err;
-    (void)STORE_RUN(reader, STATEMENT_COMMIT, &err); // of what only looked: there is nothing to lose
+    (void)STORE_RUN(store, STATEMENT_COMMIT, &err); // of what only looked: there is nothing to lose
 }
 
 void store_close(struct store *store) {
@@ -282,7 +291,7 @@ int store_begin(struct store *store, struct err *err) {
     if (STORE_RUN(store, STATEMENT_BEGIN, err) != 0) return -1;
     store->changed = false;
     store->former_logins = FORMER_LOGINS_UNKNOWN;
-    if (meta_read(store, &store->meta, err) == 0 && history_begin(store, err) == 0) return 0;
+    if (read_totals(store, err) == 0) return 0;
     store_rollback(store);
     return -1;
 }

@@ -34,9 +34,9 @@ void store_use(struct store *store, struct cache *cache);
 
 // From here on a reader sees the roll as it is at its first look, until store_release: many looks then lock
 // and unlock once. `as_of`: what is durable by now; 0 when it is not known. -1: it goes on without. Not for
-// long: what is held keeps the write-ahead log from being emptied.
-int store_hold(struct store *reader, uint64_t as_of, struct err *err);
-void store_release(struct store *reader);
+// long: what is held keeps the write-ahead log from being emptied. The writer can hold between its transactions.
+int store_hold(struct store *store, uint64_t as_of, struct err *err);
+void store_release(struct store *store);
 
 // --- accounts ---------------------------------------------------------------------------------------------
 struct credential { // wipe when done

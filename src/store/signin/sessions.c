@@ -108,7 +108,12 @@ int sessions_end(struct store *store, const struct change *change, const struct 
     return sessions_revoke(&row, change, END_REVOKED, err);
 }
 
+// Nearly every commit comes here, and one query costs far less than the five writes.
 int sessions_age(struct store *store, struct err *err) {
+    struct row due = ROW_BEGIN(store, STATEMENT_SESSIONS_DUE, AS_NUMBER(store->meta.elapsed_ms));
+    int found = row_next(&due, err);
+    row_end(&due);
+    if (found != 1) return found;
     if (push_lapse_expired(store, err) != 0) return -1;
     struct row over = ROW_BEGIN(store, STATEMENT_SESSIONS_OVER, AS_NUMBER(store->meta.elapsed_ms));
     if (sessions_drop(store, &over, err) != 0 || once_age(store, err) != 0) return -1;

@@ -16,6 +16,9 @@
     "ALTER TABLE sessions ADD COLUMN spent_ms INTEGER;"                                                      \
     "CREATE INDEX sessions_sid ON sessions (sid) WHERE sid IS NOT NULL;"
 
+// Whether a row of the table has expired by ?1, or has not begun to age. NULL sorts first.
+#define FIRST_IS_DUE(table)                                                                                  \
+    "(SELECT until_ms IS NULL OR until_ms <= ?1 FROM " table " ORDER BY until_ms LIMIT 1)"
 #define SESSION_USED "coalesce(used_ms, made_ms)"
 // The latest time up to now (?5) at which a kept session may have been used. Uses go unrecorded for keep_ms / ?6.
 // After an earlier shortening, the session's end minus keep_ms is the time that was assumed then.
@@ -74,6 +77,7 @@
     X(LINKS_END, false, "DELETE FROM sessions WHERE account = ?1 AND kind = ?2")                                   \
     X(LINKS_REVOKE, false, "DELETE FROM sessions WHERE client IN (?1, '') AND kind = ?2")                          \
     X(SESSIONS_FORGET, false, "DELETE FROM sessions")                                                              \
+    X(SESSIONS_DUE, true, "SELECT 1 WHERE " FIRST_IS_DUE("sessions") " OR " FIRST_IS_DUE("used_ids"))              \
     X(SESSIONS_OVER, false, "DELETE FROM sessions WHERE until_ms <= ?1")                                           \
     X(SESSIONS_BEGIN, false,                                                                                       \
       "UPDATE sessions SET until_ms = ?1 + lasts_ms - (" SESSION_USED " - made_ms) WHERE until_ms IS NULL")

@@ -77,8 +77,22 @@ static void the_quota_of_messages_is_checked_through_indexes(void **state) {
     }
 }
 
+// By default, SQLite compiles a statement for each run if the value of a parameter could select a partial index.
+static void no_statement_is_compiled_again_for_new_parameters(void **state) {
+    struct store *store = store_of(state);
+    assert_int_equal(store_prepare_all(store, NULL), 0);
+    for (unsigned i = 0; i < STATEMENT_END; i++) {
+        sqlite3_stmt *statement = store->statements[i];
+        for (int at = sqlite3_bind_parameter_count(statement); at > 0; at--)
+            sqlite3_bind_int(statement, at, 1);
+        if (sqlite3_expired(statement))
+            fail_msg("this statement is compiled for each run: %s", sqlite3_sql(statement));
+    }
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {CHAT_TEST(the_quota_of_messages_is_checked_through_indexes),
+    const struct CMUnitTest tests[] = {CHAT_TEST(no_statement_is_compiled_again_for_new_parameters),
+                                       CHAT_TEST(the_quota_of_messages_is_checked_through_indexes),
                                        CHAT_TEST(disabling_and_deleting_a_user_uses_indexes),
                                        CHAT_TEST(lists_of_keys_and_members_come_from_an_index_in_order)};
     return cmocka_run_group_tests_name("query_plans", tests, NULL, NULL);
