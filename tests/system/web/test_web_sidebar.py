@@ -1,10 +1,13 @@
 """The sidebar of a user with many rooms, in Chromium: favourites, folded sections, the markers at its edges, and the keyboard."""
 
 import pytest
-from herald_harness import eventually
-from herald_harness.habits_page import chat, device, post_read
+from herald_harness import binary, eventually
+from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.cluster_admin import upgrade
+from herald_harness.earlier import PREVIOUS, earlier
+from herald_harness.habits_page import chat, device, has_mark, post_read
 from herald_harness.page_traffic import observed, set_topic, traffic
-from herald_harness.user_room_page import driver, team
+from herald_harness.user_room_page import RoomTeam, driver, team
 
 __all__ = ["chat", "driver", "team"]
 
@@ -100,12 +103,21 @@ def test_a_favourite_waits_for_the_server_also_across_a_reload(team, chat):
 
 
 @pytest.mark.long
-def test_a_refused_favourite_is_reported_and_undone(team, chat):
-    chat.visit("ann", "7b").run("""const real = fetch; window.fetch = (url, how) =>
-        real(url, `${how.body}`.includes("favorite") ? { ...how, body: '{"favorite":1}' } : how);""")
-    chat.choose("Add to favourites")
-    chat.reads("Not saved: favorite must be true or false")
-    has_rows(chat, "favorites")
+@needs_etcd
+def test_a_favourite_that_an_older_node_prevents_is_reported_and_holds_up_no_other_change(start, driver, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(PREVIOUS)))
+    cluster = Cluster.of_three(start, tmp_path)
+    monkeypatch.setenv("HERALDD", str(current))
+    upgrade(cluster, 0)
+    team = RoomTeam(cluster.members[0])
+    message, = post_read(team, "7b", "one")
+    with device(driver, team) as chat:
+        chat.visit("ann", "7b").choose("Add to favourites")
+        chat.reads("Not saved: The server cannot do this at the moment.")
+        has_rows(chat, "favorites")
+        chat.act("one", "Mark as unread")
+        has_mark(team, "7b", message)
 
 
 @pytest.mark.long
