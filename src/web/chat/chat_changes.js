@@ -10,7 +10,8 @@ import { lastingStorage } from "../session.js";
  * @typedef {object} Change
  * @property {number} token
  * @property {string} subject Names the changed thing, such as "saved 17". A later change of that thing replaces this change.
- * @property {any} value What the page shows meanwhile. Null clears something that a refusal proves gone, so no error is shown.
+ * @property {any} value What the page shows meanwhile. With null, the user loses too little to be told of a refusal, or to be
+ * warned before leaving.
  * @property {[method: string, path: string, body?: unknown]} request
  */
 
@@ -86,7 +87,7 @@ export class Changes {
       () => null,
       (why) => {
         if (herald.isFinal(why)) return why;
-        herald.hasUnsentChanges = this.waiting.length > 0;
+        herald.hasUnsentChanges = this.waiting.some(({ value }) => value !== null);
         throw why;
       },
     );

@@ -352,10 +352,10 @@ export class Composer {
       this.#replace(this.#field.selectionStart, this.#field.selectionEnd, emoji);
     };
     withPicker(({ pickEmoji }, emoji) => {
-      if (!this.element.isConnected) return;
-      // The dialog returns the focus to where it was. On the button, the next typed space would open the dialog again.
-      if (!hasTouchKeyboard()) this.focus();
-      pickEmoji(click, emoji, { title: t("Insert emoji"), choose });
+      const dialog = this.element.isConnected && pickEmoji(click, emoji, { title: t("Insert emoji"), choose });
+      if (!dialog || hasTouchKeyboard()) return;
+      // The browser returns the focus to the button, which a typed space would press. That key can precede the event `close`.
+      for (const type of ["cancel", "close"]) dialog.addEventListener(type, () => (dialog.close(), this.focus()));
     });
   }
 

@@ -206,9 +206,11 @@ def test_a_page_without_its_first_script_asks_for_a_reload(team, chat):
 
 
 @pytest.mark.long
-def test_a_missing_module_for_a_verification_link_is_reported(team, chat):
+def test_a_missing_module_for_a_verification_link_is_requested_again_or_reported(team, chat):
     team.proxy.rule = lambda request: "502" if path_of(request) == "/web/account_email.js" else "pass"
     chat.go(f"{team.address}#verify=token")
+    chat.reads("Cannot reach the server. Retrying…")
+    team.proxy.rule = lambda request: "404" if path_of(request) == "/web/account_email.js" else "pass"
     chat.sign_in("ann").reads("perhaps because the server was upgraded. Reload the page.")
 
 

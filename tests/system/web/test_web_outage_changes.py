@@ -76,6 +76,21 @@ def test_a_change_that_is_refused_after_a_reload_is_reported_and_undone(team, ch
     chat.counts()
 
 
+def test_a_room_that_was_marked_as_read_in_an_outage_stays_read_after_a_reload(team, chat):
+    team.post("bob", "10a", "Unread")
+    chat.connect()
+    chat.counts(_10a=1)
+    refuse_changes(team)
+    chat.choose_in_sidebar("10a", "Mark as read")
+    chat.counts()
+    eventually(lambda: team.proxy.count("PUT /v1/read") > 1, "a second attempt")
+    assert not chat.warns_before_leaving()
+    chat.reload()
+    chat.ready().come_back()
+    eventually(lambda: team.unread("ann")["10a"] == 0, "the marker")
+    chat.counts()
+
+
 def test_signing_out_asks_before_it_discards_a_change(team, chat):
     post_read(team, "7b", "First")
     chat.connect()

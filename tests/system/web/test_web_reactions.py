@@ -162,10 +162,10 @@ def test_a_click_hides_neither_a_new_pin_nor_the_history_after_a_gap(team, chat)
     team.post("bob", "10a", *map(str, range(60)))
     chat.run("document.dispatchEvent(new Event('resume'))")
     chat.wait("window.holding")
-    chat.act("Vote", "'React with 👍'")
+    chat.act("Vote", "'React with ✅'")
     chat.run("release()")
     chat.find(".reactions [value=🎉]")
-    chat.find(".reactions [value=👍][aria-pressed=true]")
+    chat.find(".reactions [value=✅][aria-pressed=true]")
 
 
 @pytest.mark.long
@@ -319,17 +319,17 @@ def test_marks_are_right_after_a_reconnect_and_after_a_gap(team, chat):
     team.proxy.cut_streams()
     chat.reads("Reconnecting…")
     chat.click(".reactions button")
-    chat.reads("Not saved: The server cannot be reached.")
+    chips(chat, "Vote", "👍 2*")
     react(team, "mara", message, "👍")
     pin(team, "mara", message)
     team.proxy.rule = lambda request: "pass"
-    chips(chat, "Vote", "👍 2")
+    chips(chat, "Vote", "👍 3*")
     chat.find(".pin-mark")
 
     # A frozen tab has no subscription, and the next one replays only the latest events.
     chat.run("document.dispatchEvent(new Event('freeze'))")
     team.proxy.cut_streams()
-    for login in "bob", "mara":
+    for login in "ann", "bob", "mara":
         react(team, login, message, "👍", "DELETE")
     pin(team, "mara", message, "DELETE")
     team.post("bob", "10a", *map(str, range(60)))

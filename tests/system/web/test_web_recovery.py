@@ -500,26 +500,31 @@ def test_a_dead_connection_is_renewed(team, chat, cause):
 def test_a_script_that_keeps_failing_reloads_once_and_then_only_on_request(team, chat):
     connected(team, chat, "root")
     fail(team, "502", "GET /web/selection.")
+    chat.run("window.isOld = true")
     chat.press("Users")
-    eventually(lambda: team.proxy.count("GET /web/selection.") == 2, "a reload")
+    chat.wait("!window.isOld")
     chat.reads("This page could not be loaded.")
+    chat.run("window.isOld = true")
     recover_much_later(team, chat)
-    assert team.proxy.count("GET /web/selection.") == 2
-    fail(team, "pass")
+    assert chat.run("return window.isOld")
     chat.press("Try again")
-    eventually(lambda: "Mara Keller" in chat.text(), "the page to reload")
+    chat.wait("!window.isOld")
 
 
 @pytest.mark.long
-def test_a_failed_script_does_not_reload_over_an_edited_form(team, chat):
+def test_a_failed_script_is_loaded_again_without_a_reload_over_an_edited_form(team, chat):
     connected(team, chat, "root")
     chat.press("Settings")
     chat.type("#page > :not([hidden]) form input", "unsaved")
+    chat.run("document.activeElement.dataset.typed = ''")
     fail(team, "502", "GET /web/selection.")
     chat.press("Users")
     chat.reads("This page could not be loaded.")
     recover_much_later(team, chat)
-    assert team.proxy.count("GET /web/selection.") == 1
+    fail(team, "pass")
+    chat.run("dispatchEvent(new Event('online'))")
+    chat.reads("Mara Keller")
+    assert chat.run("return document.querySelector('[data-typed]').value").endswith("unsaved")
 
 
 @pytest.mark.long
