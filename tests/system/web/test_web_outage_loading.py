@@ -20,6 +20,7 @@ def test_a_first_file_waits_for_the_code_that_uploads_it(team, chat):
         chat.pick({"photo.png": png(30, 30)})
         chat.lists_names(EARLY, "photo.png")
         assert chat.warns_before_leaving()
+        chat.check_screen("early-files")
     chat.has_uploaded("photo.png")
     chat.lists_names(EARLY)
     team.share("bob", "Mine", team.files("bob").upload(b"x", "notes.txt"))
@@ -102,6 +103,12 @@ def test_go_to_finds_open_rooms_after_a_failure(team, chat):
         chat.type(".finder input", "lun")
         eventually(lambda: team.proxy.count("GET /web/chat_finder."), "an attempt")
     chat.wait("document.querySelector('.finder [role=option]').innerText.includes('lunch')")
+
+
+def test_the_offer_to_join_a_room_appears_after_a_failure(team, chat):
+    team.create("bob", "lunch")
+    team.proxy.fail_once("GET /web/chat_room_browser.", "502")
+    chat.visit("ann", "lunch").find(".chat-unavailable button")
 
 
 def test_a_file_that_the_server_no_longer_has_asks_for_a_reload(team, chat):
