@@ -58,6 +58,10 @@ const insist = (ask) =>
     }),
   );
 
+// Waits for the module that handles a link. It resolves to undefined if the server no longer has that module.
+/** @template T @param {() => Promise<T>} load */
+const loadForLink = (load) => insist(() => load().catch(explainImport)).catch((why) => void toast(why.message));
+
 // Shows nothing else until the server has ended the session of a user who has signed out.
 async function finishSignOut() {
   if (!herald.isSigningOut) return;
@@ -228,9 +232,9 @@ function watchVersion(left, isFresh) {
 /**
  * Loads a tab's scripts, and opens the tab in `root`. If that fails, it says so.
  * @param {(typeof TABS)[number]} tab @param {HTMLElement} root @param {AppPage} page @param {AbortSignal} left
- * @returns {Promise<Opened>}
+ * @param {() => void} openAgain Replaces `root`. @returns {Promise<Opened>}
  */
-async function openTab(tab, root, page, left) {
+async function openTab(tab, root, page, left, openAgain) {
   /** @param {string} text */
   const refuse = (text) => {
     fill(root, make("main", "gate", make("div", "failure", make("h1", {}, tab.title), make("p", { role: "alert" }, text))));
@@ -246,11 +250,12 @@ async function openTab(tab, root, page, left) {
   // Some of an admin's tabs import modules of the chat.
   if (isUnreadable && isOldBrowser()) return refuse("This browser is too old for this page. Update it, or use another browser.");
   if (module) return module.open(root, page);
-  // A browser remembers that a script has failed, so only a reload can try again.
   const reason = herald.offline
     ? t("This page could not be loaded. The server did not respond.")
     : t("This page could not be loaded. The download of its scripts or styles failed.");
   const failure = loadFailure(new Error(reason), async (byUser) => {
+    if (await tab.load().catch(() => null)) return void (root.isConnected && openAgain());
+    // The server may have other scripts by now.
     const stamp = await serverStamp(herald);
     if (stamp && byUser) herald.reload();
     else if (stamp) reloadIfIdle(`failure ${stamp}`);
@@ -352,7 +357,7 @@ function stay(about, isFresh) {
     /** @param {typeof current} tab */
     const load = (tab) => {
       const root = make("div", { hidden: true, lang: tab.all ? undefined : "en" }),
-        here = { root, opened: openTab(tab, root, page, left.signal) };
+        here = { root, opened: openTab(tab, root, page, left.signal, () => (root.remove(), open.delete(tab.id), show())) };
       open.set(tab.id, here);
       byId("page").append(root);
       return here;
@@ -395,12 +400,12 @@ function stay(about, isFresh) {
 async function linkOwner(link) {
   const owner = await insist(() => herald.request("POST", "/v1/links/check", { link })).catch(() => null);
   if (owner) return owner;
-  const module = await import("./account/invalid_link.js").catch(explainImport).catch((why) => void toast(why.message));
+  const module = await loadForLink(() => import("./account/invalid_link.js"));
   await module?.explainInvalidLink();
   return null;
 }
 
-const loadVerification = () => import("./account/account_email.js").catch(explainImport).catch((why) => void toast(why.message));
+const loadVerification = () => loadForLink(() => import("./account/account_email.js"));
 
 // The Back button and a restored browser session take the page from the cache, without asking the server.
 const isRestored = () =>
@@ -443,7 +448,7 @@ async function start() {
   /** @type {{login?: string, words?: string, isSpent?: true, hasSignedUp?: true} | undefined} */
   let prompt;
   if (signup) {
-    const module = await import("./account/signup.js").catch(explainImport).catch((why) => void toast(why.message));
+    const module = await loadForLink(() => import("./account/signup.js"));
     prompt = { login: await module?.signUp(herald, signup, insist, signOut) };
   }
   if (verification && !herald.me) prompt = await (await loadVerification())?.confirmWithReceipt(herald, verification);

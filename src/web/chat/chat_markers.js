@@ -74,16 +74,21 @@ export class ReadMarkers {
     if (!place || this.#saving.size >= SAVING_MAX) return;
     this.#unsaved.delete(place);
     this.#saving.add(place);
-    await this.#state.persist(() => this.#send(place));
+    await this.#send(place);
     this.#saving.delete(place);
     this.#saveNext();
   }
 
+  // After a failure, the marker waits among the user's changes, so that a reload does not lose it.
   /** @param {Room | ChatThread} place */
   #send(place) {
-    const { herald } = this.#state;
-    if (!(place instanceof Room)) return herald.attempt("PUT", place.path, { read: place.read });
-    this.#sent.remember(`${place.read}`);
-    return herald.attemptWithoutReplies("PUT", `/v1/read?${place.query}`, { id: place.read });
+    const { herald, changes } = this.#state,
+      isRoom = place instanceof Room,
+      path = isRoom ? `/v1/read?${place.query}&replies=false` : place.path,
+      body = isRoom ? { id: place.read } : { read: place.read };
+    if (isRoom) this.#sent.remember(`${place.read}`);
+    return herald
+      .attempt("PUT", path, body)
+      .catch((why) => herald.isFinal(why) || changes.send(`read ${path}`, null, ["PUT", path, body]));
   }
 }
