@@ -10138,6 +10138,7 @@ components:
             - busy
             - clock_not_reached
             - storage_unavailable
+            - upgrade_pending
             - sign_out_pending
             - file_missing
             - outcome_unknown

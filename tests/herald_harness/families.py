@@ -459,6 +459,8 @@ def write_group_mentions(site: WritingSite) -> None:
     root = post(site, author, "to=@general", text)["id"]
     post(site, author, f"to=@general&thread={root}", text)
     as_user(site, author, "PUT", f"/v1/activities/log.rooms/{root}", {"text": f"{text} please"})
+    page = as_user(site, member, "GET", f"/v1/messages?to=@general&thread={root}")["messages"]
+    assert ["mentioned_groups" in one for one in page] == [site.level >= 33] * 2
 
 
 def write_follows(site: WritingSite) -> None:

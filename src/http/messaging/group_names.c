@@ -2,6 +2,7 @@
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/messaging/reactions.h"
+#include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "store/messages/mentioned_groups.h"
 
@@ -18,9 +19,13 @@ static void list_names(struct call *call) {
     struct login begins = {0};
     struct str text;
     struct err err;
+    char why[PROPOSER_WHY];
     bool given;
     if (!call_parameter(call, "begins", &given, &text)) return;
-    bool may_match = !given || text.len == 0 || login_parse(text, &begins, NULL) == 0;
+    // While the cluster has an older node, no message stores its groups.
+    uint8_t level = change_extension_level(&(struct change_extension){.mentions_groups = true});
+    bool may_match = proposer_supports(call->worker->server->on.proposer, level, why) &&
+                     (!given || text.len == 0 || login_parse(text, &begins, NULL) == 0);
     struct json_writer json = call_begin_json(call);
     json_begin_array(&json, "names");
     if (may_match && store_mentionable_groups(worker_store(call->worker), &user, begins.fold, LISTED_MAX,

@@ -78,6 +78,7 @@
     X(BUSY, "busy", 503, "Service unavailable")                                                              \
     X(CLOCK, "clock_not_reached", 503, "This server has not reached the requested revision")                 \
     X(STORAGE, "storage_unavailable", 503, "Storage unavailable")                                            \
+    X(UPGRADE_PENDING, "upgrade_pending", 503, "An older node does not support this change")                 \
     X(SIGN_OUT_PENDING, "sign_out_pending", 503, "The sign-out is not stored yet")                           \
     X(FILE_MISSING, "file_missing", 503, "The file is missing or damaged")                                   \
     X(IN_DOUBT, "outcome_unknown", 500, "The message may have been stored")                                  \
