@@ -18,7 +18,7 @@
 
 // See uses_rooms.
 #define MISSES          64
-#define MISSES_PER_ROOM 2
+#define MISSES_PER_ROOM 8
 
 enum source {
     SOURCE_ROWS,
@@ -95,7 +95,8 @@ static int append_id(struct cursor *cursor, uint64_t id, struct err *err) {
     return buf_append(&cursor->ids, &id, sizeof id) == 0 ? 0 : out_of_memory(err);
 }
 
-static int load_from_statement(struct message_walk *walk, struct cursor *cursor, struct err *err) {
+static int load_from_statement(struct message_walk *walk, struct cursor *cursor, size_t most,
+                               struct err *err) {
     static const enum statement statements[][2] = {
         [SOURCE_ROWS] = {STATEMENT_MESSAGES_AFTER, STATEMENT_MESSAGES_BEFORE},
         [SOURCE_TIMELINE] = {STATEMENT_TIMELINE_AFTER, STATEMENT_TIMELINE_BEFORE},
@@ -109,9 +110,9 @@ static int load_from_statement(struct message_walk *walk, struct cursor *cursor,
     struct row row = cursor->source == SOURCE_SAVED
                          ? ROW_BEGIN(walk->store, which, AS_SCAN(rest), AS_ID(walk->query->saved_by))
                          : ROW_BEGIN(walk->store, which, AS_SCAN(rest));
-    unsigned count = 0;
+    size_t count = 0;
     int more = 1;
-    for (; more == 1 && count < cursor->load && (more = row_next(&row, err)) == 1; count++)
+    for (; more == 1 && count < most && (more = row_next(&row, err)) == 1; count++)
         if (append_id(cursor, row_natural(&row, 0), err) != 0) more = -1;
     row_end(&row);
     if (more == 0 && count != 1) index_scan_end(rest); // Some statements return only the nearest ID.
@@ -140,8 +141,9 @@ static int load(struct message_walk *walk, struct cursor *cursor, struct err *er
     if (cursor->source == SOURCE_CANDIDATES)
         return message_index_scan(walk->store, &cursor->rest, walk->query->probe,
                                   cursor->load / IDS_PER_BLOCK, &cursor->ids, err);
-    bool reads_threads = cursor->source == SOURCE_THREAD || cursor->source == SOURCE_UNFOLDED;
-    return (reads_threads ? load_from_threads : load_from_statement)(walk, cursor, err);
+    if (cursor->source == SOURCE_THREAD || cursor->source == SOURCE_UNFOLDED)
+        return load_from_threads(walk, cursor, err);
+    return load_from_statement(walk, cursor, cursor->load, err);
 }
 
 // Drops the IDs that the walk has passed, and updates the cursor's rank.
@@ -252,10 +254,28 @@ static int build_lists(struct message_walk *walk, struct err *err) {
     return 0;
 }
 
-// The index of an author or of files is usually the narrowest, so the walk starts without the list of rooms, and
-// finds the room in each row. That list costs a lookup for each room, and joins once as much time has been wasted.
+// The index of an author or of files is usually the narrowest, so the walk starts without the list of rooms, and finds
+// the room in each row. The list joins once the rows of other rooms have cost about as much as reading it.
 static bool uses_rooms(const struct message_walk *walk) {
     return walk->misses_left == 0;
+}
+
+// Only the list of rooms applies the search index. It joins at once, unless another list has fewer IDs than the walk may miss.
+static int choose_for_words(struct message_walk *walk, struct err *err) {
+    for (struct list *list = walk->lists; list < walk->lists + LIST_ROOMS; list++) {
+        size_t count;
+        struct cursor *cursors = cursors_of(list, &count);
+        bool is_short = list->is_used;
+        for (struct cursor *cursor = cursors; cursor < cursors + count; cursor++) {
+            if (load_from_statement(walk, cursor, walk->misses_left, err) != 0) return -1;
+            is_short &= cursor->ids.len / sizeof(uint64_t) < walk->misses_left;
+            catch_up(walk, cursor);
+        }
+        build_heap(list);
+        if (is_short) return 0;
+    }
+    walk->misses_left = 0;
+    return 0;
 }
 
 // Moves walk->next towards the next ID that all lists have. Returns a cursor with that rank, which either must be
@@ -323,7 +343,7 @@ static int read_row(struct run *run, enum source source) {
     int found = source == SOURCE_UPDATE_NOTICES
                     ? store_update_notice(walk->store, id, take_row, run, run->err)
                     : message_read(walk->store, id, &run->hidden, take_row, run, run->err);
-    if (!uses_rooms(walk) && (run->is_foreign || has_probe(walk->query))) walk->misses_left--;
+    if (!uses_rooms(walk) && run->is_foreign) walk->misses_left--;
     return found < 0 || run->failed ? -1 : 0;
 }
 
@@ -350,7 +370,8 @@ static int start(struct message_walk *walk, const struct room_view *views, struc
     walk->next = convert(walk, query->position < MESSAGE_ID_MAX ? query->position : MESSAGE_ID_MAX) + 1;
     if (store_history_state(walk->store, &state, err) != 0) return -1;
     walk->last_id = state.last_id;
-    return read_boundary(walk, &walk->indexed, err) != 0 ? -1 : build_lists(walk, err);
+    if (read_boundary(walk, &walk->indexed, err) != 0 || build_lists(walk, err) != 0) return -1;
+    return has_probe(query) && !uses_rooms(walk) ? choose_for_words(walk, err) : 0;
 }
 
 struct message_walk *message_walk_open(struct store *store, const struct room_view *views, size_t count,

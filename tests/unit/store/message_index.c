@@ -400,7 +400,7 @@ static void a_search_reads_only_the_rows_that_its_narrowest_index_lists(void **s
     build(store);
     assert_int_equal(rows_read(store, BOB, "q3", 0, 1), 1);
     assert_int_equal(rows_read(store, BOB, "usual", BOB, 1), 1);
-    assert_in_range(rows_read(store, BOB, "figures", ANN, 1), 1, 100);
+    assert_int_equal(rows_read(store, BOB, "figures", ANN, 1), 1);
     assert_in_range(rows_read(store, CEM, "", ANN, 1), 1, 100);
 }
 
