@@ -211,17 +211,24 @@ static int open_walk(struct page *page) {
     return page->walk != NULL ? 0 : -1;
 }
 
-// Returns 1, or 0 if the room was not found, or -1.
+// The next two functions return 1, or 0 if the user cannot read the named room, or -1.
+
+// Drops what holds only within a snapshot.
+static int enter_snapshot(struct page *page) {
+    struct page_request *request = page->request;
+    page->view.number = page->replies.room = ROOM_UNUSED;
+    return request->name.given ? room_name_find(&request->name, page->store, &page->view, &request->job.err)
+                               : 1;
+}
+
 static int begin_page(struct page_request *request, struct store *store) {
     struct page *page = request->page = malloc(sizeof *page);
     if (page == NULL) return err_set(&request->job.err, ERR_MEMORY, "out of memory");
     *page = (struct page){.request = request,
                           .store = store,
                           .json = json_begin(&request->job.body),
-                          .view.number = ROOM_UNUSED,
                           .authors = {store, &request->name}};
-    int found =
-        request->name.given ? room_name_find(&request->name, store, &page->view, &request->job.err) : 1;
+    int found = enter_snapshot(page);
     if (found != 1) return found;
     json_begin_array(&page->json, "messages");
     return prepare_query(page) != 0 || open_walk(page) != 0 ? -1 : 1;
@@ -230,10 +237,7 @@ static int begin_page(struct page_request *request, struct store *store) {
 static int continue_page(struct page *page) {
     struct err *err = &page->request->job.err;
     if (message_walk_run(page->walk, take_message, page, err) < 0 || page->state == PAGE_FAILED) return -1;
-    if (page->state == PAGE_OPEN && !page->query.finished) {
-        page->view.number = page->replies.room = ROOM_UNUSED; // These caches hold only within a snapshot.
-        return HISTORY_PAUSED;
-    }
+    if (page->state == PAGE_OPEN && !page->query.finished) return HISTORY_PAUSED;
     json_end_array(&page->json);
     if (page_authors_write(&page->authors, &page->json, err) != 0) return -1;
     if (page->state == PAGE_HAS_NEXT)
@@ -245,7 +249,7 @@ static int continue_page(struct page *page) {
 
 int history_page_query(struct history_job *job, struct store *store) {
     struct page_request *request = (struct page_request *)job;
-    int result = request->page != NULL ? 1 : begin_page(request, store);
+    int result = request->page != NULL ? enter_snapshot(request->page) : begin_page(request, store);
     if (result == 1) result = continue_page(request->page);
     if (result != HISTORY_PAUSED) history_page_fini(job);
     return result;

@@ -94,6 +94,17 @@ def test_a_paused_search_returns_nothing_more_from_a_room_that_the_user_has_left
         assert ids_of(page.result()) == [direct]
 
 
+def test_a_paused_page_of_a_room_that_the_user_has_left_gets_404_instead_of_ending_early(forum, clock):
+    for _ in range(5):
+        forum.post("ann", "hay")
+    with ThreadPoolExecutor() as threads:
+        with clock.hold():
+            page = threads.submit(forum.expect, 404, "bob", "GET", "/v1/messages?to=7b")
+            clock.await_held()
+            forum.take_out("bob", "7b")
+        assert "messages" not in page.result().json
+
+
 @pytest.mark.long
 def test_paused_searches_get_503_and_do_not_delay_a_shutdown(start, forum, clock):
     for _ in range(20):
