@@ -15,6 +15,7 @@
 struct gram_reader {
     const uint8_t *at, *end;
     uint64_t window; // The last three characters of the word. It has zeros before the word's start.
+    bool after_rare;
 };
 
 static uint64_t last_characters(uint64_t window, unsigned count) {
@@ -38,12 +39,10 @@ static inline uint32_t read_character(struct gram_reader *reader) {
     return character;
 }
 
-static inline bool is_rare(uint64_t character) {
-    static const bool rare[128] = {
-        ['0'] = 1, 1,         1,         1,         1,         1,         1,         1,         1,
-        1,         ['j'] = 1, ['q'] = 1, ['x'] = 1, ['z'] = 1, ['#'] = 1, ['&'] = 1, ['+'] = 1, ['@'] = 1};
-    return character < sizeof rare && rare[character];
-}
+// It covers every byte, although only ASCII characters are rare.
+static const bool is_rare[256] = {
+    ['0'] = 1, ['1'] = 1, ['2'] = 1, ['3'] = 1, ['4'] = 1, ['5'] = 1, ['6'] = 1, ['7'] = 1, ['8'] = 1,
+    ['9'] = 1, ['j'] = 1, ['q'] = 1, ['x'] = 1, ['z'] = 1, ['#'] = 1, ['&'] = 1, ['+'] = 1, ['@'] = 1};
 
 // Reads one character, and returns the number of n-grams that end with it. A quote separates words like a space,
 // because a query may use it to mark a phrase.
@@ -51,15 +50,16 @@ static inline unsigned read_grams(struct gram_reader *reader, struct gram grams[
     uint32_t character = read_character(reader);
     bool separates = character <= ' ' || character == '"';
     reader->window = separates ? 0 : last_characters(reader->window << CHARACTER_BITS | character, 3);
-    uint64_t pair = last_characters(reader->window, 2), previous = pair >> CHARACTER_BITS;
+    uint64_t pair = last_characters(reader->window, 2);
+    bool has_rare = reader->after_rare;
+    reader->after_rare = character < sizeof is_rare && is_rare[character];
     if (character < FIRST_SYMBOL) {
-        unsigned count = reader->window != pair;
         grams[0] = gram_of(reader->window);
-        if (!(is_rare(previous) | is_rare(character)) || previous == 0) return count;
-        // A query may have only this pair, and four bits would pass one message in 25.
-        grams[count++] = gram_of(pair);
-        grams[count++] = gram_of(~pair);
-        return count;
+        if (!(has_rare | reader->after_rare) || pair <= character) return reader->window != pair;
+        // A query may have only this pair, and four bits would pass too many messages.
+        grams[1] = gram_of(pair);
+        grams[2] = gram_of(~pair);
+        return 3;
     }
     grams[0] = gram_of(character);
     grams[1] = gram_of(pair);
@@ -98,7 +98,7 @@ size_t signature_size(size_t len) {
 
 size_t signature_size_of(struct str text) {
     size_t rare = 0;
-    for (size_t i = 0; i < text.len; i++) rare += is_rare((uint8_t)text.ptr[i]);
+    for (size_t i = 0; i < text.len; i++) rare += is_rare[(uint8_t)text.ptr[i]];
     return signature_size(text.len + RARE_WEIGHT * rare);
 }
 
@@ -110,7 +110,8 @@ void signature_write(struct str text, uint8_t *signature) {
         unsigned count = read_grams(&reader, grams);
         // The ends of words are unpredictable, so setting no bits is faster than a branch.
         set_bits(signature + offset_of(grams[0], size), grams[0].bits & -(uint32_t)(count > 0));
-        for (unsigned i = 1; i < count; i++) set_bits(signature + offset_of(grams[i], size), grams[i].bits);
+        if (count > 1) set_bits(signature + offset_of(grams[1], size), grams[1].bits);
+        if (count > 2) set_bits(signature + offset_of(grams[2], size), grams[2].bits);
     }
 }
 
