@@ -64,7 +64,12 @@ export class EarlyFiles {
     const item = (one) => {
       const remove = () => (this.#all.delete(one), place.closest("form")?.querySelector("textarea")?.focus(), this.#changed());
       const button = !message && iconButton("close", t("Remove {name}", { name: one.file.name }), remove);
-      return make("p", "early-files row soft small", make("span", "cut-short", name(one.file.name)), button);
+      return make(
+        "p",
+        `early-files ${message ? "row soft small" : "composer-banner"}`,
+        make("span", "grow cut-short", name(one.file.name)),
+        button,
+      );
     };
     arrange(
       place,

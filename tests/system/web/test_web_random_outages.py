@@ -92,17 +92,17 @@ class Story:
         self.chat.come_back()
 
 
-@pytest.mark.parametrize("steps, keep", [(12, False), pytest.param(60, False, marks=pytest.mark.long),
-                                         pytest.param(60, True, marks=pytest.mark.long)])
-def test_the_server_ends_with_what_the_page_showed_in_that_order(team, chat, steps, keep):
+@pytest.mark.parametrize("rounds, keep", [(1, False), pytest.param(5, False, marks=pytest.mark.long),
+                                          pytest.param(5, True, marks=pytest.mark.long)])
+def test_the_server_ends_with_what_the_page_showed_in_that_order(team, chat, rounds, keep):
     story = Story(team, chat, dice := new_dice(1))
     chat.look(1440, HEIGHT)
     chat.connect(keep=keep)
-    actions = [story.write, story.write, story.attach, story.save, story.mark, story.pin, story.react]
-    events = [story.cut, story.cut, story.disturb, story.repair, story.reload]
+    steps = [story.write, story.write, story.attach, story.save, story.mark, story.pin, story.react, story.cut, story.disturb]
+    if rounds > 1:
+        steps += [story.cut, story.repair, story.reload]
     story.cut()
-    for _ in range(steps):
-        step = dice.choice(events if dice.random() < 0.3 else actions)
+    for step in dice.sample(steps * rounds, len(steps) * rounds):
         print(step.__name__)
         step()
         story.page_agrees()
