@@ -4,6 +4,7 @@ import { cleanName } from "../chat/chat_room_dialogs.js";
 import { make, name, toast } from "../dom.js";
 import { list, rowButton, search } from "../list.js";
 import { Entry } from "../panel.js";
+import { fold } from "./fold.js";
 
 const SUGGESTIONS = 8;
 
@@ -42,7 +43,7 @@ export function groupRoomsSection(herald, path) {
       return { rows: current(), next: null };
     },
     chosenRow,
-    (count) => [!count && "No user rooms yet."],
+    (count) => [!count && "No default rooms yet."],
   );
 
   /** @param {UserRoom} room */
@@ -79,11 +80,9 @@ export function groupRoomsSection(herald, path) {
   const add = search("Add room", "Add room…", offeredRows, offered.load, "add");
 
   chosen.load();
-  return make(
-    "section",
-    "group-rooms",
-    make("h3", {}, "User rooms"),
-    make("p", "soft small", "Present and future members join these open rooms. A user who leaves one of them stays out."),
-    make("div", "members", add.whole, offeredRows, offered.foot, chosenRows, chosen.foot),
+  return fold(
+    "Default rooms",
+    make("p", "soft small", "Present and future members join these open user rooms. A user who leaves one of them stays out."),
+    make("div", {}, add.whole, offeredRows, offered.foot, chosenRows, chosen.foot),
   );
 }

@@ -1,7 +1,7 @@
 """An admin gives a group its user rooms in Chromium, and the chat of a member follows."""
 
 import pytest
-from herald_harness.admin_page import fits, look
+from herald_harness.admin_page import fits, look, unfold
 from herald_harness.user_room_page import chat, driver, team
 from herald_harness.user_rooms import UserRoom
 
@@ -16,7 +16,8 @@ def test_an_admin_adds_and_removes_rooms_beside_another_admin(team, chat):
     path = f"/v1/groups/{team.groups['10a']}"
     chat.visit("root", "7b")
     chat.go(f"{team.address}#groups?open={team.groups['10a']}")
-    chat.reads("No user rooms yet.")
+    unfold(chat, "Default rooms")
+    chat.reads("No default rooms yet.")
     team.change_group("10a", rooms=["@lunch"])
     chat.type(SEARCH, "#new")
     chat.reads("Private")
