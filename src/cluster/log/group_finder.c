@@ -59,28 +59,47 @@ static int search_message(struct finder *finder, struct change *change, struct e
     return searched ? 0 : fail(finder, err);
 }
 
-bool group_finder_applies(struct str activity) {
-    return activity.len <= MENTIONS_RENDERED_MAX && mentions_have_sign(activity);
+bool group_finder_is_available(struct proposer *proposer) {
+    char why[PROPOSER_WHY];
+    return proposer_supports(
+        proposer, change_extension_level(&(struct change_extension){.mentions_groups = true}), why);
 }
 
+// In HTML, an entity can stand for the sign.
+bool group_finder_applies(struct proposer *proposer, const struct change *change) {
+    struct str json = change->value;
+    return !change->message.room.direct && json.len <= MENTIONS_RENDERED_MAX &&
+           (mentions_have_sign(json) || memchr(json.ptr, '&', json.len) != NULL) &&
+           group_finder_is_available(proposer);
+}
+
+struct edited {
+    struct buf groups;
+    bool is_direct, failed;
+};
+
 // This needs no access check, because apply refuses an edit of another user's message.
-static bool copy_groups(const struct stored_message *message, void *groups) {
-    return buf_append_str(groups, message->groups) == 0;
+static bool note_edited(const struct stored_message *message, void *context) {
+    struct edited *edited = context;
+    edited->is_direct = message->room < ROOM_GENERAL;
+    edited->failed = buf_append_str(&edited->groups, message->groups) != 0;
+    return true;
 }
 
 int group_finder_for_user(struct store *store, struct change *change, bool sees_directory,
                           struct buf *storage, struct err *err) {
     const struct message_change *message = &change->message;
     const struct mentioner user = {message->author, sees_directory};
-    struct buf earlier = {0};
-    if (!group_finder_applies(change->value)) return 0;
+    struct edited edited = {0};
     int rc = change->kind == CHANGE_EDIT
-                 ? store_message(store, str_of(message->origin), message->id, copy_groups, &earlier, err)
+                 ? store_message(store, str_of(message->origin), message->id, note_edited, &edited, err)
                  : 0;
-    struct finder finder = {.store = store, .user = &user, .known = buf_str(&earlier), .found = storage};
-    if (rc >= 0) rc = search_message(&finder, change, err);
-    buf_free(&earlier);
-    return rc;
+    struct finder finder = {
+        .store = store, .user = &user, .known = buf_str(&edited.groups), .found = storage};
+    if (rc >= 0 && !edited.is_direct)
+        rc = edited.failed ? fail(&finder, err) : search_message(&finder, change, err);
+    buf_free(&edited.groups);
+    return rc < 0 ? -1 : 0;
 }
 
 // The message itself is searched too, because it must show each mention.
@@ -90,7 +109,6 @@ int group_finder_for_webhook(struct store *store, struct change *change, struct 
     struct buf allowed = {0};
     struct finder finder = {.store = store, .user = &bot, .found = &allowed};
     struct mention_search search = {.visit = add_group, .context = &finder};
-    if (!group_finder_applies(change->value)) return 0;
     int rc = mentions_search_text(&search, addressed) == 0 ? 0 : fail(&finder, err);
     if (rc == 0 && allowed.len > 0)
         rc = search_message(&(struct finder){.known = buf_str(&allowed), .found = storage}, change, err);

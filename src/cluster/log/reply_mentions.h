@@ -1,4 +1,4 @@
-// Finds the users that a reply and its root mention, the members of the reply's groups, and the participants of a
+// Finds the users that a reply and its root mention by name or by group, and the participants of a
 // conversation of several users. They may then follow the thread (store/messages/follows.h).
 //
 // The node that proposes the reply does this. If apply did, nodes with different parsers or Unicode tables would diverge.

@@ -1,10 +1,10 @@
 // GET /v1/group-names, which completes the mention of a group.
+#include "cluster/log/group_finder.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
-#include "http/messaging/reactions.h"
+#include "http/messaging/history.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
-#include "store/messages/mentioned_groups.h"
 
 #define LISTED_MAX 100
 
@@ -19,12 +19,9 @@ static void list_names(struct call *call) {
     struct login begins = {0};
     struct str text;
     struct err err;
-    char why[PROPOSER_WHY];
     bool given;
     if (!call_parameter(call, "begins", &given, &text)) return;
-    // While the cluster has an older node, no message stores its groups.
-    uint8_t level = change_extension_level(&(struct change_extension){.mentions_groups = true});
-    bool may_match = proposer_supports(call->worker->server->on.proposer, level, why) &&
+    bool may_match = group_finder_is_available(call->worker->server->on.proposer) &&
                      (!given || text.len == 0 || login_parse(text, &begins, NULL) == 0);
     struct json_writer json = call_begin_json(call);
     json_begin_array(&json, "names");

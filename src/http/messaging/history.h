@@ -10,6 +10,7 @@ extern const struct api_section history_api;
 extern const struct api_section read_markers_api;
 extern const struct api_section threads_api;
 extern const struct api_section preferences_api;
+extern const struct api_section group_names_api;
 extern const struct step preference_write_steps[]; // for an idempotent write that responds with 204
 extern const struct step read_marker_steps[];      // for PUT /v1/read and PUT /v1/threads
 

@@ -3,4 +3,4 @@
 
 #include "http/api_section.h"
 
-extern const struct api_section reactions_api, typing_api, group_names_api;
+extern const struct api_section reactions_api, typing_api;

@@ -38,9 +38,8 @@ int store_is_in_mentioned_group(struct store *store, const struct uuid *account,
     return found;
 }
 
-int store_group_members_in_room(struct store *store, const struct uuid *group, int64_t room, unsigned limit,
+int store_group_members_in_room(struct store *store, const struct uuid *group, int64_t room,
                                 struct buf *accounts, struct err *err) {
-    struct row row =
-        ROW_BEGIN(store, STATEMENT_GROUP_MEMBERS_IN_ROOM, AS_ID(group), AS_NUMBER(room), AS_NUMBER(limit));
+    struct row row = ROW_BEGIN(store, STATEMENT_GROUP_MEMBERS_IN_ROOM, AS_ID(group), AS_NUMBER(room));
     return row_append_uuids(&row, accounts, err);
 }

@@ -26,7 +26,7 @@ int store_mentionable_groups(struct store *store, const struct mentioner *user, 
 // Returns 1 if the account is a member of any group in the list. It checks no access to a room.
 int store_is_in_mentioned_group(struct store *store, const struct uuid *account, struct str list,
                                 struct err *err);
-// Appends the UUIDs of at most `limit` enabled members of a group who are also in the room with this number.
+// Appends the UUIDs of the enabled members of a group who are also in the room with this number.
 // The room must not be direct. Returns 0 or -1.
-int store_group_members_in_room(struct store *store, const struct uuid *group, int64_t room, unsigned limit,
+int store_group_members_in_room(struct store *store, const struct uuid *group, int64_t room,
                                 struct buf *accounts, struct err *err);

@@ -66,13 +66,16 @@ def test_each_member_in_the_room_gets_one_push_and_nobody_else_gets_any(start):
     assert company.groups_of(message) == {"ops": company.groups["ops"], "Sales": company.groups["sales"]}
 
 
-def test_a_name_mentions_the_user_and_the_group_but_not_from_code_or_a_tag(company):
+def test_a_name_mentions_the_user_and_the_group_but_not_from_code_a_tag_or_a_direct_message(company):
     for login in "ops", "ops,":
         company.add_user(login)
         company.put(login, "7b")
     assert company.mentioned(company.post("ann", "@ops look")) == {"ops", "bob", "cem"}
     assert company.mentioned(company.post("ann", "@ops, look")) == {"ops,", "bob", "cem"}
     assert company.mentioned(company.post("ann", "`@ops` \\@ops me@ops @ops.team", tags=["sales"])) == set()
+    assert company.mentioned(company.post("ann", "@ops", room="with=bob")) == set()
+    html = {"type": "Note", "mediaType": "text/html", "content": "<p>&#64;sales</p>"}
+    assert company.mentioned(company.expect(202, "ann", "POST", "/v1/activities?to=7b", html).json["id"]) == {"cem"}
 
 
 def test_a_message_keeps_its_groups_through_a_rename_an_edit_and_a_restore(start, company, tmp_path):
@@ -102,15 +105,17 @@ def test_events_have_the_groups_and_a_deletion_leaves_no_name(start, company):
     assert "sales" not in json.dumps(events.event()) and not any(tables_of(company.server)["messages"]["mentioned_groups"])
 
 
-def test_a_reply_makes_the_members_follow_unless_they_are_too_many(company):
-    root = company.post("ann", "@sales a question")
-    reply = company.post("ann", "@ops", root)
-    company.expect(404, "eve", "GET", f"/v1/threads?to=7b&thread={root}")
-    assert [company.state(login, root)["following"] for login in ("bob", "cem", "dan")] == [True, True, False]
-    assert company.mentioned(reply) == {"bob", "cem"} and len(company.timeline("dan")) == 1
-    company.import_users("login,groups\n" + "".join(f"user{number},7b;ops\n" for number in range(100)))
-    reply = company.post("ann", "@ops again", root)
-    assert reply in [one["id"] for one in company.timeline("dan")]
+def test_the_members_follow_a_thread_unless_their_group_is_large(company):
+    company.add_group("legal", "dan")
+    root = company.post("ann", "@legal a question")
+    reply = company.post("ann", "@sales", root)
+    assert [company.state(login, root)["following"] for login in ("bob", "cem", "dan")] == [False, True, True]
+    assert company.mentioned(reply) == {"cem"} and len(company.timeline("bob")) == 1
+    company.import_users("login,groups\n" + "".join(f"user{number},ops\n" for number in range(100)))
+    large = company.post("ann", "@ops", root)
+    # A list of followers that tags have filled must not show whether a group has a member in the room.
+    company.post("ann", "@sales", root, tags=[f"user{number}" for number in range(100)])
+    assert {one["id"] for one in company.timeline("bob")} == {root, large} and not company.state("bob", root)["following"]
 
 
 def test_the_members_of_a_room_reveal_no_group_and_a_private_directory_only_the_users_own(start, company):
