@@ -57,9 +57,10 @@ export class SidebarScroller {
   // it goes.
   /** @param {() => SidebarRow[]} draw */
   render(draw) {
-    const focused = this.#lists.querySelector("li:focus-within > a"),
+    const active = this.#lists.contains(document.activeElement) ? document.activeElement : null,
+      focused = active?.closest("li")?.firstElementChild,
       section = focused?.closest("section"),
-      preventScroll = !this.#lists.querySelector(":focus-visible");
+      preventScroll = !active?.matches(":focus-visible");
     this.#rows = draw();
     if (focused && !this.#lists.contains(document.activeElement)) {
       const stops = this.#stops;
