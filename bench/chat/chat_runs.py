@@ -21,7 +21,7 @@ from shared.earlier import EARLIER
 from shared.servers import HERALDD
 from year import processes, texts
 
-SECONDS, QUICK_SECONDS = 0.5, 0.2
+SECONDS, QUICK_SECONDS = 0.4, 0.2
 QUICK = Size(messages=20_000)
 
 

@@ -18,7 +18,7 @@ from shared.common import Failed
 from year.processes import family_cpu_time, machine_cpu_time
 
 PAUSE = 0.005       # seconds before each lone message, burst or short search
-AFTERMATH = 0.1     # The CPU time includes what a server does for this many seconds after the last step.
+AFTERMATH = 0.05    # The CPU time includes what a server does for this many seconds after the last step.
 FEWEST_WAITS = 3
 
 Step = Callable[[], int]  # returns the number of operations that it has done
@@ -30,8 +30,11 @@ def lines(messages: list[Message]) -> list[Line]:
 
 
 def check(what: str, found: Any, expected: Any) -> None:
-    if found != expected:
-        raise Failed(f"{what} is wrong: expected {expected!r:.300}, but got {found!r:.300}")
+    if found == expected:
+        return
+    if isinstance(found, list):
+        found, expected = next(pair for pair in itertools.zip_longest(found, expected) if pair[0] != pair[1])
+    raise Failed(f"{what} is wrong: expected {expected!r:.300}, but got {found!r:.300}")
 
 
 def connected(stack: contextlib.ExitStack, system: Any, login: str) -> Any:
