@@ -119,7 +119,7 @@ def test_requests_and_bytes_do_not_grow_with_the_organization(team, chat):
         "load": {"GET /about": 2, "GET /features": 1, "GET /sessions/self": 3, "GET /identities": 1, "GET /identities/apps": 1,
                  "GET /read": 2, "GET /activities": 1, "GET /threads": 1, "GET /messages": 3, "GET /groups/members": 2,
                  "GET /identities/status": 1},
-        "mention": {"GET /groups/members": 1},
+        "mention": {"GET /groups/members": 1, "GET /group-names": 1},
         "changes": {},
         "reactions of unknown users": {},
         "changes elsewhere": {},
