@@ -41,6 +41,14 @@ def test_the_counts_follow_new_messages_and_read_markers(school):
     tina.wait("unread: 2 mentions, 3 in rooms ", seconds=30)
 
 
+@pytest.mark.long
+def test_the_mentions_of_every_unread_room_are_counted(school):
+    for number in range(65):
+        school.group("add", f"room{number}", "tina", "otto")
+        school.post("otto", "--to", f"room{number}", "@tina")
+    school.chat("tina", "--to", "7b").wait("unread: 65 mentions, 65 in rooms ", seconds=30)
+
+
 def test_typing_continues_while_the_http_api_does_not_respond(school):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         servers = f"{school.server.address},http://127.0.0.1:{silent.getsockname()[1]}"
