@@ -106,8 +106,11 @@ export class RoomList {
     this.#listed(rooms, memberships !== this.#memberships);
     this.#memberships = memberships;
     this.#changed();
-    await this.#state.mentions.search(listed, searched, hasSubscribed);
-    for (const pending of this.#state.outbox.doubtful) await this.#findCancelled(pending);
+    try {
+      await this.#state.mentions.search(listed, searched, hasSubscribed);
+    } finally {
+      for (const pending of this.#state.outbox.doubtful) await this.#findCancelled(pending);
+    }
   }
 
   // Searches the history for a cancelled message, which the subscription may have missed.
