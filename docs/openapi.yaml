@@ -3872,7 +3872,7 @@ paths:
       tags: [activities]
       summary: Read or search message history
       description: >-
-        Returns a page of the stored messages of one room, or of all the user's rooms. The newest message comes first, unless `after` is given. A page has at most 1 MiB, and may be short or empty although `next` is set.
+        Returns a page of the stored messages of one room, or of all the user's rooms. The newest message comes first, unless `after` or `unread` is given. A page has at most 1 MiB, and may be short or empty although `next` is set.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: to
@@ -3934,7 +3934,7 @@ paths:
         - name: unread
           in: query
           schema: {type: string, enum: [rooms, threads]}
-          description: "Return only the unread messages of the timelines, or of the followed threads. A page omits all but the first 100 of each room."
+          description: "Return only the unread messages of the timelines, or of the followed threads, oldest first. All pages together have only the first 100 matches of each room."
         - name: Herald-Clock
           in: header
           schema: {type: string}

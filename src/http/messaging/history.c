@@ -75,6 +75,7 @@ static bool read_reply_filter(struct call *call, struct page_request *request) {
     if (filters > 0 && !request->name.given)
         return call_refuse(call, PROBLEM_PARAMETER, HISTORY_THREAD_NEEDS_ROOM, parameter);
     request->timeline |= request->unread == UNREAD_ROOMS;
+    request->forward |= request->unread != UNREAD_OFF;
     return true;
 }
 
@@ -168,7 +169,8 @@ static const struct route routes[] = {
      .operation = "listMessages", .tag = "activities", .summary = "Read or search message history",
      .about = "Returns a page of the stored messages of one room, or of all the user's rooms. The newest "
               "message comes "
-              "first, unless `after` is given. A page has at most 1 MiB, and may be short or empty although "
+              "first, unless `after` or `unread` is given. A page has at most 1 MiB, and may be short or "
+              "empty although "
               "`next` is set.",
      .gives = "200 MessagePage,404"},
     {METHOD_DELETE, "/v1/messages", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .prepare = prepare_deletion,
@@ -198,8 +200,8 @@ static const struct openapi_parameter parameters[] = {
     {"mentions", "query", "{type: boolean, default: false}",
      "Return only mentions of the user or the user's groups, and `@all`, but not those by blocked users."},
     {"unread", "query", "{type: string, enum: [rooms, threads]}",
-     "Return only the unread messages of the timelines, or of the followed threads. A page omits all but the "
-     "first 100 of each room."},
+     "Return only the unread messages of the timelines, or of the followed threads, oldest first. All "
+     "pages together have only the first 100 matches of each room."},
     {"files", "query", "{type: boolean, default: false}", "Return only messages that have a file."},
     {"thread", "query", "{type: integer, format: int64, minimum: 1}",
      "Selects a thread of the room by the ID of its root or of a reply."},

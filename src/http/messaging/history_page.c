@@ -33,6 +33,7 @@ struct page {
         struct uuid uuid;
     } reply_authors[CACHED_AUTHORS]; // a cache for store_author_uuid
     uint64_t last;                   // the ID after which the next page starts
+    uint64_t recount_ms;             // See recount_unread.
     unsigned count;
     enum { PAGE_OPEN, PAGE_HAS_NEXT, PAGE_FAILED } state;
 };
@@ -100,13 +101,17 @@ static int write_fields(struct page *page, const struct stored_message *message)
                                 err);
 }
 
+static void count_unread(struct page *page, const struct stored_message *message) {
+    if (page->request->unread != UNREAD_OFF && unread_filter_count(&page->unread, message))
+        message_walk_leave(page->walk, message->room);
+}
+
 static int write_message(struct page *page, const struct stored_message *message) {
     json_begin_object(&page->json, NULL);
     if (write_fields(page, message) != 0 || write_replies(page, message) != 0) return -1;
     json_end_object(&page->json);
     page->count++;
-    if (page->request->unread != UNREAD_OFF && unread_filter_count(&page->unread, message))
-        message_walk_leave(page->walk, message->room);
+    count_unread(page, message);
     return 0;
 }
 
@@ -139,18 +144,35 @@ static int matches(struct page *page, const struct stored_message *message) {
     return found == 1 && message->kind == MESSAGE_TOMBSTONE ? count_replies(page, message) : found;
 }
 
+// The limit of unread messages in a room covers all pages, so each page first counts the matches of the earlier pages.
+static bool recount_unread(struct page *page, const struct stored_message *message) {
+    int found = matches(page, message);
+    if (found == 1) count_unread(page, message);
+    if (found < 0) page->state = PAGE_FAILED;
+    page->recount_ms = history_job_used_ms(&page->request->job);
+    return found >= 0;
+}
+
+// A client that has hung up still gets a valid page, because it may have closed only its sending side. A page may continue for
+// as long as its recount took, so that the time of all pages stays proportional to the messages.
+static bool has_run_out_of_time(const struct page *page) {
+    const struct history_job *job = &page->request->job;
+    return job->hung_up || history_job_used_ms(job) >= PAGE_TIME_MS + 2 * page->recount_ms;
+}
+
 // A page counts as full only when a further message is found, so the last page of a room has no `next`. A page
 // that is late ends at a readable message, because any other ID would reveal when a hidden message was sent.
 static bool take_message(const struct stored_message *message, void *context) {
     struct page *page = context;
     const struct page_request *request = page->request;
+    if (message->id <= request->after) return recount_unread(page, message);
     size_t size = request->job.body.len + MESSAGE_FIELDS + message->body.len;
     int found = matches(page, message);
     if (found == 1 && page->count > 0 && (page->count == request->limit || size > PAGE_BYTES)) {
         page->state = PAGE_HAS_NEXT;
         return false;
     }
-    bool is_late = message->kind == MESSAGE_POSTED && history_job_used_ms(&request->job) >= PAGE_TIME_MS;
+    bool is_late = message->kind == MESSAGE_POSTED && has_run_out_of_time(page);
     if (found == 1 && write_message(page, message) != 0) found = -1;
     if (found == 0 && is_late) found = is_readable(page, message);
     if (found == 1) page->last = message->id;
@@ -183,6 +205,7 @@ static int prepare_query(struct page *page) {
                                     .thread = request->thread,
                                     .fold = request->fold,
                                     .timeline = request->timeline};
+    if (request->unread != UNREAD_OFF) query->position = 0;
     if (request->timeline && request->job.lane == HISTORY_PAGES && !request->saved)
         query->kinds |= MESSAGE_TOMBSTONE;
     if (request->searches && message_search_init(&page->search, str_of(request->query)) != 0)

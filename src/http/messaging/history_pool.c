@@ -8,16 +8,18 @@
 #include "net/pool.h"
 #include "net/thread.h"
 
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <utlist.h>
 
 static const struct {
-    const char *name;
+    const char *thread_name;
     size_t capacity;
-} lanes[HISTORY_LANES] = {[HISTORY_PAGES] = {"history", HISTORY_PAGES_WAITING},
-                          [HISTORY_SEARCHES] = {"search", HISTORY_SEARCHES_WAITING},
-                          [HISTORY_COUNTS] = {"count", HISTORY_COUNTS_WAITING}};
+} lanes[HISTORY_LANES] = {
+    [HISTORY_PAGES] = {.thread_name = "history", .capacity = HISTORY_PAGES_WAITING},
+    [HISTORY_SEARCHES] = {.thread_name = "search", .capacity = HISTORY_SEARCHES_WAITING},
+    [HISTORY_COUNTS] = {.thread_name = "count", .capacity = HISTORY_COUNTS_WAITING}};
 
 struct history_thread {
     pthread_t id;
@@ -25,35 +27,54 @@ struct history_thread {
     struct store *store;  // The thread opens it at first use.
     pthread_mutex_t lock; // It guards the remaining fields.
     pthread_cond_t changed;
-    struct history_job *jobs; // sorted by round; the first job may be running
+    struct history_job *jobs;    // sorted by round; the first job may be running
+    struct history_job *surplus; // the jobs beyond HISTORY_USER_STARTED, oldest first
     bool draining, closing;
 };
 
 // --- the queue -----------------------------------------------------------------------------------------------
 
-// Puts a job into the first round after `round` that has no job of its user. Returns false if `capacity` forbids it.
-static bool enqueue(struct history_thread *thread, struct history_job *job, uint64_t round, size_t capacity) {
+// Puts a job into the first round after `round` that has no job of its user.
+static void enqueue(struct history_thread *thread, struct history_job *job, uint64_t round) {
     struct history_job *other, *before = NULL;
-    size_t all = 0, own = 0;
     job->round = round + 1;
     DL_FOREACH(thread->jobs, other) {
-        bool is_own = uuid_equal(&other->user, &job->user);
-        if (is_own && other->round >= job->round) job->round = other->round + 1;
+        if (uuid_equal(&other->user, &job->user) && other->round >= job->round) job->round = other->round + 1;
         if (other->round <= job->round) before = other;
-        all++;
-        own += is_own;
     }
-    if (all >= capacity || own >= capacity / HISTORY_USER_SHARE) return false;
     DL_APPEND_ELEM(thread->jobs, before, job);
-    return true;
+}
+
+// Returns the number of a user's jobs in a list, and adds the length of the list to *all.
+static size_t count_jobs(const struct history_job *list, const struct uuid *user, size_t *all) {
+    size_t own = 0;
+    for (; list != NULL; list = list->next, ++*all) own += uuid_equal(&list->user, user);
+    return own;
 }
 
 static bool submit(struct history_thread *thread, struct history_job *job) {
+    size_t capacity = lanes[job->lane].capacity, all = 0;
     pthread_mutex_lock(&thread->lock);
-    bool accepted = enqueue(thread, job, thread->jobs ? thread->jobs->round : 0, lanes[job->lane].capacity);
+    size_t own = count_jobs(thread->jobs, &job->user, &all) + count_jobs(thread->surplus, &job->user, &all);
+    bool accepted = all < capacity && own < capacity / HISTORY_USER_SHARE;
+    if (accepted && own < HISTORY_USER_STARTED)
+        enqueue(thread, job, thread->jobs ? thread->jobs->round : 0);
+    else if (accepted)
+        DL_APPEND(thread->surplus, job);
     pthread_cond_signal(&thread->changed);
     pthread_mutex_unlock(&thread->lock);
     return accepted;
+}
+
+// Returns a job to its worker, and gives its place to the user's next job.
+static void finish(struct history_thread *thread, struct history_job *job) {
+    struct history_job *next = thread->surplus;
+    while (next != NULL && !uuid_equal(&next->user, &job->user)) next = next->next;
+    if (next != NULL) {
+        DL_DELETE(thread->surplus, next);
+        enqueue(thread, next, job->round);
+    }
+    mailbox_post(job->home, &job->mail);
 }
 
 // --- the threads ---------------------------------------------------------------------------------------------
@@ -66,9 +87,15 @@ uint64_t history_job_used_ms(const struct history_job *job) {
     return job->earlier_ms + clock_monotonic_ms() - job->slice_began_ms;
 }
 
+// The worker reads nothing from a connection while its request is in progress, so it does not notice the end.
+static bool has_hung_up(int socket) {
+    return poll(&(struct pollfd){.fd = socket, .events = POLLRDHUP}, 1, 0) == 1;
+}
+
 static int run_slice(struct history_thread *thread, struct history_job *job) {
     if (thread->store == NULL) thread->store = store_open_reader(thread->directory, &job->err);
     if (thread->store == NULL || store_hold(thread->store, 0, &job->err) != 0) return -1;
+    job->hung_up = job->result == HISTORY_PAUSED && has_hung_up(job->socket);
     job->slice_began_ms = clock_monotonic_ms();
     int result = job->result == HISTORY_PAUSED || store_clock(thread->store, &job->clock, &job->err) == 0
                      ? job->query(job, thread->store)
@@ -94,9 +121,9 @@ static void *run_jobs(void *context) {
         DL_DELETE(thread->jobs, job);
         if (job->result == HISTORY_PAUSED && thread->draining) job->result = -1;
         if (job->result == HISTORY_PAUSED)
-            (void)enqueue(thread, job, job->round, SIZE_MAX);
+            enqueue(thread, job, job->round);
         else
-            mailbox_post(job->home, &job->mail);
+            finish(thread, job);
     }
     pthread_mutex_unlock(&thread->lock);
     return NULL;
@@ -116,7 +143,7 @@ int history_pool_open(struct history_pool *pool, const char *directory, struct e
         thread->directory = directory;
         pthread_mutex_init(&thread->lock, NULL);
         pthread_cond_init(&thread->changed, NULL);
-        int errnum = thread_start(&thread->id, lanes[i].name, run_jobs, thread);
+        int errnum = thread_start(&thread->id, lanes[i].thread_name, run_jobs, thread);
         if (errnum != 0) {
             free_thread(thread);
             return err_system(err, errnum, "cannot start a thread for the history");
@@ -140,6 +167,7 @@ static void close_thread(struct history_thread *thread) {
     pthread_cond_signal(&thread->changed);
     pthread_mutex_unlock(&thread->lock);
     pthread_join(thread->id, NULL);
+    DL_CONCAT(thread->jobs, thread->surplus);
     DL_FOREACH_SAFE(thread->jobs, job, next) {
         job->result = -1;
         mailbox_post(job->home, &job->mail);
@@ -203,6 +231,7 @@ enum step_result step_history_query(struct call *call) {
     job->home = call->worker->mailbox;
     job->call = call;
     job->user = call->account.uuid;
+    job->socket = sock_fd(call->conn->transport.sock);
     struct history_thread *thread = call->worker->server->history.threads[job->lane];
     if (thread != NULL && submit(thread, job)) return STEP_WAITING;
     return step_refuse(call, PROBLEM_BUSY, "too many history requests are waiting; try again", NULL);

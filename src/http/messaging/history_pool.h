@@ -1,9 +1,12 @@
 // Runs the queries for message history outside the event loops, because the rows of a large history come from the disk.
 //
-// No short request waits for a long one. A long query pauses after a slice of time and queues again. The users take
-// turns, so a request waits for at most two slices of each other user, however many requests they have sent:
+// A page or a search pauses after a slice of time and queues again. The users take turns, so a request waits for at most
+// two slices of each other user, however many requests they have sent:
 //
 //   waiting   ann 1, ann 2, ann 3, bob 1, bob 2, cem 1   ──►   run   ann 1, bob 1, cem 1, ann 2, bob 2, ann 3
+//
+// Work that grows with a user's rooms or threads cannot pause, and so makes a slice longer: the lists of /v1/read and
+// /v1/threads, and the start of a search, which finds the rooms and their read markers.
 #pragma once
 
 #include "http/call.h"
@@ -16,12 +19,15 @@ enum history_lane {
     HISTORY_LANES
 };
 
-// The requests that each lane holds. A paused request keeps its partial response and about 1 MiB of buffers.
+// The requests that each lane holds.
 #define HISTORY_PAGES_WAITING    4096
 #define HISTORY_SEARCHES_WAITING 1024
 #define HISTORY_COUNTS_WAITING   64
 #define HISTORY_USER_SHARE       4 // One user can fill this fraction of a lane.
 #define HISTORY_SLICE_MS         3
+// Only this many requests of a user take turns in a lane, and the others wait without having started. A paused request
+// keeps its partial response, a cursor for each room, the text of its last message and up to 300 KiB of buffers.
+#define HISTORY_USER_STARTED 4
 
 struct history_pool { // zero-initialised
     struct history_thread *threads[HISTORY_LANES];
@@ -44,7 +50,8 @@ struct history_job {
     // runs again later, with the same `store` in a newer snapshot.
     int (*query)(struct history_job *job, struct store *store);
     void (*fini)(struct history_job *job); // If it is set, it frees what a paused query has kept.
-    bool direct; // The request names a direct room. This selects the error for a room that was not found.
+    bool hung_up; // The client has closed its side of the connection, so a paused query should end soon.
+    bool direct;  // The request names a direct room. This selects the error for a room that was not found.
     int result;
     uint64_t clock; // the database revision of the first snapshot
     struct buf body;
@@ -52,6 +59,7 @@ struct history_job {
     // The remaining fields belong to the pool.
     struct mailbox *home;
     struct uuid user;
+    int socket; // The connection stays open until the job returns.
     uint64_t round, slice_began_ms, earlier_ms;
     struct history_job *prev, *next;
 };

@@ -284,13 +284,14 @@ static bool contains_phrases(struct str text, struct str query) {
 int message_search_text(struct message_search *search, struct str activity, struct str *text) {
     struct err err;
     const struct value *root = value_read(search->parser, activity, &err);
-    if (!root) return err.code == ERR_MEMORY ? -1 : 0;
+    int rc = root ? 1 : err.code == ERR_MEMORY ? -1 : 0;
+    bool shows_fields = root && activity_shows_fields(root);
     buf_truncate(&search->text, 0);
-    bool shows_fields = activity_shows_fields(root);
-    if (collect_text(search, root, shows_fields) != 0 || (shows_fields && collect_fields(search, root) != 0))
-        return -1;
+    if (root && collect_text(search, root, shows_fields) != 0) rc = -1;
+    if (rc == 1 && shows_fields && collect_fields(search, root) != 0) rc = -1;
+    parser_forget(search->parser); // A parsed message can take ten times its size.
     *text = buf_str(&search->text);
-    return 1;
+    return rc;
 }
 
 int message_search_matches(struct message_search *search, struct str activity) {

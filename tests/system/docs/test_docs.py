@@ -161,7 +161,7 @@ def test_every_unit_of_a_duration_is_documented():
 
 
 def test_the_table_of_threads_has_every_name():
-    calls = re.findall(r"\b(?:thread_start|pool_open)\([^;]*", "".join(path.read_text() for path in (ROOT / "src").rglob("*.c")))
+    calls = re.findall(r"\b(?:thread_start\(|pool_open\()[^;]*|\.thread_name = [^,]*", "".join(path.read_text() for path in (ROOT / "src").rglob("*.c")))
     names = {name for call in calls for name in re.findall(r'"([a-z ]{1,15})"', call.split("{")[0])}
     table = re.search(r"(?ms)^\| Thread \|.*?^$", (ROOT / "ARCHITECTURE.md").read_text())[0]
     listed = {name for row in table.splitlines()[2:] for name in re.findall("`(.*?)`", row.split(" | ")[1])}

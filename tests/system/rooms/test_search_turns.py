@@ -1,5 +1,7 @@
-"""Searches run in slices and take turns, so no short request waits for a long one."""
+"""Searches run in slices and take turns, so a user's long searches do not hold up other users."""
 
+import http.client
+import json
 import select
 import socket
 from concurrent.futures import ThreadPoolExecutor
@@ -10,6 +12,7 @@ from herald_harness.clock import patience
 from herald_harness.followers import Forum
 from herald_harness.http import basic
 from herald_harness.search_clock import SearchClock
+from herald_harness.server import is_sanitized
 
 SEARCHES_SHARE, PAGES_SHARE = 256, 1024
 
@@ -36,13 +39,26 @@ def answered(sockets):
     return [each for each in sockets if each.fileno() in ready]
 
 
-def fill_queue(start, forum, query, share):
-    """Sends two requests more than ann's share of the queue, and returns the sockets of those that wait."""
-    head = f"GET /v1/messages?{query} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {basic(forum['ann'].user)}\r\n\r\n".encode()
+def send(start, forum, query, count, login="ann"):
+    """Sends a request on each of `count` new sockets, and returns them."""
+    head = f"GET /v1/messages?{query} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {basic(forum[login].user)}\r\n\r\n".encode()
     address = forum.server.host, forum.server.http_port
-    sockets = [start.keep(socket.create_connection(address, patience())) for _ in range(share + 2)]
+    sockets = [start.keep(socket.create_connection(address, patience())) for _ in range(count)]
     for each in sockets:
         each.sendall(head)
+    return sockets
+
+
+def page_from(connection):
+    with http.client.HTTPResponse(connection) as response:
+        response.begin()
+        assert response.status == 200
+        return json.load(response)
+
+
+def fill_queue(start, forum, query, share):
+    """Sends two requests more than ann's share of the queue, and returns the sockets of those that wait."""
+    sockets = send(start, forum, query, share + 2)
     eventually(lambda: len(answered(sockets)) == 2, "two requests are refused")
     for each in answered(sockets):
         response = each.recv(4096)
@@ -64,6 +80,41 @@ def test_a_user_who_fills_the_queue_gets_503_and_does_not_hold_up_others(start, 
         assert ids_of(forum.get("bob", f"/v1/messages?with=ann&{short}")) == [mention]
         assert answered(sockets) == []
     assert {each.recv(4096)[9:12] for each in sockets} == {b"200"}
+
+
+@pytest.mark.parametrize("activity, count", [({"content": "hay" * 200_000}, 40), ({"content": "hay", "x": [0] * 250_000}, 4)],
+                         ids=["text", "parse tree"])
+def test_paused_searches_keep_little_memory(start, forum, clock, activity, count):
+    for _ in range(2):
+        forum.expect(202, "ann", "POST", "/v1/activities?to=7b", activity)
+    for login in "ann", "bob":
+        forum.get(login, "/v1/messages?q=of")
+    before = forum.server.peak_rss()
+    with clock.hold():
+        sockets = [each for login in ("ann", "bob") for each in send(start, forum, "q=of", count, login)]
+        clock.await_held()
+        forum.get("ann", "/v1/about")
+    assert all(page_from(each)["messages"] == [] for each in sockets)
+    assert is_sanitized() or forum.server.peak_rss() - before < 16 << 20  # A sanitizer keeps freed memory.
+
+
+def test_a_search_ends_with_a_short_page_once_its_client_has_hung_up(start, forum, clock):
+    posted = [forum.post("ann", "hay") for _ in range(5)]
+    assert forum.get("ann", "/v1/messages?q=of")["next"] is None
+    with clock.hold():
+        [client] = send(start, forum, "q=of", 1)
+        clock.await_held()
+        client.shutdown(socket.SHUT_WR)
+    assert page_from(client)["next"] == posted[-1]
+
+
+def test_late_pages_of_unread_messages_get_past_the_messages_that_they_count_again(forum):
+    posted = [forum.post("ann", "@all") for _ in range(103)]
+    found, pages, after = [], 0, 0
+    while after is not None:
+        page = forum.get("bob", f"/v1/messages?unread=rooms&limit=1000&after={after}")
+        found, pages, after = found + ids_of(page), pages + 1, page["next"]
+    assert found == posted[:100] and 1 < pages < 8
 
 
 def test_a_late_page_ends_at_a_readable_message_and_can_be_continued(forum):

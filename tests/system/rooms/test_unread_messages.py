@@ -53,7 +53,16 @@ def test_each_followed_thread_starts_at_its_own_marker(forum):
     assert listed(forum, "dan", "unread=threads") == []
 
 
-def test_a_room_with_an_old_marker_adds_at_most_100_messages(forum):
+def test_a_room_adds_its_first_100_messages_however_the_client_pages(forum):
     many = [forum.post("bob", "@all") for _ in range(103)]
     other = forum.post("bob", "@ann", room="with=ann")
     assert listed(forum, "ann", "unread=rooms&mentions=true") == [*many[:100], other]
+    found, position = [], ""
+    while position is not None:
+        page = forum.get("ann", f"/v1/messages?unread=rooms&mentions=true&limit=40{position}")
+        found += [message["id"] for message in page["messages"]]
+        position = page["next"] and f"&after={page['next']}"
+    assert found == [*many[:100], other]
+    for after in many[50], many[101]:
+        page = forum.get("ann", f"/v1/messages?unread=rooms&limit=1000&after={after}")
+        assert [message["id"] for message in page["messages"]] == [each for each in found if each > after]
