@@ -47,6 +47,7 @@ export class Changes {
    * @param {(isStored: boolean) => void} [ended] It is not called after a reload, or if the change is replaced or sent by another tab.
    */
   send(subject, value, request, ended = () => {}) {
+    if (this.#state.closed.aborted) return;
     this.#listeners.set(subject, ended);
     this.#write([
       ...this.waiting.filter((other) => other.subject !== subject),
@@ -79,19 +80,20 @@ export class Changes {
   }
 
   async #sendFirst() {
-    const { herald } = this.#state,
+    const { herald, account, closed } = this.#state,
       [change] = this.waiting;
     if (!change) return;
+    const [method, path, body] = change.request;
     /** @type {Refused | null} */
-    const refusal = await herald.attempt(...change.request).then(
+    const refusal = await herald.attempt(method, path, body, account).then(
       () => null,
       (why) => {
-        if (herald.isFinal(why)) return why;
+        if (closed.aborted || herald.isFinal(why)) return why;
         herald.hasUnsentChanges = this.waiting.some(({ value }) => value !== null);
         throw why;
       },
     );
-    if (!this.waiting.some(({ token }) => token === change.token)) return;
+    if (closed.aborted || !this.waiting.some(({ token }) => token === change.token)) return;
     this.#write(this.waiting.filter(({ token }) => token !== change.token));
     if (refusal && change.value !== null) toast(t("Not saved: {reason}", { reason: refusal.message }));
     if (refusal) this.#state.refresh();

@@ -71,7 +71,7 @@ export class ReadMarkers {
 
   async #saveNext() {
     const place = [...this.#unsaved].find((one) => !this.#saving.has(one));
-    if (!place || this.#saving.size >= SAVING_MAX) return;
+    if (!place || this.#saving.size >= SAVING_MAX || this.#state.closed.aborted) return;
     this.#unsaved.delete(place);
     this.#saving.add(place);
     await this.#send(place);
@@ -82,13 +82,13 @@ export class ReadMarkers {
   // After a failure, the marker waits among the user's changes, so that a reload does not lose it.
   /** @param {Room | ChatThread} place */
   #send(place) {
-    const { herald, changes } = this.#state,
+    const { herald, changes, account } = this.#state,
       isRoom = place instanceof Room,
       path = isRoom ? `/v1/read?${place.query}&replies=false` : place.path,
       body = isRoom ? { id: place.read } : { read: place.read };
     if (isRoom) this.#sent.remember(`${place.read}`);
     return herald
-      .attempt("PUT", path, body)
+      .attempt("PUT", path, body, account)
       .catch((why) => herald.isFinal(why) || changes.send(`read ${path}`, null, ["PUT", path, body]));
   }
 }
