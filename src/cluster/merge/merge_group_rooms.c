@@ -60,8 +60,12 @@ static int is_missing(const struct merge *merge, const struct group_join *join, 
         return 0;
     int found = store_user_room(merge->has, &join->room, &room, err);
     if (found != 1) return found;
-    // Access check: the room may be private only because this merge has made it so.
-    return room.private_since == 0 || !merge_has_event(&merge->ends, CHANGE_USER_ROOM_MODIFY, &join->room);
+    if (room.private_since == 0) return 1;
+    // Access check: the room may be private only because this merge has made it so. `ends` lacks the changes that the
+    // cluster has made since the merge began, so the abandoned side must have made the room private too.
+    found = store_user_room(merge->had, &join->room, &room, err);
+    if (found != 1) return found;
+    return room.private_since != 0 && !merge_has_event(&merge->ends, CHANGE_USER_ROOM_MODIFY, &join->room);
 }
 
 int merge_group_joins_step(const struct merge *merge, struct group_join *position, int64_t now_ms,

@@ -53,7 +53,8 @@ static int tear_down(void **state) {
 }
 
 // As in a cluster, a whole page of changes is chosen before the first of them is applied.
-static void merge(uint64_t conflicts) {
+// The cluster applies `meanwhile`, unless it is NULL, after the merge has begun.
+static void merge_during(const struct change *meanwhile, uint64_t conflicts) {
     struct merger *merger;
     struct proposal *wanted;
     struct buf bytes = {0};
@@ -62,6 +63,7 @@ static void merge(uint64_t conflicts) {
     store_close(abandoned);
     mark_for_merge(&sides, shared);
     assert_int_equal(merger_open(&merger, sides.home, sides.scratch.directory, NULL), 1);
+    if (meanwhile != NULL) apply(cluster, *meanwhile);
     for (unsigned step = 0; (more = merger_step(merger, &wanted, &(struct err){0})) > 0; step++) {
         assert_in_range(step, 0, 100);
         for (; wanted != NULL; wanted = wanted->next) {
@@ -77,6 +79,10 @@ static void merge(uint64_t conflicts) {
     assert_int_equal(merger_sum(merger).left, conflicts);
     merger_close(merger);
     buf_free(&bytes);
+}
+
+static void merge(uint64_t conflicts) {
+    merge_during(NULL, conflicts);
 }
 
 static bool is_member(unsigned room, unsigned account) {
@@ -134,6 +140,14 @@ static void nobody_joins_a_room_that_the_cluster_has_made_private(void **state) 
     assert_false(names(STAFF, LUNCH) || names(STAFF, NEWS) || is_member(LUNCH, CY) || is_member(NEWS, ANN));
 }
 
+static void nobody_joins_a_room_that_becomes_private_during_the_merge(void **state) {
+    (void)state;
+    apply(abandoned, about_group_member(CHANGE_MEMBER_ADD, STAFF, CY));
+    const struct change closing = flagging_room(LUNCH, USER_ROOM_SETS_PRIVATE);
+    merge_during(&closing, 0);
+    assert_false(is_member(LUNCH, CY));
+}
+
 static void
 a_room_that_the_abandoned_side_has_made_private_keeps_only_the_members_of_that_side(void **state) {
     (void)state;
@@ -174,6 +188,17 @@ static void users_who_left_or_were_removed_on_either_side_stay_out(void **state)
     assert_true(is_member(NEWS, BOB) && is_member(NEWS, DEE));
 }
 
+static void leaving_in_the_cluster_keeps_a_user_out_only_if_a_group_named_the_room_there(void **state) {
+    (void)state;
+    apply(cluster, joining_room(NEWS, ANN));
+    apply(abandoned, NAMING_ROOMS(STAFF, LUNCH, NEWS));
+    apply(cluster, about_member(CHANGE_ROOM_MEMBER_LEAVE, ANN, LUNCH, ANN));
+    apply(cluster, about_member(CHANGE_ROOM_MEMBER_LEAVE, ANN, NEWS, ANN));
+    merge(0);
+    assert_false(is_member(LUNCH, ANN));
+    assert_true(is_member(NEWS, ANN));
+}
+
 #define SPLIT(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void) {
@@ -183,6 +208,8 @@ int main(void) {
         SPLIT(a_group_arrives_without_a_room_whose_name_is_taken),
         SPLIT(nobody_joins_a_room_that_the_cluster_has_made_private),
         SPLIT(a_room_that_the_abandoned_side_has_made_private_keeps_only_the_members_of_that_side),
+        SPLIT(nobody_joins_a_room_that_becomes_private_during_the_merge),
+        SPLIT(leaving_in_the_cluster_keeps_a_user_out_only_if_a_group_named_the_room_there),
         SPLIT(a_user_who_has_left_only_the_group_stays_in_its_room),
         SPLIT(users_who_left_or_were_removed_on_either_side_stay_out),
     };
