@@ -16,8 +16,15 @@
 #define LAST_LOGIN   "(SELECT login FROM changes WHERE " EVENT_IS_OF_ACCOUNT " ORDER BY clock DESC LIMIT 1)"
 #define LOGIN(uuid)  "coalesce((SELECT login FROM accounts WHERE uuid = " uuid "), "                         \
                      "iif(" uuid " = ?1, ifnull(" LAST_LOGIN ", '(this user)'), '(deleted user)'))"
-#define ROOM(uuid)   "coalesce((SELECT name FROM groups WHERE uuid = " uuid "), "                            \
-                     "(SELECT name FROM user_rooms WHERE uuid = " uuid "), '" GENERAL_NAME "')"
+// Access check: a private room may have been renamed since the user left it. An unchanged group still has the name
+// that the user knew.
+#define NAME_IF(may) "iif(" may ", name, '(private room)')"
+#define ROOM_NAME    NAME_IF("private_since = 0 OR EXISTS (SELECT 1 FROM user_room_members own "             \
+                             "WHERE own.account = " OWNER " AND own.room = user_rooms.id AND own.joined)")
+#define GROUP_NAME   NAME_IF("version = created OR EXISTS (SELECT 1 FROM membership own "                    \
+                             "WHERE own.account = " OWNER " AND own.grp = groups.created)")
+#define ROOM(uuid)   "coalesce((SELECT " GROUP_NAME " FROM groups WHERE uuid = " uuid "), "                  \
+                     "(SELECT " ROOM_NAME " FROM user_rooms WHERE uuid = " uuid "), '" GENERAL_NAME "')"
 #define PLACE        "iif(r.id < 0, 'with', 'room'), "                                                       \
                      "iif(r.id < 0, " LOGIN("iif(r.a = ?1, r.b, r.a)") ", " ROOM("r.group_uuid") ")"
 #define MESSAGES     VISIBLE_MESSAGES "AND (m.author IN (SELECT author FROM usage WHERE uuid = ?1) "         \
@@ -38,11 +45,13 @@ static const char *const queries[] = {
     (RECORD("group") "'name', coalesce(name, '" GENERAL_NAME "'), 'moderator', " FLAG("moderator") ", "
      "'muted', " FLAG("muted") ") FROM membership LEFT JOIN groups ON created = grp "
      "WHERE account = " OWNER " ORDER BY fold"),
-    (RECORD("room") "'name', name, 'creator', " FLAG("creator = " OWNER) ", 'member', " FLAG("joined") ", "
+    (RECORD("room") "'name', " ROOM_NAME ", 'creator', " FLAG("creator = " OWNER) ", "
+     "'member', " FLAG("joined") ", "
      "'moderator', " FLAG("moderator") ", 'muted', " FLAG("muted") ", 'removed', " FLAG("removed") ") "
      "FROM user_rooms LEFT JOIN user_room_members ON room = id AND account = " OWNER " "
-     "WHERE account NOT NULL OR creator = " OWNER " ORDER BY fold"),
-    (RECORD("room_join") "'room', name, 'user', " LOGIN("account") ", 'added_by', CASE WHEN j.kind = 1 THEN NULL "
+     "WHERE account NOT NULL OR creator = " OWNER " ORDER BY iif(private_since = 0 OR joined, fold, NULL), id"),
+    (RECORD("room_join") "'room', " ROOM_NAME ", 'user', " LOGIN("account") ", "
+     "'added_by', CASE WHEN j.kind = 1 THEN NULL "
      "WHEN j.kind = 3 AND added_by IS NULL THEN '(an admin)' ELSE " LOGIN("added_by") " END, "
      "'joined_at', " TIME("at_ms") ") "
      "FROM room_joins j JOIN user_rooms ON id = room WHERE account = ?1 OR added_by = ?1 ORDER BY revision"),

@@ -14,6 +14,7 @@ from herald_harness.command import REFUSED, USAGE
 from herald_harness.files import Files, path_on_disk
 from herald_harness.http import Http
 from herald_harness.leaver import LEAVER, SchoolWithLeaver
+from herald_harness.user_rooms import UserRoom
 
 
 @pytest.fixture
@@ -58,6 +59,29 @@ def test_the_export_has_the_account_own_messages_and_both_sides_of_conversations
     everything = account + messages + json.dumps(records_in(folder))
     for text in "for the class", "plan.txt", "between two others", "regretted", "misspelt", "argon2", school.app_password:
         assert text not in everything
+
+
+def test_only_members_get_the_present_name_of_a_private_room(school, tmp_path):
+    room = UserRoom.create(school, LEAVER, "plans")
+    assert room.put(LEAVER, "ann").status == 204
+    root = school.say(LEAVER, room.to, "root")["id"]
+    for path, body in ("read", {"favorite": True}), ("read", {"unread": root}), ("notify", {"notify": "all"}):
+        school.send(LEAVER, "PUT", f"/v1/{path}?{room.to}", body)
+    school.say("ann", f"{room.to}&thread={root}", "reply")
+    room.leave(LEAVER)
+    school.run("user", "export-data", LEAVER, tmp_path / "open")
+    school.ask("PATCH", room.path, {"private": True, "name": "layoffs"})
+    school.take_out(LEAVER, "7b")
+    school.change_group("7b", name="suspects")
+    for login in LEAVER, "ann":
+        school.run("user", "export-data", login, tmp_path / login)
+
+    def types_naming(folder, name):
+        return {record["type"] for record in records_in(tmp_path / folder) if name in (record.get("room"), record.get("name"))}
+    assert types_naming(LEAVER, "(private room)") >= types_naming("open", "@plans") >= {
+        "room", "room_join", "message", "notification_level", "favorite", "thread", "unread_mark"}
+    for name in "@layoffs", "suspects":
+        assert types_naming("ann", name) and name not in json.dumps(records_in(tmp_path / LEAVER))
 
 
 def test_text_stays_text_and_no_file_leaves_the_folder(school, tmp_path):
