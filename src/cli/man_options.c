@@ -147,20 +147,20 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "Until a user has a second factor, anyone who knows or can reset the "
         "password can set one up. It cannot be combined with --directory, --unix or --app-passwords.",
     [CLI_OPTION_app_passwords] =
-        "The site admits only the passwords from `herald credential add --app`, in HTTP Basic.",
+        "The site admits only passwords from `herald credential add --app`, in HTTP Basic.",
     [CLI_OPTION_client_secret_file] = "The secret must be random, and have 32 to 512 printable ASCII "
                                       "characters. It is not printed. `-` reads standard input.",
     [CLI_OPTION_unset] =
         "Name the option without its dashes. This also clears a value or a list, as in `--unset scope`.",
-    [CLI_OPTION_short_password] = "The password is accepted in any case, and with or without its hyphens.",
+    [CLI_OPTION_short_password] = "Its case and hyphens are ignored.",
     [CLI_OPTION_now] = "This ends all tokens.",
-    [CLI_OPTION_app_scope] = "The scope is granted even if the application does not request it.",
+    [CLI_OPTION_app_scope] = "It is granted even without a request.",
     [CLI_OPTION_scope] = "`backup` downloads backups, which contain all messages and password hashes. "
                          "`metrics` reads the metrics. `act-as` only acts for the users of --act-for or "
                          "--act-for-everyone. `all` gives full rights.",
     [CLI_OPTION_act_for] =
-        "The token can post as those users, and create access tokens for them. Admins and disabled users are "
-        "always excluded. The option implies the scope `act-as`, and --scope adds other rights.",
+        "The token can post as those users and create their access tokens, except for admins and disabled "
+        "users. This implies the scope `act-as`; --scope adds others.",
     [CLI_OPTION_act_for_everyone] = "It is otherwise like --act-for.",
     [CLI_OPTION_search] = "Case and accents are ignored. Words in double quotes must occur as a phrase. The "
                           "limit is 256 bytes. "
@@ -169,29 +169,27 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
                           "conversation, `in:me`, `has:file`, `before:DATE` and `after:DATE`. These two "
                           "exclude the local day that "
                           "they name, and also take `today`, `yesterday` or a time.",
-    [CLI_OPTION_limit] = "They are the latest messages or, when reading forwards, the first.",
+    [CLI_OPTION_limit] = "They are the latest or, reading forwards, the first.",
     [CLI_OPTION_by] = "Name a deleted account by its UUID.",
     [CLI_OPTION_private_room] = "The room can never become open.",
     [CLI_OPTION_temporary] = "The room starts with the default notification level none. It never expires.",
-    [CLI_OPTION_group_room] = "The options replace the whole list. The present members join the rooms that "
-                              "are new in it, and nobody leaves a room.",
-    [CLI_OPTION_notify] = "With none, the chat also folds the room away, which suits the data of programs.",
-    [CLI_OPTION_online] =
-        "They are the members who are connected to their rooms. Only a member can see this.",
+    [CLI_OPTION_group_room] = "It replaces the list.",
+    [CLI_OPTION_notify] = "With none, the chat folds the room away, which suits programs' data.",
+    [CLI_OPTION_online] = "They are connected to their rooms. Only members see this.",
     [CLI_OPTION_max_age] = "`default` follows the setting `herald.history.age`.",
     [CLI_OPTION_json] = "A list has an object for each entry, and a change for each thing that it has "
                         "changed. Messages are printed as received. "
                         "Without --json, a terminal gets a table or a line, with local times. A pipe gets "
                         "a line for each entry, and nothing for some changes.",
     [CLI_OPTION_mail] = "The link is then not printed.",
-    [CLI_OPTION_unsent] = "The invitation may have been mailed or printed, or may be waiting.",
-    [CLI_OPTION_raw] = "This applies to standard input. The command reports the number of that line.",
+    [CLI_OPTION_unsent] = "It may be mailed, printed or waiting.",
+    [CLI_OPTION_raw] = "This applies to standard input, and reports that line's number.",
     [CLI_OPTION_whole] = "The input, up to 4 MiB, becomes the text of one note. With --raw, the input is one "
                          "JSON object instead.",
-    [CLI_OPTION_ids] = "Each line starts with the message's ID, which is a number in a room and "
+    [CLI_OPTION_ids] = "Each line starts with the ID: a number in a room, or "
                        "ORIGIN/NUMBER for a public message. With --json, a new message is the `object` of a "
-                       "Create. Its `target` is the path that a later Update or Delete refers to. The fields "
-                       "`id`, `at`, `to` and `with` give the ID, the time and the room, where they apply.",
+                       "Create. A later Update or Delete refers to its `target`. Where they apply, "
+                       "`id`, `at`, `to` and `with` give the ID, time and room.",
     [CLI_OPTION_all_rooms] =
         "This includes direct conversations, besides public messages. Each room message names its room. With "
         "--json, it implies --ids.",
