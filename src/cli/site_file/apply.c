@@ -106,7 +106,7 @@ static enum exits keep_steps(struct run *run, const struct site_object *object) 
     return status == 0 ? EXIT_DONE : output_out_of_memory();
 }
 
-// Plans the object itself, or with a `kind` a part of its members. A mistake does not end the planning.
+// Plans the object itself, or with a `kind` a part of a group. A mistake does not end the planning.
 static enum exits plan_part(struct run *run, const struct site_object *object, const char *kind,
                             const struct tree_node *member) {
     struct site_file *file = &run->file;
@@ -131,15 +131,25 @@ static enum exits plan_part(struct run *run, const struct site_object *object, c
     return EXIT_DONE;
 }
 
-static enum exits plan_object(struct run *run, const struct site_object *object) {
+static enum exits plan_members(struct run *run, const struct site_object *object) {
     unsigned mistakes = run->file.mistakes;
-    enum exits outcome = plan_part(run, object, NULL, NULL);
-    if (object->members == NULL || run->file.mistakes > mistakes) return outcome;
+    enum exits outcome = EXIT_DONE;
     for (const struct tree_node *member = NULL;
          outcome == EXIT_DONE && (member = site_next_item(&run->file, object->members, member)) != NULL;)
         outcome = plan_part(run, object, "member", member);
     return outcome == EXIT_DONE && run->file.mistakes == mistakes
                ? plan_part(run, object, "other_members", NULL)
+               : outcome;
+}
+
+static enum exits plan_object(struct run *run, const struct site_object *object) {
+    unsigned mistakes = run->file.mistakes;
+    enum exits outcome = plan_part(run, object, NULL, NULL);
+    if (run->file.mistakes > mistakes) return outcome;
+    if (object->members != NULL && outcome == EXIT_DONE) outcome = plan_members(run, object);
+    bool has_rooms = object->kind == SITE_GROUP && site_find_pair(&object->keys, "room") != NULL;
+    return has_rooms && outcome == EXIT_DONE && run->file.mistakes == mistakes
+               ? plan_part(run, object, "group_rooms", NULL)
                : outcome;
 }
 

@@ -10,32 +10,56 @@ static int refuse(struct err *err, const char *reason) {
     return 0;
 }
 
-// A site file finds the line of a refusal by the quoted text at its start.
-static int refuse_room(struct err *err, struct str text, const char *reason) {
-    (void)err_set(err, ERR_INVALID, "\"%.*s\": %s", (int)text.len, text.ptr, reason);
-    return 0;
+static bool copy_room(const struct user_room *room, const struct room_member *member, void *copy) {
+    (void)member;
+    *(struct user_room *)copy = *room;
+    return false;
 }
 
-static int find_room(struct store *store, struct str text, struct user_room *room, struct err *err) {
+static int find_by_any_name(struct store *store, const char *fold, struct user_room *room, struct err *err) {
+    uint64_t created;
+    int found = store_room_name_owner(store, fold, &created, err);
+    if (found != 1) return found;
+    const struct user_room_query query = {.all = true, .part = "", .after = created - 1, .limit = 1};
+    *room = (struct user_room){0};
+    if (store_user_rooms(store, &query, copy_room, room, err) < 0) return -1;
+    return room->created == created; // A deleted room keeps its name reserved.
+}
+
+// `room` is NULL if it does not exist. Returns NULL if the room is suitable.
+static const char *obstacle_of(const struct user_room *room, bool must_last) {
+    if (room == NULL) return "there is no such user room; check the name, or create the room first";
+    if (room->private_since != 0) return "this room is private; choose an open room, or add the users to it";
+    if (!group_can_name(room)) return "this room is archived; unarchive it, or leave it out";
+    return must_last && room->temporary ? "this room is temporary; choose a permanent room" : NULL;
+}
+
+static int add_room(struct store *store, struct str text, struct group_rooms *rooms, group_room_warner *warn,
+                    void *context, struct err *err) {
     struct str bare = text;
+    struct user_room room;
     struct uuid uuid;
     struct login name;
     (void)str_take_prefix(&bare, "#"); // The chat shows @NAME as #NAME.
     if (text.len > LOGIN_MAX_BYTES || !user_room_name_parse(bare, &name))
         return refuse(err, USER_ROOM_NAME_RULE);
-    int found = uuid_parse(text, &uuid) ? store_user_room(store, &uuid, room, err)
-                                        : store_user_room_named(store, name.fold, room, err);
+    int found = uuid_parse(text, &uuid) ? store_user_room(store, &uuid, &room, err)
+                : warn != NULL          ? find_by_any_name(store, name.fold, &room, err)
+                                        : store_user_room_named(store, name.fold, &room, err);
     if (found < 0) return -1;
-    if (found == 0)
-        return refuse_room(err, text, "there is no such user room; check the name, or create the room first");
-    if (room->private_since != 0)
-        return refuse_room(err, text, "this room is private; choose an open room, or add the users to it");
-    return group_can_name(room) ||
-           refuse_room(err, text, "this room is archived; unarchive it, or leave it out");
+    const char *obstacle = obstacle_of(found == 1 ? &room : NULL, warn != NULL);
+    if (obstacle == NULL) {
+        if (!group_rooms_have(rooms, &room.uuid)) rooms->uuids[rooms->count++] = room.uuid;
+        return 1;
+    }
+    (void)err_set(err, ERR_INVALID, "%s\"%.*s\": %s", warn != NULL ? "skipped the room " : "", (int)text.len,
+                  text.ptr, obstacle);
+    if (warn != NULL) warn(err->text, context);
+    return warn != NULL;
 }
 
 int group_room_list_read(struct store *store, const struct value *list, struct group_rooms *rooms,
-                         struct err *err) {
+                         group_room_warner *warn, void *context, struct err *err) {
     struct value_walk walk = value_walk(list);
     rooms->count = 0;
     if (value_kind(list) == VALUE_NULL) return 1;
@@ -43,13 +67,33 @@ int group_room_list_read(struct store *store, const struct value *list, struct g
     if (value_count(list) > GROUP_ROOMS_MAX)
         return refuse(err, "a group can have at most 64 rooms; give the others to a second group");
     for (const struct value *item; (item = value_next(&walk)) != NULL;) {
-        struct user_room room;
         if (value_kind(item) != VALUE_TEXT) return refuse(err, EXPECTED);
-        int found = find_room(store, value_text(item), &room, err);
-        if (found != 1) return found;
-        if (!group_rooms_have(rooms, &room.uuid)) rooms->uuids[rooms->count++] = room.uuid;
+        int valid = add_room(store, value_text(item), rooms, warn, context, err);
+        if (valid != 1) return valid;
     }
     return 1;
+}
+
+unsigned group_room_list_max_additions(uint64_t members) {
+    return members * GROUP_ROOMS_MAX <= GROUP_JOINS_MAX ? GROUP_ROOMS_MAX
+           : members > GROUP_JOINS_MAX                  ? 1
+                                                        : (unsigned)(GROUP_JOINS_MAX / members);
+}
+
+int group_room_list_check_size(struct store *store, const struct uuid *group, const struct group_rooms *rooms,
+                               struct err *err) {
+    struct group stored;
+    struct group_rooms before;
+    int found = store_group(store, group, &stored, err);
+    if (found != 1) return found < 0 ? -1 : 1;
+    if (store_group_rooms(store, group, &before, err) != 0) return -1;
+    unsigned additions = 0, allowed = group_room_list_max_additions(stored.members);
+    for (unsigned i = 0; i < rooms->count; i++) additions += !group_rooms_have(&before, &rooms->uuids[i]);
+    if (additions <= allowed) return 1;
+    (void)err_set(err, ERR_INVALID,
+                  "the group's members times its new rooms exceed 500,000; add at most %u rooms at a time",
+                  allowed);
+    return 0;
 }
 
 struct name_writer {

@@ -4,9 +4,21 @@
 #include "store/messages/group_rooms.h"
 #include "wire/value.h"
 
+// One write may add this many members to rooms, because it occupies the writer of every node.
+#define GROUP_JOINS_MAX 500000u
+
+typedef void group_room_warner(const char *warning, void *context);
+
 // Reads an array of the names or UUIDs of user rooms, or null for none. Returns 1, 0 with the reason for a refusal in
 // `err`, or -1. A refusal reveals private rooms, so the client must be an admin.
+// Unless `warn` is NULL, former names count too, and unsuitable rooms are skipped instead of refused. So are temporary
+// rooms, whose names anybody can take once they are deleted.
 int group_room_list_read(struct store *store, const struct value *list, struct group_rooms *rooms,
-                         struct err *err);
+                         group_room_warner *warn, void *context, struct err *err);
+// Returns how many rooms one write may add to the list of a group of this size. It is at least 1.
+unsigned group_room_list_max_additions(uint64_t members);
+// Checks a group's new list against that limit, and returns like group_room_list_read. An unknown group passes.
+int group_room_list_check_size(struct store *store, const struct uuid *group, const struct group_rooms *rooms,
+                               struct err *err);
 // Appends the array of the names of a group's rooms. Returns their number, or -1.
 int group_room_list_write(struct buf *out, struct store *store, const struct uuid *group, struct err *err);

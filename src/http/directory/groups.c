@@ -275,7 +275,10 @@ enum step_result groups_settle_rooms(struct call *call) {
     struct err err;
     if (value->len == 0 || extension->sets_rooms) return STEP_DONE;
     const struct value *list = value_read(call->worker->parser, buf_str(value), &err);
-    int valid = list != NULL ? group_room_list_read(worker_store(call->worker), list, &rooms, &err) : -1;
+    struct store *store = worker_store(call->worker);
+    int valid = list != NULL ? group_room_list_read(store, list, &rooms, NULL, NULL, &err) : -1;
+    if (valid == 1)
+        valid = group_room_list_check_size(store, &call->edit->proposal.change.uuid, &rooms, &err);
     if (valid < 0) return step_fail(call, &err);
     if (valid == 0)
         return steps_catch_up(call) ? STEP_WAITING : step_refuse(call, PROBLEM_FIELD, err.text, "rooms");

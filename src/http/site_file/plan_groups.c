@@ -4,7 +4,6 @@
 #include "base/clock.h"
 #include "base/quantity.h"
 #include "base/size_text.h"
-#include "http/directory/group_room_list.h"
 #include "http/json_entries.h"
 #include "store/messages/retention.h"
 #include "store/messages/room_preferences.h"
@@ -30,29 +29,6 @@ static bool read_options(struct site_entry *entry, struct room_options *options)
                        quantity_duration_hint(value_text(age)));
 }
 
-// Fills in `extension`, which borrows `rooms`, if the entry gives the group other rooms than it has.
-static bool read_rooms(struct site_entry *entry, const struct group *group, struct group_rooms *rooms,
-                       struct change_extension *extension) {
-    const struct value *list = value_member(entry->body, "rooms");
-    struct group_rooms before;
-    if (list == NULL) return true;
-    int valid = group_room_list_read(entry->plan->store, list, rooms, &entry->err);
-    if (valid == 0) return SITE_REFUSE(entry, "rooms", "%s", entry->err.text);
-    if (valid < 0 || store_group_rooms(entry->plan->store, &group->uuid, &before, &entry->err) != 0)
-        return site_refuse_storage(entry);
-    extension->sets_rooms = !group_rooms_equal(rooms, &before);
-    extension->rooms = group_rooms_bytes(rooms);
-    return true;
-}
-
-static bool note_rooms(struct site_entry *entry, const struct group *group) {
-    struct buf names = {0};
-    int count = group_room_list_write(&names, entry->plan->store, &group->uuid, &entry->err);
-    if (count >= 0) site_note_json(entry, "rooms", buf_str(&names));
-    buf_free(&names);
-    return count >= 0 || site_refuse_storage(entry);
-}
-
 // The former limit uses the planned setting too, so that a repeat after an interruption reaches the same decision.
 static uint64_t age_limit(const struct site_entry *entry, const struct room_options *options) {
     return options->max_age_ms != 0 ? options->max_age_ms : entry->plan->history_age_ms;
@@ -70,8 +46,7 @@ static bool refuse_lower_age(struct site_entry *entry, const struct group *group
                        strchr(group->name, '\'') == NULL ? group->name : "GROUP", (int)age.len, age.ptr);
 }
 
-static bool modify(struct site_entry *entry, const struct group *group, const struct room_options *before,
-                   const struct change_extension *extension) {
+static bool modify(struct site_entry *entry, const struct group *group, const struct room_options *before) {
     const struct room_options *after = &group->room;
     char text[QUANTITY_TEXT_SIZE];
     if (age_limit(entry, after) < age_limit(entry, before)) return refuse_lower_age(entry, group);
@@ -82,7 +57,6 @@ static bool modify(struct site_entry *entry, const struct group *group, const st
         site_note_text(entry, "max_age",
                        before->max_age_ms != 0 ? quantity_spell_duration(before->max_age_ms, text)
                                                : "default");
-    if (extension->sets_rooms && !note_rooms(entry, group)) return false;
     unsigned sets = (before->live_only != after->live_only ? ROOM_SETS_HISTORY : 0u) |
                     (before->past_all != after->past_all ? ROOM_SETS_PAST : 0u) |
                     (before->max_age_ms != after->max_age_ms ? ROOM_SETS_MAX_AGE : 0u);
@@ -90,23 +64,24 @@ static bool modify(struct site_entry *entry, const struct group *group, const st
                             .uuid = group->uuid,
                             .expects = true,
                             .expected = group->version,
-                            .room = {.sets = sets, .options = *after},
-                            .extension = *extension};
+                            .room = {.sets = sets, .options = *after}};
     return !site_has_notes(entry) || site_add_step(entry, &change, "changed", NULL);
 }
 
-static bool create(struct site_entry *entry, const struct login *name, const struct group *group,
-                   const struct change_extension *extension) {
+static bool create(struct site_entry *entry, const struct login *name, const struct group *group) {
+    struct site_rooms *rooms = &entry->plan->rooms;
     if (name->fold[0] == '@')
         return SITE_REFUSE(
             entry, "", "a name with @ belongs to a user room, which a file cannot manage; leave out the @");
     if (group_name_is_reserved(name))
         return SITE_REFUSE(entry, "", GROUP_NAME_RESERVED ", or write '" GENERAL_ALIAS "' for that room");
-    struct change change = {.kind = CHANGE_GROUP_ADD,
-                            .uuid = group->uuid,
-                            .login = *name,
-                            .room = {.sets = ROOM_SETS_OPTIONS, .options = group->room},
-                            .extension = *extension};
+    struct change change = {
+        .kind = CHANGE_GROUP_ADD,
+        .uuid = group->uuid,
+        .login = *name,
+        .room = {.sets = ROOM_SETS_OPTIONS, .options = group->room},
+        .extension = {.sets_rooms = rooms->wanted.count > 0, .rooms = group_rooms_bytes(&rooms->wanted)}};
+    rooms->current = rooms->wanted;
     return site_add_step(entry, &change, "created", NULL);
 }
 
@@ -142,11 +117,8 @@ bool site_plan_group(struct site_entry *entry) {
     if (found == 0 && strcmp(name.fold, GENERAL_ALIAS) == 0) return plan_general(entry);
     if (found == 0) uuid_timed(&group.uuid, clock_wall_ms());
     const struct room_options before = group.room;
-    struct group_rooms rooms;
-    struct change_extension extension = {0};
-    bool planned = read_options(entry, &group.room) && read_rooms(entry, &group, &rooms, &extension) &&
-                   (found == 1 ? modify(entry, &group, &before, &extension)
-                               : create(entry, &name, &group, &extension)) &&
+    bool planned = read_options(entry, &group.room) && site_read_rooms(entry, &group) &&
+                   (found == 1 ? modify(entry, &group, &before) : create(entry, &name, &group)) &&
                    plan_notify(entry, &group.uuid);
     return planned_add_group(&entry->plan->planned, name.fold, &group) == 0 ? planned
                                                                             : site_refuse_memory(entry);
@@ -171,7 +143,9 @@ static bool change_membership(struct site_entry *entry, const struct group *grou
                             .uuid = group->uuid,
                             .member = account->uuid,
                             .keeps_muted = joins};
-    if (!site_add_step(entry, &change, joins ? "added" : "removed", account->login)) return false;
+    if (!site_prepare_rooms(entry, joins) ||
+        !site_add_step(entry, &change, joins ? "added" : "removed", account->login))
+        return false;
     return planned_add_membership(&entry->plan->planned, &group->uuid, account, joins) == 0 ||
            site_refuse_memory(entry);
 }

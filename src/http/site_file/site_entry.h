@@ -6,6 +6,13 @@
 #include "http/directory/planned.h"
 #include "http/site_file/site_plan.h"
 #include "lists/line_forecast.h"
+#include "store/messages/group_rooms.h"
+
+struct site_rooms {
+    struct group group;                 // Its `members` and the list `current` include the planned writes.
+    struct group_rooms current, wanted; // Both are empty if the entry has no list.
+    unsigned earlier_writes;            // the plan's `write_count` before the group's entry
+};
 
 struct site_plan {
     const struct http_server *server;
@@ -18,7 +25,8 @@ struct site_plan {
     // These fields describe the database after the writes so far.
     struct planned planned;
     struct line_forecast forecast;
-    int admins; // enabled admins who have a password
+    struct site_rooms rooms; // of the group in the latest entry
+    int admins;              // enabled admins who have a password
     int apps, webhooks;
     uint64_t history_age_ms; // UINT64_MAX if there is no limit
 };
@@ -44,6 +52,7 @@ typedef bool site_planner(struct site_entry *entry);
 site_planner site_plan_setting;                                          // plan_settings.c
 site_planner site_plan_user, site_plan_leaver;                           // plan_users.c
 site_planner site_plan_group, site_plan_member, site_plan_other_members; // plan_groups.c
+site_planner site_plan_group_rooms;                                      // plan_group_rooms.c
 site_planner site_plan_app;                                              // plan_apps.c
 site_planner site_plan_webhook;                                          // plan_webhooks.c
 site_planner site_plan_token;                                            // plan_tokens.c
@@ -101,6 +110,13 @@ static inline bool site_extends(const struct account *before, const struct accou
 }
 // The set of the UUIDs of doubtful accounts, which the run only disables.
 #define SITE_ONLY_DISABLED "only disabled"
+
+// --- plan_group_rooms.c ------------------------------------------------------------------------------------
+
+// Reads the field `rooms` of a group's entry into plan->rooms. It warns about the rooms that it skips.
+bool site_read_rooms(struct site_entry *entry, const struct group *group);
+// Call it before each step that adds a member to that group or removes one.
+bool site_prepare_rooms(struct site_entry *entry, bool joins);
 
 // --- values that several kinds of entry have ---------------------------------------------------------------
 

@@ -193,10 +193,42 @@ def test_the_command_and_a_site_file_set_the_list(school, news, home):
     assert files.converge({"groups": {"staff": {"room": "@news"}, "band": {"room": ["#lunch"], "members": ["cy"]}}}) == [
         'group staff: changed room (was ["@lunch","@news"])', "group band: created", "group band: added cy"]
     assert (members(news), members(lunch)) == (["mara", "ann", "bob"], ["mara", "ann", "bob", "cy"])
-    assert lunch.change("mara", private=True).status == 200
-    assert 'line 5: group band: room: "@lunch": this room is private' in files.refusal(
-        "groups:\n  band:\n    room:\n      - '@news'\n      - '@lunch'\n")
+    assert "line 3: group band: room: " in files.refusal({"groups": {"band": {"room": "x" * 64}}})
     assert "rooms" not in json.loads(files.by_hand("group", "options", "staff", "--no-rooms", "--json"))
+
+
+def test_a_renamed_room_stays_in_the_list_of_a_site_file(school, news, home):
+    files = SiteFiles(school.server, home)
+    files.converge({"groups": {"staff": {"room": ["@news"]}}})
+    assert news.change("mara", name="updates").status == 200
+    assert files.converge({"groups": {"staff": {"room": ["@news"], "members": ["ann"]}}}) == ["group staff: removed bob"]
+    assert rooms_of(school) == ["@updates"]
+    assert ask_as(school, None, "PATCH", path_of(school), {"rooms": ["@news"]}).code == "field_invalid"
+
+
+def test_a_site_file_skips_unsuitable_rooms_and_still_revokes(school, news, home):
+    files = SiteFiles(school.server, home)
+    hidden, old, gone = (UserRoom.create(school, "mara", name) for name in ("hidden", "old", "gone"))
+    UserRoom.create(school, "mara", "brief", temporary=True)
+    assert hidden.change("mara", private=True, name="renamed").status == old.change("mara", archived=True).status == 200
+    school.ask("DELETE", gone.path)
+    UserRoom.create(school, "mara", "next")
+    causes = {"@absent": "no such user room", "@gone": "no such user room", "@hidden": "is private", "@old": "is archived",
+              "@brief": "is temporary"}
+    file = {"groups": {"staff": {"room": [*causes, "@news"], "members": []}, "band": {"room": "@absent"}}}
+    warnings = files.attempt(file, "--dry-run").stderr.splitlines()
+    for (room, cause), line in zip(causes.items(), warnings[:-2], strict=True):
+        assert f'warning: group staff: skipped the room "{room}": ' in line and cause in line
+    assert "group band: created" in files.converge(file)
+    assert rooms_of(school) == ["@news"] and school.ask("GET", path_of(school))["members"] == 0
+
+
+def test_a_site_file_adds_no_leaver_to_a_new_room_and_no_newcomer_to_a_dropped_room(school, news, home):
+    files, lunch = SiteFiles(school.server, home), UserRoom.create(school, "mara", "lunch")
+    school.change_group("staff", rooms=["@lunch"])
+    files.converge({"groups": {"staff": {"past": "all", "room": "@news", "members": ["ann", "cy"]}}})
+    assert (members(news), members(lunch)) == (["mara", "ann", "cy"], ["mara", "ann", "bob"])
+    assert files.converge({"groups": {"staff": {"room": "@lunch"}}}) == ['group staff: changed room (was ["@news"])']
 
 
 def test_every_way_into_a_group_leads_into_its_rooms(site, home):
@@ -241,6 +273,21 @@ def test_the_record_of_leaving_is_exported_and_deleted_with_its_user(school, new
     assert any("@news" in path.read_text() for path in (home / "export").glob("*.json*"))
     files.by_hand("user", "delete", "ann", "--yes")
     assert files.select("SELECT count(*) FROM user_room_members") == [(2,)] and members(news) == ["mara", "bob"]
+
+
+@pytest.mark.long
+def test_one_request_adds_at_most_500000_memberships_and_a_site_file_takes_several_steps(school, home):
+    files, rooms = SiteFiles(school.server, home), [f"@room{number}" for number in range(64)]
+    school.import_users("login,groups\n" + "".join(f"p{number},staff\n" for number in range(7811)))
+    for room in rooms:
+        school.ask("POST", "/v1/rooms", {"name": room[1:]})
+    refusal = ask_as(school, None, "PATCH", path_of(school), {"rooms": rooms}, check=False).json
+    assert refusal.get("code") == "field_invalid" and "add at most 63 rooms at a time" in refusal["detail"]
+    done = files.run("group", "options", "staff", *(word for room in rooms for word in ("--room", room)))
+    assert done.returncode == REFUSED and "500,000" in done.stderr and rooms_of(school) == []
+    assert len(files.converge({"groups": {"staff": {"room": rooms}}})) == 2
+    assert files.select("SELECT count(*) FROM user_rooms WHERE members = 7813") == [(64,)]
+    school.change_group("staff", rooms=rooms)  # Only new rooms count.
 
 
 @pytest.mark.long
