@@ -60,12 +60,9 @@ class Message(NamedTuple):
 def comparable(text: str) -> bool:
     """Whether all systems store this text unchanged, and agree on the searches that find it.
 
-    Herald also finds parts of words, and the words of a phrase with its quotation marks. PostgreSQL ignores the punctuation
-    inside a phrase."""
+    Herald also finds parts of words, and PostgreSQL ignores the punctuation inside a phrase."""
     lower = text.lower()
     if not text.isascii() or re.search(rf"[@<>&`\\]|:\S+:|{RARE_WORD}|{SHORT_WORD.lower()}", lower):
-        return False
-    if any(all(word in lower for word in f'"{phrase}"'.split()) for phrase in (PHRASE, COMMON_PHRASE)):
         return False
     return all(not re.search(r"\W*".join(term.split()), lower) or re.search(rf"(^| ){term}[.,!?]?( |$)", lower)
                for term in (COMMON_WORD, PHRASE, COMMON_PHRASE))

@@ -256,15 +256,16 @@ static bool contains(struct str text, struct str part) {
     return text.len >= part.len && memmem(text.ptr, text.len, part.ptr, part.len) != NULL;
 }
 
-// Treats quotes as ordinary characters, so that a pasted piece of code or JSON is found.
 static bool contains_words(struct str text, struct str query) {
     for (struct str word; search_next_word(&query, &word);)
         if (!contains(text, word)) return false;
     return true;
 }
 
-// A quote at the start of a word opens a phrase, which ends at the next quote or with the query.
+// A quote at the start of a word opens a phrase, which ends at the next quote or with the query. Quotes are ordinary
+// characters in a query that has nothing else.
 static bool contains_phrases(struct str text, struct str query) {
+    const struct str whole = query;
     bool found = false;
     for (struct str term; search_next_word(&query, &term);) {
         if (*term.ptr == '"') {
@@ -278,7 +279,7 @@ static bool contains_phrases(struct str text, struct str query) {
         if (term.len > 0 && !contains(text, term)) return false;
         found |= term.len > 0;
     }
-    return found;
+    return found || contains_words(text, whole);
 }
 
 int message_search_text(struct message_search *search, struct str activity, struct str *text) {
@@ -297,7 +298,5 @@ int message_search_text(struct message_search *search, struct str activity, stru
 int message_search_matches(struct message_search *search, struct str activity) {
     struct str text, query = buf_str(&search->words);
     int valid = message_search_text(search, activity, &text);
-    if (valid != 1) return valid;
-    if (contains_words(text, query)) return 1;
-    return contains(query, STR("\"")) && contains_phrases(text, query);
+    return valid == 1 ? contains_phrases(text, query) : valid;
 }

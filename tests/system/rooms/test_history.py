@@ -179,7 +179,8 @@ def test_search_matches_quoted_phrases(site):
     site.ann.post(room, "a budget", name="plan b")
     for words, found in [('"budget plan"', [phrase]), ("“budget plan” due", [phrase]), ("« budget plan »", [phrase]),
                          ('due "budget pl', [phrase]), ('"the budget" "plan the"', [apart]), ('"budget plan" late', []),
-                         ('"cost": "tea"}', [code]), ('"budget plan" ""', [phrase]), ('""', []), ('"', [code])]:
+                         ('"cost": "tea"}', [code]), ('"budget plan" ""', [phrase]), ('""', []), ('"', [code]),
+                         ('"cost tea"', [])]:
         assert site.bob.history(f"{room}&{urlencode({'q': words})}") == found, words
 
 

@@ -85,7 +85,7 @@ def test_the_same_seed_gives_the_team_that_the_page_describes(team):
 @pytest.mark.parametrize("text, kept", [
     ("Because.", True), ("the real world, again", True), ("to be ordinary", False), ("surreal world", False),
     ("real, world", False), ("stopwatches", False), ("ask @ann", False), ("a <b> tag", False), ("a :smile: code", False),
-    ('"To be fair, Doctor"', False)])
+    ('"To be fair, Doctor"', True)])
 def test_a_text_is_left_out_if_the_systems_could_disagree_about_it(text, kept):
     assert comparable(text) == kept
 
