@@ -27,8 +27,8 @@ ABOUT_DELIVERY = """\
 The figures are for one message with all its deliveries. Each system syncs a message to disk before it delivers it. A lone message
 or a burst follows a pause of 5 ms, so it finds the server asleep.
 
-- Herald gets the web UI's HTTP requests, and delivers by SSE. It checks the session, the membership and the idempotency key, and
-  indexes the text. It commits the messages of a burst together.
+- Herald gets the web UI's HTTP request, and delivers by SSE. It checks the session, the membership and the idempotency key, and
+  indexes the text. It commits the messages of a burst together. Neither system gets read markers or typing notices.
 - ejabberd gets XMPP on open connections. It writes each message in a transaction of its own, and a direct message once for each
   side. It sends the author of a direct message neither an acknowledgement nor a copy."""
 ABOUT_READING = """\
@@ -37,20 +37,21 @@ subscribes, finds the unread counts and mentions, and opens one room. The busy u
 the ordinary user to {ordinary_unread}.
 
 - Herald adds authors, files and summaries of threads to a page. ejabberd counts the archive's matching messages for each page.
-- XMPP has no unread counts, so its client joins each room and downloads the new messages. Herald counts them on the server,
-  also for direct conversations and threads. ejabberd compares a plain password, and Herald looks up a session."""
+- XMPP has no unread counts, so its client joins each room and downloads the new messages. Leaving the rooms counts too. Herald
+  counts on the server, also for direct conversations and threads. ejabberd compares a plain password, and Herald looks up a session."""
 ABOUT_SEARCH = """\
 The busy user requests the newest {results} matches. Of the messages that this user can read, {prolific:,} are by
 `{prolific_login}` and {occasional:,} by `{occasional_login}`.
 
 - PostgreSQL runs a prepared statement that checks the membership, with a GIN index of words and B-trees for authors and files. It
-  returns bare rows, so its figures lack the work of a chat server.
+  may plan each run again. It returns bare rows, so its figures lack the work of a chat server.
 - PostgreSQL finds only whole words, and Herald also parts of words. The texts are chosen so that both find the same messages."""
-ABOUT_WAIT = "These figures are the median elapsed time of the ordinary user's search, in ms."
+ABOUT_WAIT = "These figures are the median elapsed time of the ordinary user's search, in ms. Both searches share one core."
 METHOD = """\
 - ejabberd runs only `mod_muc` and `mod_mam`, without traffic shaping, presence in rooms, or busy waiting. Its archive is in a
   PostgreSQL of its own, whose CPU time counts.
-- PostgreSQL has all data in its cache, and fresh statistics. Its checkpoints fall outside the measurements, while Herald's count.
+- PostgreSQL has all data in its cache, and fresh statistics. The checkpoints of both systems mostly fall outside the measurements.
+- Herald runs with `--shards 1`.
 - Each result and delivery is compared with a plain list of the messages. `bench/chat` has the configurations."""
 
 

@@ -121,21 +121,27 @@ def delivering(team: Team, system: Any, case: Delivery, stack: contextlib.ExitSt
     return step
 
 
+def watch_others(system: Any) -> Callable[[], float]:
+    """Returns a function that reports how many cores other programs have used since now."""
+    def used() -> float:
+        return float(machine_cpu_time() - family_cpu_time(*system.pids) - time.process_time())
+    before, began = used(), time.monotonic()
+    return lambda: max(0.0, (used() - before) / (time.monotonic() - began))
+
+
 def cost(system: Any, step: Step, seconds: float) -> dict[str, float]:
     """Returns the CPU time of one operation, in all processes of the system."""
-    cpu, began, count = family_cpu_time(*system.pids), time.monotonic(), 0
-    others = machine_cpu_time() - cpu - time.process_time()
+    cpu, began, count, others_cpu = family_cpu_time(*system.pids), time.monotonic(), 0, watch_others(system)
     while not count or time.monotonic() < began + seconds:
         count += step()
     time.sleep(AFTERMATH)
-    after = family_cpu_time(*system.pids)
-    others = machine_cpu_time() - after - time.process_time() - others
-    return {"ms": 1000 * (after - cpu) / count, "count": count, "others_cpu": max(0.0, others / (time.monotonic() - began))}
+    return {"ms": 1000 * (family_cpu_time(*system.pids) - cpu) / count, "count": count, "others_cpu": others_cpu()}
 
 
-def wait_beside(short: Step, slow: Step, seconds: float) -> dict[str, float]:
+def wait_beside(system: Any, short: Step, slow: Step, seconds: float) -> dict[str, float]:
     """Returns the median elapsed time of the short step, while another thread repeats the slow step."""
     done, waits, end = threading.Event(), list[float](), time.monotonic() + seconds
+    others_cpu = watch_others(system)
 
     def repeat() -> None:
         while not done.is_set():
@@ -152,7 +158,7 @@ def wait_beside(short: Step, slow: Step, seconds: float) -> dict[str, float]:
         finally:
             done.set()
         repeating.result()
-    return {"ms": 1000 * statistics.median(waits), "count": len(waits)}
+    return {"ms": 1000 * statistics.median(waits), "count": len(waits), "others_cpu": others_cpu()}
 
 
 STEPS: dict[type, Callable[..., Step]] = {Search: searching, History: paging, Return: returning, Delivery: delivering}
@@ -164,7 +170,7 @@ def prepared(team: Team, system: Any, case: Case, warm_up: float) -> Iterator[Ru
     with contextlib.ExitStack() as stack:
         run: Run
         if isinstance(case, Wait):
-            run = functools.partial(wait_beside, searching(team, system, case.short, stack, ORDINARY),
+            run = functools.partial(wait_beside, system, searching(team, system, case.short, stack, ORDINARY),
                                     searching(team, system, case.slow, stack))
         else:
             run = functools.partial(cost, system, STEPS[type(case)](team, system, case, stack))
