@@ -81,7 +81,11 @@ bool store_image_space(struct store *store, struct image_space *space) {
 
 static bool has_space(struct store *store, uint64_t growth) {
     struct image_space space;
-    // The growth is written three times: to the write-ahead log, the database and the snapshot.
+    struct store_disk disk;
+    // The growth is written three times: to the write-ahead log, the database and the snapshot. Every batch of messages asks,
+    // and the size of the files is a cheap upper bound of the snapshot's.
+    store_disk(store, &disk);
+    if (disk.free >= disk.roll + STORE_IMAGE_LEAVES + 3 * growth) return true;
     return !store_image_space(store, &space) || space.free >= space.needed + 3 * growth;
 }
 
