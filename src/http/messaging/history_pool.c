@@ -92,9 +92,16 @@ static bool has_hung_up(int socket) {
     return poll(&(struct pollfd){.fd = socket, .events = POLLRDHUP}, 1, 0) == 1;
 }
 
+// Half of the time of a search goes to reading the search index, which the next search needs again.
+static int open_store(struct history_thread *thread, struct history_job *job) {
+    thread->store = store_open_reader(thread->directory, &job->err);
+    if (thread->store == NULL) return -1;
+    return job->lane == HISTORY_SEARCHES ? store_enlarge_cache(thread->store, &job->err) : 0;
+}
+
 static int run_slice(struct history_thread *thread, struct history_job *job) {
-    if (thread->store == NULL) thread->store = store_open_reader(thread->directory, &job->err);
-    if (thread->store == NULL || store_hold(thread->store, 0, &job->err) != 0) return -1;
+    if (thread->store == NULL && open_store(thread, job) != 0) return -1;
+    if (store_hold(thread->store, 0, &job->err) != 0) return -1;
     job->hung_up = job->result == HISTORY_PAUSED && has_hung_up(job->socket);
     job->slice_began_ms = clock_monotonic_ms();
     int result = job->result == HISTORY_PAUSED || store_clock(thread->store, &job->clock, &job->err) == 0

@@ -5,6 +5,7 @@ import json
 import select
 import socket
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from herald_harness import eventually
@@ -96,6 +97,25 @@ def test_paused_searches_keep_little_memory(start, forum, clock, activity, count
         forum.get("ann", "/v1/about")
     assert all(page_from(each)["messages"] == [] for each in sockets)
     assert is_sanitized() or forum.server.peak_rss() - before < 16 << 20  # A sanitizer keeps freed memory.
+
+
+@pytest.mark.long
+def test_a_repeated_search_finds_its_pages_in_the_cache(start):
+    def bytes_read():
+        [task] = [each for each in Path(f"/proc/{forum.server.process.pid}/task").iterdir() if (each / "comm").read_text() == "search\n"]
+        return int((task / "io").read_text().split()[1])
+
+    def reads_little():
+        before, position = bytes_read(), 1 << 52
+        while position:
+            position = forum.get("ann", f"/v1/messages?q=of&before={position}")["next"]
+        return bytes_read() - before < 1 << 20
+
+    forum = Forum(start(publish_limit=0))
+    for _ in range(700):
+        forum.post("ann", "hay" * 1000)  # Each message fills a page of the database.
+    assert not reads_little()
+    eventually(reads_little, "no write has emptied the cache", 5)
 
 
 def test_a_search_ends_with_a_short_page_once_its_client_has_hung_up(start, forum, clock):
