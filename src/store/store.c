@@ -226,10 +226,6 @@ struct store *store_open_reader(const char *directory, struct err *err) {
     return store;
 }
 
-int store_enlarge_cache(struct store *reader, struct err *err) {
-    return store_exec(reader, "PRAGMA cache_size = -32768", err);
-}
-
 int store_prepare_all(struct store *writer, struct err *err) {
     for (int i = 0; i < STATEMENT_END; i++) {
         int rc = statement_prepare(writer, (enum statement)i);

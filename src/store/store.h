@@ -24,8 +24,6 @@ struct cache; // cache.h
 // schema (ERR_VERSION), a directory that others can write to, and one that another writer holds (ERR_BUSY).
 struct store *store_open_writer(const char *directory, struct err *err);
 struct store *store_open_reader(const char *directory, struct err *err); // after the writer
-// Raises a reader's page cache from 2 MiB to 32 MiB. SQLite empties it after any write. Returns 0 or -1.
-int store_enlarge_cache(struct store *reader, struct err *err);
 // Prepares every statement now instead of at its first use. It fails if the database lacks a table or column.
 int store_prepare_all(struct store *writer, struct err *err);
 void store_close(struct store *store); // NULL is fine

@@ -7,6 +7,7 @@
 #include "http/server_private.h"
 #include "net/pool.h"
 #include "net/thread.h"
+#include "store/messages/message_walk.h"
 
 #include <poll.h>
 #include <stdlib.h>

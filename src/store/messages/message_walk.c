@@ -446,3 +446,7 @@ int store_messages_in(struct store *store, const struct room_view *views, size_t
     message_walk_close(walk);
     return rc;
 }
+
+int store_enlarge_cache(struct store *reader, struct err *err) {
+    return store_exec(reader, "PRAGMA cache_size = -32768", err);
+}

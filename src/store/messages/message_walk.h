@@ -26,3 +26,7 @@ int message_walk_run(struct message_walk *walk, message_callback *each, void *co
 // Skips the remaining rows of a room. The callback may call this.
 void message_walk_leave(struct message_walk *walk, int64_t room);
 void message_walk_close(struct message_walk *walk); // NULL is allowed.
+
+// For searches. Raises a reader's page cache from 2 MiB to 32 MiB.
+// SQLite empties it after any write. Returns 0 or -1.
+int store_enlarge_cache(struct store *reader, struct err *err);

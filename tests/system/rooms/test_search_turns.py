@@ -102,7 +102,8 @@ def test_paused_searches_keep_little_memory(start, forum, clock, activity, count
 @pytest.mark.long
 def test_a_repeated_search_finds_its_pages_in_the_cache(start):
     def bytes_read():
-        [task] = [each for each in Path(f"/proc/{forum.server.process.pid}/task").iterdir() if (each / "comm").read_text() == "search\n"]
+        tasks = Path(f"/proc/{forum.server.process.pid}/task").iterdir()
+        [task] = [each for each in tasks if (each / "comm").read_text() == "search\n"]
         return int((task / "io").read_text().split()[1])
 
     def reads_little():
