@@ -86,7 +86,8 @@ def test_closing_the_chat_cancels_its_uploads(call):
     assert call("chat_uploads", """const herald = await newTab("ann"), chat = new AbortController();
         const signal = await new Promise((started) => {
             herald.upload = (file, { signal }) => new Promise((_, onabort) => started(Object.assign(signal, { onabort })));
-            new chat_uploads.Uploads({ herald }, () => {}, chat.signal).add("room", [new File(["x"], "private.txt")]);
+            new chat_uploads.Uploads({ herald }, () => {}, chat.signal)
+                .add("room", [{ file: new File(["x"], "private.txt"), message: "" }]);
         });
         return [signal.aborted, (chat.abort(), signal.aborted)];""") == [False, True]
 
