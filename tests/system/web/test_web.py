@@ -214,6 +214,7 @@ def test_a_changed_file_gets_a_new_address_and_so_do_the_files_that_refer_to_it(
     ({"health": 'import("./dom.js");\n'}, "health.js refers to dom.js"),
     ({"passkey": 'import { make } from "./dom.js";\n'}, "would start the web UI"),
     ({"health": "const = 1;\n"}, "health.js:"),
+    ({"herald": "class Other {\n  edit() {\n  }\n}\n"}, "herald.js has changed"),
 ])
 def test_the_build_refuses_modules_that_it_cannot_join(tmp_path, edits, complaint):
     done, _ = pack(tmp_path, **edits)
