@@ -9,13 +9,17 @@ from herald_harness.user_room_page import chat, driver, team
 __all__ = ["chat", "driver", "team"]
 
 # A browser checks such a rule again after each change within the element, and then restyles much of the page.
-WIDE_HAS = re.compile(r"(?:\bhtml|:root|\bbody|#page|\.chat|\.chat-main|\.thread-panel|\.sidebar li)(?![\w-])\S*:has\(")
+WIDE_HAS = re.compile(r"(?:(?<![\w.-])(?:html|body|main)|:root|#page|\.chat(?:-main|-body)?|\.thread-panel|\.sidebar li)"
+                      r"(?![\w-])\S*:has\(")
+# Rules for printing cost nothing on the screen.
+FOR_PRINT = re.compile(r"(?ms)^@media print \{[^}\n]*$.*?^\}")
+WEB = ROOT / "src" / "web"
 LONG_STATUS = "At the conference in Lisbon until Thursday evening. For anything urgent, please ask Mara Keller."
 
 
-@pytest.mark.parametrize("name", ["herald.css", "chat/chat.css"])
+@pytest.mark.parametrize("name", sorted(str(path.relative_to(WEB)) for path in WEB.rglob("*.css")))
 def test_no_rule_makes_a_large_part_of_the_page_depend_on_its_content(name):
-    assert not WIDE_HAS.findall((ROOT / "src" / "web" / name).read_text())
+    assert not WIDE_HAS.findall(FOR_PRINT.sub("", (WEB / name).read_text()))
 
 
 @pytest.mark.long
