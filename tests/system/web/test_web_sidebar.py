@@ -284,3 +284,32 @@ def test_the_sidebar_fits_and_is_accessible(team, chat, count):
     chat.keys("Home", "Down", "Down", "Down", "Space")
     chat.find(f"{heading('rooms')}[aria-expanded=false]")
     chat.check_screen(f"sidebar-{count}-folded", [(360, 640)])
+
+
+@pytest.mark.long
+def test_a_double_click_in_a_folded_section_does_not_open_the_row_that_moves_under_the_pointer(team, chat):
+    for room in "7b", "10a":
+        team.post("bob", room, f"new in {room}")
+    chat.visit("ann", "General").click(heading("rooms"))
+    has_rows(chat, "rooms", "General", "7b", "10a")
+    box = chat.wait("document.querySelector(a[0]).getBoundingClientRect().toJSON()", chat.entry("7b"))
+    for count in 1, 2:
+        for kind in "mousePressed", "mouseReleased":
+            chat.tell("Input.dispatchMouseEvent", type=kind, button="left", clickCount=count, x=box["x"] + 40, y=box["y"] + 9)
+        has_rows(chat, "rooms", "7b", "10a")
+    assert team.key("7b") in chat.run("return location.hash")
+    chat.counts(_10a=1)
+
+
+@pytest.mark.long
+def test_go_to_ranks_unread_conversations_as_the_sidebar_does(team, chat):
+    team.request("ann", "PUT", f"/v1/notify?{team.query('7b')}", {"notify": "none"})
+    for room in "7b", "10a", "ann":
+        team.post("bob", room, "new")
+    chat.visit("ann", "General")
+    has_rows(chat, "direct", "Bob Stone")
+    chat.keys("Control+k")
+    chat.find(".finder [role=option]")
+    options = chat.run("return Array.from(document.querySelectorAll('.finder [role=option]'), (one) => one.textContent)")
+    order = ["Bob Stone", "10a", "General", "7b"]
+    assert [name for option in options for name in order if name in option] == order
