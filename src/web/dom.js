@@ -398,13 +398,26 @@ export async function importModule(module) {
   return import(module);
 }
 
+/** @type {Map<string, Promise<unknown>>} The style sheets that are loading or have loaded. */
+const styleSheets = new Map();
+
 // Adds a style sheet that the first load leaves out, and resolves when it applies.
 /** @param {string} file A path such as "./users.css", which pack.py gives its version. */
 export async function loadStyles(file) {
-  const { href } = new URL(file, import.meta.url);
   await download(file);
-  if (document.querySelector(`link[href="${href}"]`)) return;
-  await new Promise((onload, onerror) => document.head.append(make("link", { rel: "stylesheet", href, onload, onerror })));
+  const loaded =
+    styleSheets.get(file) ??
+    new Promise((onload, fail) => {
+      const link = make("link", { rel: "stylesheet", href: new URL(file, import.meta.url).href, onload });
+      link.onerror = () => {
+        link.remove();
+        styleSheets.delete(file);
+        fail(new DownloadFailed(t("The server is not responding.")));
+      };
+      document.head.append(link);
+    });
+  styleSheets.set(file, loaded);
+  await loaded;
 }
 
 // Words the error of an import() for the user. It is a refusal unless another attempt can succeed.

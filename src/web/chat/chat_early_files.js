@@ -42,13 +42,18 @@ export class EarlyFiles {
     this.#changed();
     await Promise.all([state.loadAttachments(), room.loading]);
     const left = added.filter((one) => this.#all.delete(one)),
-      { attachments, outbox } = state,
-      problem = t("Reload the page to attach files.");
+      { attachments } = state;
     this.#changed();
-    if (attachments) return attachments.add(room, key, left, hasFolder, isEditing);
-    for (const pending of outbox.of(key))
-      if (pending.activity.id === left[0]?.message) outbox.fail(pending, { message: problem });
-    return problem;
+    return attachments ? attachments.add(room, key, left, hasFolder, isEditing) : this.failWithoutCode();
+  }
+
+  // Fails the messages that wait for their files if the server no longer has the code that uploads them. Resolves to the remedy.
+  async failWithoutCode() {
+    const state = this.#state,
+      message = t("Reload the page to attach files.");
+    await state.loadAttachments();
+    if (!state.attachments) for (const pending of state.outbox.uploading) state.outbox.fail(pending, { message });
+    return message;
   }
 
   // Moves files from the composer to a message, or back.

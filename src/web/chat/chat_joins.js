@@ -48,15 +48,15 @@ export class Joins {
   #lacksNewest = false;
   #isOutdated = false;
   #isBusy = false;
-  // A refused request is repeated after the next event.
-  #hasFailed = false;
-  #herald;
+  /** @type {unknown} A failed request is repeated after the next event, and after a recovery unless it was refused. */
+  #failure = null;
+  #state;
   #room;
   #changed;
 
-  /** @param {SessionClient} herald @param {Room} room @param {() => void} changed Asks for a call of start(). */
-  constructor(herald, room, changed) {
-    this.#herald = herald;
+  /** @param {ChatState} state @param {Room} room @param {() => void} changed Asks for a call of start(). */
+  constructor(state, room, changed) {
+    this.#state = state;
     this.#room = room;
     this.#changed = changed;
   }
@@ -67,7 +67,14 @@ export class Joins {
     if (missed === "all" || (deleted && isNamed())) this.#isOutdated = true;
     else if (group === this.#room.uuid && member !== undefined) this.#lacksNewest = true;
     else return;
-    this.#hasFailed = false;
+    this.#failure = null;
+  }
+
+  // Only start() makes requests, so they stop while the room is not on the screen.
+  recover() {
+    if (!this.#failure || this.#state.herald.isFinal(this.#failure)) return;
+    this.#failure = null;
+    this.#changed();
   }
 
   /**
@@ -94,21 +101,17 @@ export class Joins {
 
   /** @param {() => Promise<void>} load */
   async #run(load) {
-    if (this.#isBusy || this.#hasFailed) return;
+    if (this.#isBusy || this.#failure) return;
     this.#isBusy = true;
-    /** @param {unknown} why */
-    const failed = (why) => {
-      this.#isOutdated = true;
-      throw why;
-    };
-    await this.#herald.persist(() => load().catch(failed)).catch(() => (this.#hasFailed = true));
+    await load().catch((why) => ([this.#isOutdated, this.#failure] = [true, why]));
     this.#isBusy = false;
     this.#changed();
   }
 
   /** @param {number} limit @param {string | null} after @returns {Promise<[Join[], string | null]>} */
   async #page(limit, after) {
-    const { joins, next } = await this.#herald.attempt("GET", `${this.#room.path}/joins?limit=${limit}${after}`);
+    this.#state.closed.throwIfAborted();
+    const { joins, next } = await this.#state.herald.attempt("GET", `${this.#room.path}/joins?limit=${limit}${after}`);
     return [joins, next && `&after=${encodeURIComponent(next)}`];
   }
 

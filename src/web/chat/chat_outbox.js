@@ -11,8 +11,8 @@
 // Live-only rooms ignore the key and the public stream forgets it, so their messages are restored as failed, and the user decides
 // whether to send them again.
 //
-// A message whose files are still uploading holds up the later messages until chat_uploads.js completes it. Only its tab has the
-// files, so other tabs must not see any of these messages while that tab is open.
+// A message whose files are not uploaded holds up the later messages, also after a failure, until chat_uploads.js completes it or
+// the user removes it. Only its tab has the files, so other tabs must not see any of these messages while that tab is open.
 import { roomQuery, threadOf } from "./chat_room.js";
 import { t } from "../language.js";
 import { keptStorage, tabStorage } from "../session.js";
@@ -115,12 +115,26 @@ export class Outbox {
     return this.#pending.filter((pending) => pending.state === "queued" && isUploading(pending));
   }
 
+  // Returns whether a message waits behind a failed upload.
+  /** @param {PendingMessage} pending */
+  isHeldUp(pending) {
+    return this.#uploadsUpTo(pending).some(({ state }) => state === "failed");
+  }
+
+  // Returns the messages that lack their files, from the start of a message's queue up to that message.
+  /** @param {PendingMessage} pending */
+  #uploadsUpTo(pending) {
+    return this.#pending
+      .slice(0, this.#pending.indexOf(pending) + 1)
+      .filter((one) => isUploading(one) && queueOf(one) === queueOf(pending));
+  }
+
   /**
    * @param {Pick<PendingMessage, "room" | "activity" | "files" | "inRoom" | "isRaw">} message
-   * @param {PendingMessage} [previous] The message to follow, if that is not the last.
+   * @param {PendingMessage | number} [place] The message to follow, or an index.
    */
-  send({ room, activity, files, inRoom, isRaw }, previous) {
-    const index = previous ? this.#pending.indexOf(previous) + 1 : this.#pending.length;
+  send({ room, activity, files, inRoom, isRaw }, place = this.#pending.length) {
+    const index = typeof place === "number" ? place : this.#pending.indexOf(place) + 1;
     this.#pending.splice(index, 0, {
       room,
       activity,
@@ -139,10 +153,13 @@ export class Outbox {
     this.#save();
   }
 
+  // A failed upload keeps its place. Any other failed message has been overtaken, and goes to the end.
   /** @param {PendingMessage} pending */
   retry(pending) {
-    this.remove(pending.activity.id);
-    this.send(pending);
+    const index = this.#pending.indexOf(pending);
+    if (index < 0) return;
+    this.#pending.splice(index, 1);
+    this.send(pending, isUploading(pending) ? index : undefined);
   }
 
   /** @param {unknown} id The activity's ID. */
@@ -199,11 +216,7 @@ export class Outbox {
     if (this.#closed.aborted) return;
     for (const { activity } of this.#pending) this.#held.add(activity.id);
     const own = this.#pending.filter(({ state }) => state !== "sent");
-    const uploading = this.#isLeaving ? [] : this.uploading;
-    /** @param {PendingMessage} pending @param {number} index */
-    const needsTab = (pending, index) =>
-      isUploading(pending) || uploading.some((one) => queueOf(one) === queueOf(pending) && own.indexOf(one) < index);
-    const shared = own.filter((pending, index) => this.#herald.kept && !needsTab(pending, index)),
+    const shared = own.filter((pending) => this.#herald.kept && (this.#isLeaving || this.#uploadsUpTo(pending).length === 0)),
       inTab = own.filter((pending) => !shared.includes(pending));
     // Each kept message stays in its place, because the next tab that opens sends them in this order.
     const kept = byId(this.#kept.get() ?? []),
@@ -221,7 +234,8 @@ export class Outbox {
   async #sendQueue(room) {
     if (this.#sending.has(room)) return;
     this.#sending.add(room);
-    for (let next; (next = this.#pending.find((one) => one.state === "queued" && queueOf(one) === room)) && !isUploading(next);) {
+    const first = () => this.#pending.find((one) => one.state === "queued" && queueOf(one) === room);
+    for (let next; (next = first()) && this.#uploadsUpTo(next).length === 0;) {
       const pending = next;
       const posted = this.#herald.persist(() => this.#post(pending), this.#closed).catch((why) => this.fail(pending, why));
       await Promise.race([posted, new Promise((release) => this.#release.set(pending, release))]);

@@ -256,7 +256,15 @@ export class Rows {
         first = !continues || thread > 0;
       this.#put(
         pending.activity.id,
-        [pending, pending.error, pending.state === "sent", first, root, context.state.attachments],
+        [
+          pending,
+          pending.error,
+          pending.state === "sent",
+          context.state.outbox.isHeldUp(pending),
+          first,
+          root,
+          context.state.attachments,
+        ],
         () => {
           const row = pendingRow(pending, context, first);
           if (thread) row.querySelector(".message-body")?.prepend(threadLink({ thread }, root, context));

@@ -3,11 +3,17 @@
 import pytest
 from herald_harness import eventually
 from herald_harness.chat_files import team, window
-from herald_harness.habits_page import has_mark, post_read
+from herald_harness.habits_page import has_mark, mark, post_read
 from herald_harness.outage_page import chat
 
 __all__ = ["chat", "team", "window"]
 pytestmark = pytest.mark.long
+
+PASS_AGE_LIMIT = "const { now } = Date; Date.now = () => now() + 16 * 60_000"
+# Keeps each request for a pin in the tab until release(), as a slow network does.
+HOLD_PINS = """const real = fetch, gate = new Promise((resolve) => (window.release = resolve));
+    window.fetch = (address, options) => `${address}`.endsWith('/pin')
+        ? ((window.isHeld = true), gate.then(() => real(address, options))) : real(address, options);"""
 
 
 def refuse_changes(team, status="502"):
@@ -44,7 +50,7 @@ def test_changes_from_an_outage_survive_a_reload_and_stay_on_the_screen_until_th
     shows_all_changes(chat)
     chat.come_back()
     has_mark(team, "7b", second)
-    assert stored(team) == [(False, True, []), (True, False, ["👍"])]
+    eventually(lambda: stored(team) == [(False, True, []), (True, False, ["👍"])], "all changes")
     shows_all_changes(chat)
     chat.offers_saved()
     eventually(lambda: not chat.warns_before_leaving(), "the end of the warning")
@@ -115,3 +121,64 @@ def test_deleting_and_following_fail_visibly(team, chat):
     chat.act("Mine", "Delete")
     chat.click("dialog .main")
     chat.find("dialog .wrong:not(:empty)")
+
+
+def test_old_changes_are_reported_instead_of_overriding_newer_ones_but_a_read_marker_is_sent(team, chat):
+    _, second = post_read(team, "7b", "First", "Second")
+    team.post("bob", "10a", "Unread")
+    chat.connect(keep=True)
+    chat.counts(_10a=1)
+    refuse_changes(team)
+    chat.choose_in_sidebar("10a", "Mark as read")
+    eventually(lambda: team.proxy.count("PUT /v1/read") > 1, "a second attempt")
+    for action in "Mark as unread", "Pin":
+        chat.act("First", action)
+    chat.go("about:blank")
+    mark(team, "7b", second)
+    team.proxy.come_back()
+    script = chat.tell("Page.addScriptToEvaluateOnNewDocument", source=f"{{ {PASS_AGE_LIMIT} }}")
+    chat.go(f"{team.address}#stream?{team.key('General')}")
+    chat.tell("Page.removeScriptToEvaluateOnNewDocument", **script)
+    chat.reads("Not saved")
+    eventually(lambda: team.unread("ann")["10a"] == 0, "the marker")
+    chat.counts(_7b=1)
+    has_mark(team, "7b", second)
+    assert stored(team) == [(False, False, [])] * 2
+
+
+def test_a_change_that_keeps_failing_holds_up_no_other_and_is_reported_at_the_age_limit(team, chat):
+    post_read(team, "7b", "First")
+    chat.connect()
+    team.proxy.rule = lambda request: "502" if request.endswith("/pin") else "pass"
+    for action in "Pin", "Save for later":
+        chat.act("First", action)
+    eventually(lambda: stored(team) == [(True, False, [])], "the saved message")
+    chat.find(".pin-mark")
+    chat.run(PASS_AGE_LIMIT)
+    chat.reads("Not saved")
+    chat.wait("!document.querySelector('.pin-mark')")
+    assert not chat.warns_before_leaving()
+
+
+@pytest.mark.parametrize("has_locks", [True, False])
+def test_a_slow_request_of_one_tab_does_not_bring_back_what_another_tab_has_undone(team, chat, has_locks):
+    """Browsers have no Web Locks on a page without HTTPS."""
+    post_read(team, "7b", "First")
+    chat.connect(keep=True)
+    first = chat.ask("GET", "/window")
+    prepare = "" if has_locks else "delete Navigator.prototype.locks;"
+    chat.run(prepare + HOLD_PINS)
+    chat.act("First", "Pin")
+    chat.wait("window.isHeld")
+    chat.new_tab(f"{team.address}#stream?{team.key('7b')}")
+    chat.find(".pin-mark")
+    chat.run(prepare)
+    chat.act("First", "Unpin")
+    chat.wait("!document.querySelector('.pin-mark')")
+    chat.ask("DELETE", "/window")
+    chat.switch(first)
+    chat.run("release()")
+
+    def pins():
+        return [request.split()[0] for request, _ in team.proxy.log if request.endswith("/pin")]
+    eventually(lambda: pins()[-2:] == ["PUT", "DELETE"] and stored(team) == [(False, False, [])], lambda: f"not {pins()}")

@@ -128,3 +128,56 @@ def test_a_first_picture_keeps_its_place_among_the_messages_of_an_outage(team, c
             chat.send(text)
         chat.wait("document.querySelectorAll('.pending').length === 4")
     assert list(map(summary, team.messages(4))) == ["Look", "photo.png", "See the photo above", "Bye"]
+
+
+def test_a_message_whose_upload_code_is_gone_fails_again_at_a_retry_and_can_be_discarded(team, chat):
+    chat.connect()
+    team.proxy.go_down()
+    chat.pick({"a.txt": b"a"})
+    chat.send("With file")
+    chat.find(".pending")
+    team.proxy.rule = lambda request: "404" if "/web/" in request else "pass"
+    chat.run("dispatchEvent(new Event('online'))")
+    chat.reads("Retry")
+    chat.run("document.querySelector('#toasts').replaceChildren()")
+    chat.press("Retry")
+    chat.send("Later")
+    chat.wait("document.querySelectorAll('.pending').length === 2")
+    chat.press("Discard")
+    assert list(map(summary, team.messages(1))) == ["Later"]
+
+
+def test_a_style_sheet_applies_before_any_caller_continues_also_after_a_failure(team, chat):
+    chat.connect()
+    results = chat.ask("POST", "/execute/async", {"args": [], "script": """const [done] = arguments;
+        import('./web/dom.js').then(async ({ loadStyles }) => {
+            const load = () => loadStyles('./servers.css').then(
+                () => [...document.styleSheets].some(({ href }) => href?.endsWith('/servers.css')), () => 'failed');
+            document.head.append = (link) => {
+                delete document.head.append;
+                // The browser refuses a file with the wrong checksum.
+                document.head.append(Object.assign(link, { integrity: `sha256-${'A'.repeat(43)}=` }));
+            };
+            done([await Promise.all([load(), load()]), await Promise.all([load(), load()])]);
+        });"""})
+    assert results == [["failed", "failed"], [True, True]]
+
+
+def test_the_joins_of_a_room_are_requested_again_only_while_it_is_open(team, chat):
+    team.create("bob", "lunch", "ann")
+    team.proxy.rule = lambda request: "502" if "/joins" in request else "pass"
+    chat.connect("lunch")
+
+    def attempts():
+        return sum("/joins" in request for request, _ in team.proxy.log)
+    eventually(lambda: attempts() > 1, "a second attempt")
+    chat.enter("7b")
+    before = attempts()
+    for text in "One", "Two":
+        team.proxy.cut_streams()
+        team.post("bob", "7b", text)
+        chat.receives(text)
+    assert attempts() <= before + 1, "only a request that had already started may follow"
+    team.proxy.come_back()
+    chat.enter("lunch")
+    chat.find(".join")

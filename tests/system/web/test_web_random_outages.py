@@ -44,7 +44,6 @@ class Story:
         text = f"new {len(self.rows)}."
         self.chat.send(text)
         self.rows.append([" ".join([text, *files]), False, False, False])
-        self.marked = None
 
     def attach(self):
         name = f"file{len(self.rows)}.bin"

@@ -1,6 +1,7 @@
 """Marking rooms, direct conversations and threads as unread, in Chromium."""
 
 import pytest
+from herald_harness import eventually
 from herald_harness.habits_page import chat, has_mark, mark, post_read, save
 from herald_harness.user_room_page import driver, team
 
@@ -73,10 +74,10 @@ def test_the_actions_of_the_first_new_message_leave_its_label_visible(team, chat
 
 
 @pytest.mark.long
-def test_a_mark_is_cleared_by_the_button_esc_posting_and_the_rooms_entry(team, chat):
+def test_a_mark_is_cleared_by_the_button_esc_and_the_rooms_entry(team, chat):
     ids = post_read(team, "7b", *(f"text {n}" for n in range(120)))
     chat.visit("ann", "7b")
-    for clear in (lambda: chat.press("Mark as read"), lambda: chat.keys("Escape"), lambda: chat.send("mine"),
+    for clear in (lambda: chat.press("Mark as read"), lambda: chat.keys("Escape"),
                   lambda: chat.choose_in_sidebar("7b", "Mark as read"), lambda: chat.enter("7b")):
         mark(team, "7b", ids[30])
         chat.counts(_7b=90)
@@ -251,3 +252,16 @@ def test_the_keyboard_reaches_both_menus_and_the_screens_are_accessible(team, ch
     chat.counts(_7b=2)
     chat.click(f"{chat.entry('10a')} + button")
     chat.check_screen("mark-drawer", [(360, 640)])
+
+
+@pytest.mark.long
+def test_posting_keeps_a_mark_that_has_not_been_shown(team, chat):
+    ids = [team.post("bob", "7b", f"text {n}")["id"] for n in range(40)]
+    mark(team, "7b", ids[30])
+    chat.look(1440, 500)
+    chat.visit("ann", "7b").is_new_from("text 0")
+    chat.send("mine")
+    # Changes are sent in their order.
+    chat.act("text 0", "Save for later")
+    eventually(lambda: team.request("ann", "GET", "/v1/messages?saved=true")["messages"], "the saved message")
+    has_mark(team, "7b", ids[30])

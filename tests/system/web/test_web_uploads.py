@@ -252,7 +252,7 @@ def test_a_message_waits_for_its_uploads_in_any_room_and_later_messages_wait_beh
 
 
 @pytest.mark.long
-def test_cancelling_a_slow_upload_or_closing_its_tab_lets_the_later_messages_go(team, chat):
+def test_cancelling_a_slow_upload_or_discarding_it_after_its_tab_has_closed_lets_the_later_messages_go(team, chat):
     chat.visit("ann", "7b", keep=True)
     first = chat.ask("GET", "/window")
     chat.new_tab(f"{team.address}#stream?{team.key('7b')}")
@@ -271,7 +271,40 @@ def test_cancelling_a_slow_upload_or_closing_its_tab_lets_the_later_messages_go(
         chat.ask("DELETE", "/window")
         chat.switch(first)
         chat.reload()
+        chat.reads("Waiting for an earlier message")
+        chat.press("Discard")
         chat.shows("One", "Two")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("keep", [False, True])
+def test_an_upload_that_a_reload_interrupts_holds_up_the_later_messages(team, chat, keep):
+    chat.visit("ann", "7b", keep)
+    with team.holding(PUT):
+        chat.pick({"slow.bin": b"slow"})
+        for text in "Photo", "See above":
+            chat.send(text)
+        chat.wait("document.querySelectorAll('.pending').length === 2")
+        chat.reload()
+    chat.reads("Waiting for an earlier message")
+    chat.lists_names("Array.from(document.querySelectorAll('.pending .message-text'), (one) => one.innerText)",
+                     "Photo", "See above")
+    assert not team.history("bob", "7b")
+    chat.press("Edit")
+    team.messages(1)
+
+
+@pytest.mark.long
+def test_a_failed_upload_keeps_its_place_at_a_retry(team, chat):
+    team.set("herald.files.max", "1KiB")
+    chat.visit("ann", "7b").pick({"large.bin": contents(2000)})
+    chat.reads("This file is larger than the limit")
+    for text in "Photo", "See above":
+        chat.send(text)
+    chat.reads("Waiting for an earlier message")
+    team.set("herald.files.max", "1MiB")
+    chat.click(".message-status.wrong button")
+    assert [one["activity"]["object"]["content"] for one in team.messages(2)] == ["Photo", "See above"]
 
 
 @pytest.mark.long
