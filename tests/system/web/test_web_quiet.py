@@ -178,9 +178,9 @@ def test_a_purge_reloads_once_what_the_page_shows(team, chat, erases):
     chat.counts(_10a=65, choir=65, General=65)
 
     request = ("POST", f"/v1/identities/{team['bob'].uuid}/erasure") if erases else ("DELETE", "/v1/messages?by=bob")
-    # The page reads the room, its pins, the quoted message, and the mentions of the two rooms with a badge.
+    # The page reads the room, its pins, the quoted message, and with one request the mentions of both rooms with a badge.
     # After an erasure, it also reads the room's number of members.
-    assert reload_after(team, chat, *request) == {"GET /read": 2 if erases else 1, "GET /threads": 1, "GET /messages": 5}
+    assert reload_after(team, chat, *request) == {"GET /read": 2 if erases else 1, "GET /threads": 1, "GET /messages": 4}
     assert "spam" not in chat.run("return document.body.textContent") and mention_badges(chat) == ["choir"]
     chat.counts(_10a=1, choir=1, General=1)
     chat.enter("10a")
