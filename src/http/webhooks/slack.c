@@ -75,7 +75,8 @@ static int convert_text(struct str text, struct slack_message *out, struct err *
     if (!text_is_utf8(text))
         return err_set(err, ERR_INVALID, "the text is not valid UTF-8; convert it first");
     while (text.len > 0 && slack_is_space(text.ptr[text.len - 1])) text.len--;
-    return buf_append_str(&out->text, text) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
+    bool copied = buf_append_str(&out->text, text) == 0 && buf_append_str(&out->addressed, text) == 0;
+    return copied ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }
 
 static int convert(struct str body, enum slack_media media, struct slack_message *out, struct err *err) {

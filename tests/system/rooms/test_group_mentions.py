@@ -136,6 +136,7 @@ def test_a_webhook_mentions_a_group_except_from_quoted_text(company):
     hook = company.ask("POST", "/v1/webhooks", {"name": "alerts", "to": "7b", "as": "alerts"})
     for body, groups, users in [
         ({"text": "Disk full, @ops"}, ["ops"], {"bob", "cem"}),
+        (b"Disk full, @ops", ["ops"], {"bob", "cem"}),
         ({"attachments": [{"text": "<!subteam^S1|@ops> and <@sales>"}]}, ["ops", "sales"], {"bob", "cem"}),
         ({"text": "New issue for @sales", "attachments": [{"title": "@ops", "text": "Hello @ops"}]}, ["sales"], {"cem"}),
         ({"text": "<https://example.org/1|Hello @ops>"}, [], set()),
