@@ -45,6 +45,8 @@ The busy user requests the newest {results} matches. Of the messages that this u
 
 - PostgreSQL runs a prepared statement that checks the membership, with a GIN index of words and B-trees for authors and files. It
   may plan each run again. It returns bare rows, so its figures lack the work of a chat server.
+- Nothing is written between the searches. A write empties Herald's cache of pages, and the next search for a word then costs about
+  twice as much.
 - PostgreSQL finds only whole words, and Herald also parts of words. The texts are chosen so that both find the same messages."""
 ABOUT_WAIT = "These figures are the median elapsed time of the ordinary user's search, in ms. Both searches share one core."
 METHOD = """\
