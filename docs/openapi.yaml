@@ -4693,7 +4693,7 @@ paths:
     put:
       operationId: markRead
       tags: [activities]
-      summary: Mark a room as read, unread or a favourite
+      summary: Mark a room as read, unread or favourite
       description: >-
         Advances the user's read marker in a room. A lower ID changes nothing. The server stores markers once a second, so the response can take that long. `unread` sets or clears a mark instead, and `favorite` a favourite.
       security: [{account: []}, {session: []}, {accessToken: []}]
@@ -8056,7 +8056,7 @@ paths:
     get:
       operationId: listGroupNames
       tags: [activities]
-      summary: List the groups that the user can mention
+      summary: List the groups that can be mentioned
       description: >-
         Returns the first 100 names in alphabetical order. A user whom the option `directory` does not let look up other users gets only their own groups.
       security: [{account: []}, {session: []}]

@@ -37,7 +37,7 @@ static void list_names(struct call *call) {
 static const struct route routes[] = {
     {METHOD_GET, "/v1/group-names", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = list_names,
      .query = "begins", .operation = "listGroupNames", .tag = "activities",
-     .summary = "List the groups that the user can mention",
+     .summary = "List the groups that can be mentioned",
      .about = "Returns the first 100 names in alphabetical order. A user whom the option `directory` does "
               "not let look up "
               "other users gets only their own groups.",

@@ -357,7 +357,7 @@ static const struct route routes[] = {
      .gives = "200 Conversations,404"},
     {METHOD_PUT, "/v1/read", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
      .steps = read_marker_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with replies",
-     .operation = "markRead", .tag = "activities", .summary = "Mark a room as read, unread or a favourite",
+     .operation = "markRead", .tag = "activities", .summary = "Mark a room as read, unread or favourite",
      .about = "Advances the user's read marker in a room. A lower ID changes nothing. The server stores "
               "markers once a "
               "second, so the response can take that long. `unread` sets or clears a mark instead, and "
