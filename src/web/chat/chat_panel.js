@@ -182,8 +182,9 @@ export class SidePanel {
     if (kind === "pins") return this.#host.focusOpener(kind);
     if (this.search?.showsMentions) return this.#host.focusOpener("mentions");
     if (this.search?.showsSaved) return this.#host.focusOpener("saved");
-    // Results that cover the field hide the text, which the user may now want to change.
+    // Results that cover the field hide the text, which the user may now want to change. Typing replaces it.
     if (wide.matches) this.#searchField.value = "";
+    else this.#searchField.setSelectionRange(0, this.#searchField.value.length);
     // On a phone, the focused field and the keyboard would cover the conversation again.
     if (!hasTouchKeyboard()) this.#searchField.focus();
   }

@@ -96,6 +96,7 @@ def read_everything(chat, story):
                 chat.run("document.querySelector(arguments[0]).click()", f"[data-key$='/{one['thread']}'] .replies")
                 reached |= shows_thread(chat, story, one["thread"])
             else:
+                chat.run("document.querySelector('.chat [type=search]').value = ''")  # A narrow window keeps the last search.
                 chat.type(".chat [type=search]", f'"{bare(one["text"])}"\n')
                 chat.click(f".search-results a[href$='{id}']")
                 reached |= shows_thread(chat, story, one["thread"])

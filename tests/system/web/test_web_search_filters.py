@@ -196,6 +196,7 @@ def test_a_phone_keeps_the_text_of_a_search_when_its_results_close(team, chat):
         search(chat, text)
         chat.click("[aria-label='Close search results']")
         chat.wait("document.querySelector('.chat-panel').hidden && document.querySelector(a[0]).value === a[1]", FIELD, text)
+        assert chat.run("return document.querySelector(arguments[0]).selectionStart", FIELD) == 0
 
 
 @pytest.mark.long

@@ -44,6 +44,7 @@ def open_thread(chat, way, room, root, reply):
         if way == "mentions":
             click_in_sidebar(chat, ".sidebar-mentions")
         else:
+            chat.run("document.querySelector('.chat [type=search]').value = ''")  # A narrow window keeps the last search.
             chat.type(".chat [type=search]", "approve\n")
         chat.click(f".search-results a[href$='{reply}']")
     chat.wait("document.querySelector('.thread-panel .message') && location.hash.includes(`&thread=${a[0]}`)", root)
