@@ -195,6 +195,7 @@ def test_code_gets_colours_on_demand_and_a_copy_button_and_nothing_remote_loads(
     assert chat.texts()[1].count("let") == 1100
     assert not chat.run("return document.querySelector('.message-text img') || 'Prism' in window")
     assert all(name.startswith(team.address) for name in loaded(chat))
+    chat.click(FIELD)  # The actions of the focused message can cover the next message's button.
     chat.click(".message:last-child .code-block > button")
     chat.reads("The text was copied.")
     chat.click(FIELD)

@@ -351,6 +351,7 @@ def test_a_group_is_made_filled_and_deleted(window, roll):
         return Promise.resolve().then(() => asked);""", roll.groups["10a"], roll.groups["7b"])
     assert len(asked) == 1, "one after the other, or the first could be done last"
     eventually(lambda: roll.ask("GET", "/v1/groups?name=Choir").get("speakers") == roll.groups["7b"], "only 7b speaks")
+    window.run("document.querySelector('#toasts').replaceChildren()")  # They cover the end of the page for ten seconds.
     window.click("aside .alarm")
     window.type("[name=typed]", "Choir")
     window.keys("Enter")
