@@ -216,7 +216,9 @@ export class Outbox {
     if (this.#closed.aborted) return;
     for (const { activity } of this.#pending) this.#held.add(activity.id);
     const own = this.#pending.filter(({ state }) => state !== "sent");
-    const shared = own.filter((pending) => this.#herald.kept && (this.#isLeaving || this.#uploadsUpTo(pending).length === 0)),
+    /** @param {PendingMessage} pending */
+    const needsTab = (pending) => !this.#isLeaving && this.#uploadsUpTo(pending).some(({ state }) => state !== "failed");
+    const shared = own.filter((pending) => this.#herald.kept && !needsTab(pending)),
       inTab = own.filter((pending) => !shared.includes(pending));
     // Each kept message stays in its place, because the next tab that opens sends them in this order.
     const kept = byId(this.#kept.get() ?? []),

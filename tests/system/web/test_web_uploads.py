@@ -308,6 +308,17 @@ def test_a_failed_upload_keeps_its_place_at_a_retry(team, chat):
 
 
 @pytest.mark.long
+def test_the_messages_behind_a_failed_upload_do_not_depend_on_their_tab(team, chat):
+    team.set("herald.files.max", "1KiB")
+    chat.visit("ann", "7b", True).pick({"large.bin": contents(2000)})
+    chat.reads("This file is larger than the limit")
+    for text in "Photo", "See above":
+        chat.send(text)
+    chat.reads("Waiting for an earlier message")
+    assert "See above" in chat.run("return JSON.stringify(localStorage)"), "a crash of the browser would lose the text"
+
+
+@pytest.mark.long
 def test_removing_and_discarding_free_the_quota_and_cancelling_loses_nothing(team, chat):
     chat.visit("ann", "7b").pick({"a.txt": b"a", "b.txt": b"b"})
     chat.has_uploaded("a.txt", "b.txt")
