@@ -461,11 +461,9 @@ def write_group_mentions(site: WritingSite) -> None:
     as_user(site, author, "PUT", f"/v1/activities/log.rooms/{root}", {"text": f"{text} please"})
     page = as_user(site, member, "GET", f"/v1/messages?to=@general&thread={root}")["messages"]
     assert ["mentioned_groups" in one for one in page] == [site.level >= 33] * 2
-    if site.level < 33:
+    if site.level < 33 and "group_mentions" in as_user(site, author, "GET", "/v1/features")["features"]:
         refusal = site.request("PUT", "/v1/read?to=@general", {"favorite": True}, user=author.basic)
-        names = site.request("GET", "/v1/group-names", user=author.basic)
-        is_old_node = names.status == 404
-        assert is_old_node or (refusal.code, names.json["names"]) == ("upgrade_pending", [])
+        assert (refusal.code, as_user(site, author, "GET", "/v1/group-names")["names"]) == ("upgrade_pending", [])
 
 
 def write_follows(site: WritingSite) -> None:
