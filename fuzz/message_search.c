@@ -140,7 +140,9 @@ static void list_expected(const struct options *options, struct message_search *
 // Appends the IDs of one page, and moves the request to the next page. Returns false if there is none.
 static bool read_page(struct page_request *request, struct buf *ids) {
     buf_truncate(&request->job.body, 0);
-    int found = history_page_query(&request->job, store);
+    int found;
+    // The job has no start time, so it pauses and ends its page as early as it can.
+    while ((found = history_page_query(&request->job, store)) == HISTORY_PAUSED) continue;
     check(found >= 0);
     if (found == 0) return false;
     const struct value *page = value_read(parser, buf_str(&request->job.body), &request->job.err);

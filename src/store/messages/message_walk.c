@@ -242,7 +242,8 @@ static void free_lists(struct message_walk *walk) {
 static int build_lists(struct message_walk *walk, struct err *err) {
     uint64_t above = MESSAGE_ID_MAX;
     free_lists(walk);
-    for (const struct room *room = walk->rooms; room < walk->rooms + walk->room_count; room++) {
+    for (size_t i = 0; i < walk->room_count; i++) {
+        const struct room *room = &walk->rooms[i];
         if (list_room(walk, room, err) != 0) return -1;
         if (room->floor < above) above = room->floor;
     }
@@ -266,7 +267,8 @@ static int choose_for_words(struct message_walk *walk, struct err *err) {
         size_t count;
         struct cursor *cursors = cursors_of(list, &count);
         bool is_short = list->is_used;
-        for (struct cursor *cursor = cursors; cursor < cursors + count; cursor++) {
+        for (size_t i = 0; i < count; i++) {
+            struct cursor *cursor = &cursors[i];
             if (load_from_statement(walk, cursor, walk->misses_left, err) != 0) return -1;
             is_short &= cursor->ids.len / sizeof(uint64_t) < walk->misses_left;
             catch_up(walk, cursor);
