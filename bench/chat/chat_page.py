@@ -38,21 +38,23 @@ the ordinary user to {ordinary_unread}.
 
 - Herald adds authors, files and summaries of threads to a page. ejabberd counts the archive's matching messages for each page.
 - XMPP has no unread counts, so its client joins each room and downloads the new messages. Leaving the rooms counts too. Herald
-  counts on the server, also for direct conversations and threads. ejabberd compares a plain password, and Herald looks up a session."""
+  counts on the server, also for direct conversations and threads. ejabberd compares a plain password, and Herald looks up a
+  session."""
 ABOUT_SEARCH = """\
 The busy user requests the newest {results} matches. Of the messages that this user can read, {prolific:,} are by
 `{prolific_login}` and {occasional:,} by `{occasional_login}`.
 
 - PostgreSQL runs a prepared statement that checks the membership, with a GIN index of words and B-trees for authors and files. It
   may plan each run again. It returns bare rows, so its figures lack the work of a chat server.
-- Nothing is written between the searches. A write empties Herald's cache of pages, and the next search for a word then costs about
-  twice as much.
+- Nothing is written between the searches. A write empties Herald's cache of pages, and the next search for a word then costs
+  about twice as much.
 - PostgreSQL finds only whole words, and Herald also parts of words. The texts are chosen so that both find the same messages."""
 ABOUT_WAIT = "These figures are the median elapsed time of the ordinary user's search, in ms. Both searches share one core."
 METHOD = """\
 - ejabberd runs only `mod_muc` and `mod_mam`, without traffic shaping, presence in rooms, or busy waiting. Its archive is in a
   PostgreSQL of its own, whose CPU time counts.
-- PostgreSQL has all data in its cache, and fresh statistics. The checkpoints of both systems mostly fall outside the measurements.
+- PostgreSQL has all data in its cache, and fresh statistics.
+- The checkpoints of both systems mostly fall outside the measurements.
 - Herald runs with `--shards 1`.
 - Each result and delivery is compared with a plain list of the messages. `bench/chat` has the configurations."""
 
