@@ -129,22 +129,22 @@ struct message_query {
     // examines, including hidden rows. After the last row, a forward query moves it to history_state.last_id.
     // Start a backward query at MESSAGE_ID_MAX for the newest rows.
     uint64_t position;
-    bool backward;
     unsigned kinds;    // The MESSAGE_... bits of the rows to return.
     unsigned scan_max; // The most rows to examine, including those that are skipped.
-    bool finished;     // Set by the query: no rows remain in its direction.
+    bool backward;
+    bool finished; // Set by the query: no rows remain in its direction.
 
     // The remaining fields are optional, and store_messages_all ignores them.
-    uint64_t before;                     // The query returns only lower IDs.
-    bool pinned, has_files;              // It returns only pinned messages, or only those with files.
+    bool pinned, has_files;              // The query returns only pinned messages, or only those with files.
+    bool timeline;                       // It skips the replies without `in_room`.
+    uint64_t before;                     // It returns only lower IDs.
     const struct uuid *author;           // It returns only the rows of this author.
     const struct uuid *saved_by;         // It may skip the rows that this account has not saved.
     const struct probe *probe;           // It may skip the rows that cannot match (signature.h).
     bool (*should_pause)(void *context); // It returns early if this is true after any step.
-    // A query has at most one of these fields, and the first two need a single view.
+    // A query has at most one of `timeline` and these two fields, which need a single view.
     uint64_t thread; // It returns only this root and its replies.
     uint64_t fold;   // It skips the replies up to this ID whose root the view allows.
-    bool timeline;   // It skips the replies without `in_room`.
 };
 
 // Lists the rows of all rooms, forwards, without checking permissions. Live delivery and merging use this.
