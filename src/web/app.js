@@ -18,7 +18,7 @@ import {
   siteName,
   toast,
 } from "./dom.js";
-import { admitsGuests, gate, noAdminHint, signInAgain } from "./account/signin.js";
+import { admitsAnonymous, gate, noAdminHint, signInAgain } from "./account/signin.js";
 import { keptStorage, SessionClient } from "./session.js";
 import { ownStamp, reloadOnce, serverStamp } from "./version.js";
 import { known, t } from "./language.js";
@@ -44,7 +44,7 @@ const TABS = [
   { id: "account", title: t("Account settings"), all: true, under: "account", load: () => import("./account/account_page.js") },
 ];
 
-const GUEST_CHECK_MS = 30_000;
+const ANONYMOUS_CHECK_MS = 30_000;
 
 const herald = new SessionClient(new URL("..", import.meta.url).href); // A reverse proxy may serve the page under a path.
 
@@ -157,7 +157,7 @@ function watchBranding() {
   });
 }
 
-// Keeps `about` current. A guest, who gets no events about settings, returns to the sign-in page once there is nothing to read.
+// Keeps `about` current. An anonymous reader gets no events about settings, and must sign in once there is nothing to read.
 /** @param {AppPage} page @param {AbortSignal} left */
 async function watchAbout(page, left) {
   const load = () => herald.loadAbout().catch(() => {});
@@ -165,15 +165,15 @@ async function watchAbout(page, left) {
   if (herald.me) return;
   let wasOffline = false;
   const changed = () => {
-    // A server that no longer admits guests ends their subscriptions.
+    // A server that no longer admits anonymous readers ends their subscriptions.
     if (herald.offline && !wasOffline) load();
     wasOffline = herald.offline;
-    if (admitsGuests(page.about)) return;
+    if (admitsAnonymous(page.about)) return;
     page.signIn();
-    toast(t("Guests can no longer read the public stream."));
+    toast(t("The public stream can no longer be read anonymously."));
   };
   herald.on("change", changed, left);
-  const due = () => pause(GUEST_CHECK_MS).then(untilAttended);
+  const due = () => pause(ANONYMOUS_CHECK_MS).then(untilAttended);
   for (await due(); !left.aborted; await due()) await load();
 }
 
@@ -277,7 +277,7 @@ function showTabs(isShown) {
   byId("tabs").hidden = !document.documentElement.classList.toggle("has-tabs", isShown);
 }
 
-// Shows the tabs. Resolves when the user signs out or a guest chooses to sign in.
+// Shows the tabs. Resolves when the user signs out or an anonymous reader chooses to sign in.
 /** @param {About} about @param {boolean} isFresh The page has just been loaded. @returns {Promise<void>} */
 function stay(about, isFresh) {
   const tabs = TABS.filter(({ id, all }) => (all ? id === "stream" || herald.me : herald.me?.admin)),

@@ -22,14 +22,14 @@ function initials(text) {
   return letters.join("").toUpperCase();
 }
 
-// Returns an avatar that shows initials. A guest's avatar is grey.
+// Returns an avatar that shows initials. An anonymous sender's avatar is grey.
 /** @param {string} login @param {string} [fullName] */
 export function shield(login, fullName) {
-  const guest = login === "anonymous";
+  const isAnonymous = login === "anonymous";
   return draw(
     "svg",
-    { class: guest ? "shield nobody" : `shield c${hash(login) % 12}`, viewBox: "0 0 20 20", "aria-hidden": "true" },
-    draw("text", { x: "10", y: "13" }, guest ? "?" : initials(fullName || login)),
+    { class: isAnonymous ? "shield nobody" : `shield c${hash(login) % 12}`, viewBox: "0 0 20 20", "aria-hidden": "true" },
+    draw("text", { x: "10", y: "13" }, isAnonymous ? "?" : initials(fullName || login)),
   );
 }
 

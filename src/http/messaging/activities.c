@@ -178,7 +178,7 @@ static bool take_rooms(struct call *call, struct buf *text, struct room_selectio
         return call_refuse(call, PROBLEM_PARAMETER, "the value must be true, false or all", "rooms");
     *rooms = *rooms || selection->to.ptr != NULL || selection->with.ptr != NULL;
     if (!*rooms || !call->lapsed) return true;
-    // As a guest, the client would silently lose its room messages.
+    // As an anonymous reader, the client would silently lose its room messages.
     return call_refuse(call, PROBLEM_CREDENTIALS_MISSING,
                        "your session has ended; sign in again to receive room messages", "Cookie");
 }

@@ -69,9 +69,9 @@ export const serverOptions = (herald) =>
     () => ((options = undefined), {}),
   ));
 
-// Guests can read nothing but the public stream.
+// Anonymous readers can read nothing but the public stream.
 /** @param {About} about */
-export const admitsGuests = (about) => about.anonymous === "accept" && about.public_stream !== false;
+export const admitsAnonymous = (about) => about.anonymous === "accept" && about.public_stream !== false;
 
 // Returns whether the user may change their own full name and e-mail address.
 /** @param {SessionClient} herald */
@@ -203,7 +203,7 @@ export const noAdminHint = () =>
   withCommands(t("This server has no admin yet. To become one, run {command} on the server and open the link that it prints."));
 
 /**
- * Shows the sign-in screen. Resolves when the user has signed in or continues as a guest.
+ * Shows the sign-in screen. Resolves when the user has signed in or continues anonymously.
  * @param {Page} page @param {string} secret The token of a password reset link, or empty.
  * @param {string} [owner] The username of the link's owner.
  * @param {{name: string, destination: Content[0], login?: string}} [app] The application that the user signs in to, the
@@ -233,7 +233,7 @@ export function gate(page, secret, owner, app, prompt) {
       link(t("Forgot password?"), () => forgotPassword(page, app?.name)),
       make("span", "grow"),
       ...(about.registration === "open" ? [link(t("Create account"), create)] : []),
-      ...(admitsGuests(about) && !app ? [link(t("Continue as guest"), done)] : []),
+      ...(admitsAnonymous(about) && !app ? [link(t("Continue anonymously"), done)] : []),
     ];
     const signIn = () =>
       show(

@@ -91,10 +91,10 @@ function serverOptions(about) {
     [
       `anonymous = ${about.anonymous}`,
       about.anonymous !== "accept"
-        ? "Guests have no access"
+        ? "Anonymous users have no access"
         : about.public_stream === false
-          ? "Guests can connect, but the public stream is off"
-          : "Guests can read the public stream, and can post over TCP",
+          ? "Anonymous users can connect, but the public stream is off"
+          : "Anonymous users can read the public stream, and can post over TCP",
     ],
   ];
   // A private server reports the values that it enforces, which are not those of its configuration.

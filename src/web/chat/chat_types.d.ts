@@ -1,6 +1,6 @@
 // Types of the chat view. This file is only for the type checker and is not served.
 
-// A user as the chat shows them. `uuid` is empty for guests and for senders of the public stream who were not looked up.
+// A user as the chat shows them. `uuid` is empty for senders of the public stream who are anonymous or were not looked up.
 interface ChatUser {
   uuid: string;
   login: string;

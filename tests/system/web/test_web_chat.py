@@ -484,24 +484,24 @@ def test_the_manifest_makes_the_page_installable(team, browse):
 
 
 @pytest.mark.open
-def test_a_guest_sees_only_the_public_stream_and_can_filter_and_pause_it(team, browse):
+def test_an_anonymous_reader_sees_only_the_public_stream_and_can_filter_and_pause_it(team, browse):
     team.post("bob", "General", "members only")
-    guest, talker = browse(team), team.server.anonymous()
-    guest.go(f"{team.address}#stream?{team.key('General')}")
-    guest.press("Continue as guest")
-    guest.reads("You are reading as a guest.")
+    reader, talker = browse(team), team.server.anonymous()
+    reader.go(f"{team.address}#stream?{team.key('General')}")
+    reader.press("Continue anonymously")
+    reader.reads("You are reading anonymously.")
     team.post("bob", "public", "for everybody")
-    guest.shows("for everybody")
+    reader.shows("for everybody")
     talker.publish(*({"type": "Update", "object": {"name": f"Level {n}"}} for n in range(3)))
-    guest.reads("and 2 earlier")
-    assert "General" not in guest.text() and guest.actions("everybody") == ["Copy"]
-    guest.type(".chat [type=search]", "stone")
-    guest.shows("for everybody")
-    guest.keys("Control+a", "Backspace")
-    guest.press("Pause")
+    reader.reads("and 2 earlier")
+    assert "General" not in reader.text() and reader.actions("everybody") == ["Copy"]
+    reader.type(".chat [type=search]", "stone")
+    reader.shows("for everybody")
+    reader.keys("Control+a", "Backspace")
+    reader.press("Pause")
     doomed = team.post("bob", "public", "held back", "regretted")["name"]
-    guest.reads("2 new messages")
-    assert len(guest.texts()) == 2
+    reader.reads("2 new messages")
+    assert len(reader.texts()) == 2
     team.request("bob", "DELETE", "/v1/activities/{}/{}".format(*doomed))
-    guest.press("Resume")
-    guest.shows("for everybody", "Update“Level 2”", "held back")
+    reader.press("Resume")
+    reader.shows("for everybody", "Update“Level 2”", "held back")

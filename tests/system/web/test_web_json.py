@@ -96,10 +96,10 @@ def test_invisible_characters_are_escaped_and_a_large_object_stays_on_one_line(t
 
 @pytest.mark.open
 @pytest.mark.long
-def test_a_guest_reads_objects_and_has_no_field(team, chat):
+def test_an_anonymous_reader_reads_objects_and_has_no_field(team, chat):
     team.request("bob", "POST", "/v1/activities", {"type": "Like"})
     chat.go(team.address)
-    chat.press("Continue as guest")
+    chat.press("Continue anonymously")
     switch(chat)
     shows(chat, '{"type":"Like","authenticated_user":"bob"}')
     assert not chat.run("return document.querySelector('textarea')")

@@ -136,7 +136,7 @@ def test_a_user_signs_in_confirms_is_refused_and_signs_out_without_the_web_ui(st
         authorize(wiki, login_hint=user.login)
         window.reads(f"Sign in to continue to {wiki.name}.")
         window.reads(f"You will return to {site.removeprefix('http://')}.")
-        assert "guest" not in window.text() and window.beyond() == []
+        assert "anonymous" not in window.text() and window.beyond() == []
         window.type("[name=password]", user.password)
         window.press("Sign in")
         tokens = provider.redeem(wiki, provider.returned(wiki, arrival())["code"]).json

@@ -100,12 +100,12 @@ def test_a_user_without_any_room_is_told_so(team, chat):
 
 @pytest.mark.open
 @pytest.mark.long
-def test_a_guest_returns_to_a_sign_in_page_that_no_longer_offers_the_stream(team, chat):
+def test_an_anonymous_reader_returns_to_a_sign_in_page_that_no_longer_offers_the_stream(team, chat):
     chat.go(team.address)
-    chat.press("Continue as guest")
-    chat.reads("You are reading as a guest.")
+    chat.press("Continue anonymously")
+    chat.reads("You are reading anonymously.")
     team.ask("PUT", SETTING, b"off")
     chat.hide(False)
-    chat.reads("Guests can no longer read the public stream.")
+    chat.reads("The public stream can no longer be read anonymously.")
     chat.reads("Create account")
-    assert "Continue as guest" not in chat.text()
+    assert "Continue anonymously" not in chat.text()

@@ -137,10 +137,10 @@ def test_of_an_idle_admins_pages_only_a_visible_dashboard_polls(team, chat):
 
 @pytest.mark.open
 @pytest.mark.long
-def test_an_idle_guest_does_not_poll(team, chat):
+def test_an_idle_anonymous_reader_does_not_poll(team, chat):
     team.post("bob", "public", "Hello")
     chat.go(team.address)
-    chat.press("Continue as guest")
+    chat.press("Continue anonymously")
     chat.receives("Hello")
     assert not {"GET /threads", "GET /messages"} & set(sent(chat)), "Only a user has threads and saved messages."
     assert during(chat, 600) == {"GET /about": 6}

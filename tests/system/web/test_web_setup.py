@@ -361,23 +361,23 @@ def test_settings_list_the_federation_links_of_a_private_server(window, start):
     window.reads(linked.address)
     fits(window)
     sign_out(window)
-    assert "Create account" not in window.text() and "Continue as guest" not in window.text()
+    assert "Create account" not in window.text() and "Continue anonymously" not in window.text()
 
 
 @pytest.mark.long
-def test_an_open_server_says_so_and_a_guest_must_sign_in_once_it_is_private(driver, window, start):
+def test_an_open_server_says_so_and_an_anonymous_reader_must_sign_in_once_it_is_private(driver, window, start):
     port = reserve_port()
     server = with_admin(start(open=True, listen=f"127.0.0.1:{port}"))
     window.go(f"http://127.0.0.1:{server.http_port}/#settings")
     sign_in(window)
     window.reads("This server is open.")
-    with closing(driver.open(f"http://127.0.0.1:{server.http_port}/")) as guest:
-        guest.press("Continue as guest")
-        guest.reads("You are reading as a guest.")
+    with closing(driver.open(f"http://127.0.0.1:{server.http_port}/")) as reader:
+        reader.press("Continue anonymously")
+        reader.reads("You are reading anonymously.")
         server.stop()
         start.restart(server, listen=f"127.0.0.1:{port}")
-        guest.find("[name=login]")
-        assert "Create account" not in guest.text() and "Continue as guest" not in guest.text()
+        reader.find("[name=login]")
+        assert "Create account" not in reader.text() and "Continue anonymously" not in reader.text()
 
 
 @pytest.mark.long

@@ -128,17 +128,17 @@ def test_a_refusal_that_comes_after_a_new_sign_in_asks_for_no_password(browse, s
 def test_who_has_no_account_reads_along_where_that_is_permitted(driver, start):
     server = start(registration="admin")
     window = driver.open(f"http://127.0.0.1:{server.http_port}/")
-    window.press("Continue as guest")
+    window.press("Continue anonymously")
     server.anonymous().publish({"object": {"type": "Note", "content": "for everybody"}})
     hears(window, "for everybody")
     window.press("Sign in")
     window.find("[name=login]")
     assert "Create account" not in window.text()
-    window.press("Continue as guest")
+    window.press("Continue anonymously")
     hears(window, "for everybody")  # once more, for the page has begun anew
     window.go(f"http://127.0.0.1:{start(anonymous='refuse').http_port}/")
     window.reads("Create account")
-    assert "Continue as guest" not in window.text()
+    assert "Continue anonymously" not in window.text()
     window.close()
 
 
