@@ -89,7 +89,7 @@ paths:
       tags: [identities]
       summary: List or search users
       description: >-
-        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without`, `disabled`, `admin` or `order`, a page can be short or empty although `next` is not null. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
+        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without`, `disabled`, `admin`, `guest` or `order`, a page can be short or empty although `next` is not null. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
       security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}, {scopedToken: [act-as]}]
       parameters:
         - name: app
@@ -124,6 +124,10 @@ paths:
           in: query
           schema: {type: boolean}
           description: "Return only the admins, or with `false` only the other users. Admins only."
+        - name: guest
+          in: query
+          schema: {type: boolean}
+          description: "Return only the guests, or with `false` only the other users. Admins only."
         - name: begins
           in: query
           schema: {type: string}
@@ -8160,6 +8164,7 @@ components:
         admin: {const: true}
         avatar: {$ref: '#/components/schemas/ImageVersion'}
         bot: {const: true, description: "Incoming webhooks can post as this account."}
+        guest: {const: true, description: The user has only the rooms and groups that others gave.}
         groups: {type: array, items: {type: string}, description: "The names of the user's groups. Present if the `groups` parameter is true."}
         has_password: {type: boolean, description: Present if the `has_password` parameter is true.}
         last_active:
@@ -8208,6 +8213,7 @@ components:
         expires_at: {$ref: '#/components/schemas/Expiry'}
         admin: {type: boolean, description: "Only an admin account can set this field. An admin token cannot."}
         bot: {type: boolean, description: "Only admins can create a bot. The field cannot change."}
+        guest: {type: boolean, description: Only admins can create a guest.}
         signup:
           type: string
           description: A sign-up link's secret. It needs `password`, and allows `name` and `email`.
@@ -8305,6 +8311,7 @@ components:
         disabled: {type: boolean}
         expires_at: {$ref: '#/components/schemas/Expiry'}
         admin: {type: boolean}
+        guest: {type: boolean, description: A change ends the user's sessions. Admins only.}
     SignIn:
       type: object
       additionalProperties: false
@@ -8323,6 +8330,7 @@ components:
         uuid: {$ref: '#/components/schemas/Uuid'}
         login: {$ref: '#/components/schemas/Login'}
         admin: {type: boolean}
+        guest: {const: true}
         needs_second_factor: {const: true, description: "The user is an admin, but has admin rights only after a sign-in with a second factor."}
         until: {$ref: '#/components/schemas/Time'}
         id: {$ref: '#/components/schemas/Uuid'}
@@ -8438,6 +8446,7 @@ components:
               position: {type: integer, format: int64, description: Sorts by the time of joining.}
               muted: {const: true}
               moderator: {const: true}
+              guest: {const: true}
               disabled: {const: true}
         next: {type: [string, 'null']}
     Setting:
@@ -8578,7 +8587,7 @@ components:
         member: {$ref: '#/components/schemas/Uuid'}
         sets:
           type: array
-          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, admin, expires_at, first_name, last_name, job_title]}
+          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, admin, guest, expires_at, first_name, last_name, job_title]}
     ChangeEvents:
       description: The data of the events in the change feed. An event is named after its `kind`.
       type: object
@@ -9107,6 +9116,7 @@ components:
           login: {type: string}
           name: {type: string}
           bot: {const: true}
+          guest: {const: true}
           avatar: {$ref: '#/components/schemas/ImageVersion'}
     MessagePage:
       type: object
@@ -9220,6 +9230,8 @@ components:
         marked: {$ref: '#/components/schemas/Mark'}
         favorite: {type: boolean, description: Present only for a favourite of the user.}
         members: {type: integer, format: int32, description: "For General, it depends on the option `directory`."}
+        guest: {const: true, description: The other user of a direct conversation is a guest.}
+        guests: {$ref: '#/components/schemas/RoomGuests'}
         can_post: {type: boolean}
         muted: {type: boolean}
         webhooks: {type: array, items: {type: string}, description: The names of its webhooks.}
@@ -9248,13 +9260,24 @@ components:
               login: {type: string}
               name: {type: string}
               avatar: {$ref: '#/components/schemas/ImageVersion'}
+              guest: {const: true}
+    RoomGuests:
+      description: The enabled guests of a room. Absent if it has none.
+      type: object
+      required: [count, names]
+      properties:
+        count: {type: integer, format: int32}
+        names:
+          description: Up to five of them. Empty if the reader may not list the room's members.
+          type: array
+          items: {type: string}
     Conversations:
       type: object
       required: [general, direct, rooms]
       properties:
-        general: {type: boolean, description: "Whether General is on (`herald.general`)."}
+        general: {type: boolean, description: "Whether the user has General (`herald.general`)."}
         direct: {enum: [anyone, shared, 'off'], description: "The value of `herald.direct`."}
-        public_stream: {type: boolean, description: Present only while `herald.public_stream` is off.}
+        public_stream: {type: boolean, description: Present only if the user has no public stream.}
         rooms: {type: array, items: {$ref: '#/components/schemas/Conversation'}}
     ThreadUpdate:
       type: object
@@ -9383,6 +9406,7 @@ components:
         peer: {$ref: '#/components/schemas/Uuid'}
         topic: {type: string}
         members: {type: integer, format: int32, description: The number of members.}
+        guests: {$ref: '#/components/schemas/RoomGuests'}
         user: {$ref: '#/components/schemas/Uuid'}
         member: {type: [object, 'null'], description: The entry in the member list.}
         deleted: {const: true, description: The account was deleted and has left all rooms.}
@@ -9888,6 +9912,8 @@ components:
             - expiry_set
             - expiry_removed
             - expired
+            - became_guest
+            - became_full_user
         by:
           description: >-
             `user` is the account itself, `server` a command on the server, `link` the holder of a

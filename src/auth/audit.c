@@ -96,9 +96,9 @@ static struct log_field name_changed(unsigned sets, char text[CHANGED_SIZE]) {
                  {CHANGE_SETS_SPEAKERS, "speakers"},     {ROOM_SETS_HISTORY << ROOM_SHIFT, "history"},
                  {ROOM_SETS_PAST << ROOM_SHIFT, "past"}, {ROOM_SETS_MAX_AGE << ROOM_SHIFT, "max_age"},
                  {CHANGE_SETS_EXPIRY, "expires_at"},     {CHANGE_SETS_ROOMS, "rooms"},
-                 USER_ATTRIBUTES(ATTRIBUTE_NAME)};
-    static_assert(1 << (CHANGE_SETS_ATTRIBUTE_SHIFT + USER_ATTRIBUTE_COUNT) <= CHANGE_SETS_ROOMS,
-                  "the bits of the attributes must end below CHANGE_SETS_ROOMS");
+                 {CHANGE_SETS_GUEST, "guest"},           USER_ATTRIBUTES(ATTRIBUTE_NAME)};
+    static_assert(1 << (CHANGE_SETS_ATTRIBUTE_SHIFT + USER_ATTRIBUTE_COUNT) <= CHANGE_SETS_GUEST,
+                  "the bits of the attributes must end below CHANGE_SETS_GUEST");
     static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the audit log");
     size_t len = 0;
     text[0] = '\0';
@@ -123,6 +123,7 @@ static void audit_account(enum audit_event event, const struct change *change, c
         add_detail(&what, flag_field("disabled", change->disabled));
     if (change->verified) add_detail(&what, flag_field("email_verified", true));
     if (change->is_bot) add_detail(&what, flag_field("bot", true));
+    if (change->extension.sets_guest) add_detail(&what, flag_field("guest", account->guest));
     if (change->signin.removes_ssh_keys) add_detail(&what, flag_field("remove_ssh_keys", true));
     if (change->extension.sets_expiry || change->extension.expired || sets & CHANGE_SETS_EXPIRY)
         add_detail(&what, L_STR("expires_at", expiry_format(account->expires_ms, date)));

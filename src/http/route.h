@@ -58,6 +58,7 @@ struct route {
     bool (*prepare)(struct call *call);
     const struct step *steps; // The route's own list of steps (steps.h), or NULL for a standard list.
     bool limited;             // Access tokens and other limited credentials may use the route.
+    bool guests;              // Guests may use the route, which must then apply store/directory/guests.h.
     enum route_room room;     // It matters only with `limited`.
     unsigned scopes;          // An admin token that has scopes needs one of these (TOKEN_SCOPE_...).
     bool optional_body;       // A request without a body needs neither a length nor a media type.

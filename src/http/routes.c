@@ -64,13 +64,13 @@ static const struct route routes[] = {
      .body = "NewIdentity", .gives = "201 Identity,202 SignupReceipt,409,422"},
     {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
      .room = ROOM_NOT_NEEDED, .scopes = TOKEN_SCOPE_ACT_AS,
-     .query = "app group inactive without order activity disabled admin "
+     .query = "app group inactive without order activity disabled admin guest "
               "begins email groups has_password login limit after secrets",
-     .headers = "If-None-Match", .operation = "listIdentities", .tag = "identities",
+     .headers = "If-None-Match", .guests = true, .operation = "listIdentities", .tag = "identities",
      .summary = "List or search users",
      .about = "Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, "
-              "`without`, `disabled`, `admin` or `order`, a page can be short or empty although `next` is "
-              "not null. "
+              "`without`, `disabled`, `admin`, `guest` or `order`, a page can be short or empty although "
+              "`next` is not null. "
               "With `login`, returns that one user instead of a page. A token with the scope `act-as` can "
               "only look up its own users with `login`.",
      .gives = "200 IdentityOrPage,304,404"},
@@ -88,11 +88,11 @@ static const struct route routes[] = {
 
     {METHOD_GET, IDENTITY, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_get, .limited = true,
      .room = ROOM_NOT_NEEDED, .query = "groups has_password activity", .headers = "If-None-Match",
-     .operation = "getIdentity", .tag = "identities", .summary = "Get a user",
+     .guests = true, .operation = "getIdentity", .tag = "identities", .summary = "Get a user",
      .about = "Returns one user account.", .gives = "200 Identity,304,404"},
     {METHOD_PATCH, IDENTITY, WHO_OWNER, TAKES_PATCH, JSON_MAX, .prepare = identities_modify,
-     .headers = "If-Match Idempotency-Key Herald-Notify", .operation = "modifyIdentity", .tag = "identities",
-     .summary = "Update a user",
+     .headers = "If-Match Idempotency-Key Herald-Notify", .guests = true, .operation = "modifyIdentity",
+     .tag = "identities", .summary = "Update a user",
      .about = "Updates the fields that the body contains. Changing the login or password, or disabling the "
               "account, ends the user's open sessions.",
      .body = "IdentityPatch", .gives = "200 Identity,404,409,412,422"},
@@ -104,7 +104,8 @@ static const struct route routes[] = {
      .gives = "204,404,412"},
 
     {METHOD_GET, IDENTITY "/groups", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = groups_of, .limited = true,
-     .query = "limit after", .operation = "listGroupsOf", .tag = "groups", .summary = "List a user's groups",
+     .query = "limit after", .guests = true, .operation = "listGroupsOf", .tag = "groups",
+     .summary = "List a user's groups",
      .about = "Returns a page of the groups that the user belongs to, in order of group creation.",
      .gives = "200 GroupPage,404"},
 
@@ -118,10 +119,10 @@ static const struct route routes[] = {
          "The correct password of a sign-up that awaits approval gets 401 with the `field` `login`.",
      .body = "SignIn", .gives = "201 Session,409,422"},
     {METHOD_GET, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .handle = sessions_self,
-     .operation = "getSession", .tag = "sessions", .summary = "Get the current session",
+     .guests = true, .operation = "getSession", .tag = "sessions", .summary = "Get the current session",
      .about = "Returns the user that the session cookie belongs to.", .gives = "200 Session"},
     {METHOD_DELETE, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .prepare = sessions_leave,
-     .operation = "signOut", .tag = "sessions", .summary = "Sign out",
+     .guests = true, .operation = "signOut", .tag = "sessions", .summary = "Sign out",
      .about =
          "Ends the session that the cookie belongs to. If the server cannot store that yet, it responds with "
          "503 `sign_out_pending` and still deletes the cookie.",
@@ -133,29 +134,30 @@ static const struct route routes[] = {
          "Creates a URL at which the user can set a password. The link works once and expires after 7 days.",
      .gives = "201 Link,404"},
     {METHOD_GET, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = sessions_list,
-     .operation = "listSessions", .tag = "sessions", .summary = "List a user's sessions",
+     .guests = true, .operation = "listSessions", .tag = "sessions", .summary = "List a user's sessions",
      .about = "Returns the user's browser sessions. A user has at most 20 sessions.",
      .gives = "200 Sessions,404"},
     {METHOD_DELETE, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = sessions_end_others,
-     .steps = end_sessions_steps, .operation = "endSessions", .tag = "sessions",
+     .steps = end_sessions_steps, .guests = true, .operation = "endSessions", .tag = "sessions",
      .summary = "End a user's other sessions",
      .about = "Ends all sessions of the user, except the session that sends this request.",
      .gives = "204,404"},
     {METHOD_DELETE, IDENTITY "/sessions/{session}", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
-     .prepare = sessions_end_one, .operation = "endSession", .tag = "sessions", .summary = "End a session",
-     .about = "Ends one session of the user.", .gives = "204,404"},
+     .prepare = sessions_end_one, .guests = true, .operation = "endSession", .tag = "sessions",
+     .summary = "End a session", .about = "Ends one session of the user.", .gives = "204,404"},
 
     {METHOD_POST, GROUPS, WHO_ADMIN, TAKES_JSON, JSON_MAX, .prepare = groups_create,
      .headers = "Idempotency-Key", .operation = "createGroup", .tag = "groups", .summary = "Create a group",
      .about = "Creates a group, which is also a room for messages.", .body = "NewGroup",
      .gives = "201 Group,409,422"},
     {METHOD_GET, GROUPS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_list, .limited = true,
-     .query = "name limit after", .operation = "listGroups", .tag = "groups", .summary = "List groups",
+     .query = "name limit after", .guests = true, .operation = "listGroups", .tag = "groups",
+     .summary = "List groups",
      .about = "Returns a page of groups. Admins see all groups, and other users see the groups that they "
               "belong to. With `name`, returns that one group instead of a page.",
      .gives = "200 GroupOrPage,404"},
     {METHOD_GET, GROUP, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_get, .limited = true,
-     .room = ROOM_IN_PATH, .operation = "getGroup", .tag = "groups", .summary = "Get a group",
+     .room = ROOM_IN_PATH, .guests = true, .operation = "getGroup", .tag = "groups", .summary = "Get a group",
      .about = "Returns one group. Only its members and admins can read it. Admins can also read General.",
      .gives = "200 Group,404"},
     {METHOD_PATCH, GROUP, WHO_ADMIN, TAKES_PATCH, JSON_MAX, .prepare = groups_modify,
@@ -169,7 +171,8 @@ static const struct route routes[] = {
      .gives = "204,404,412"},
     {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
      .limited = true, .room = ROOM_IN_PATH, .query = "limit after flagged online begins users details",
-     .ignored = "status", .operation = "listMembers", .tag = "groups", .summary = "List group members",
+     .ignored = "status", .guests = true, .operation = "listMembers", .tag = "groups",
+     .summary = "List group members",
      .about = "Returns a page of members in the order in which they joined. Only members and admins can read "
               "the list.",
      .gives = "200 MemberPage,403,404"},
@@ -185,7 +188,7 @@ static const struct route routes[] = {
 
     {METHOD_POST, "/v1/activities", WHO_KNOWN, TAKES_ACTIVITY, 0, .handle = activities_post, .limited = true,
      .room = ROOM_IN_QUERY, .scopes = TOKEN_SCOPE_ACT_AS, .query = "to with as files thread in_room",
-     .headers = "Idempotency-Key", .operation = "postActivity", .tag = "activities",
+     .headers = "Idempotency-Key", .guests = true, .operation = "postActivity", .tag = "activities",
      .summary = "Publish a message",
      .about =
          "Publishes a message (an activity) to the public stream, with `to` to a room, or with `with` to "
@@ -196,7 +199,7 @@ static const struct route routes[] = {
 
     {METHOD_GET, "/v1/activities", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = activities_hear,
      .limited = true, .room = ROOM_IN_QUERY, .query = "since last rooms to with events heartbeat lastEventId",
-     .headers = "Last-Event-ID", .operation = "hearActivities", .tag = "activities",
+     .headers = "Last-Event-ID", .guests = true, .operation = "hearActivities", .tag = "activities",
      .summary = "Subscribe to messages (SSE)",
      .about = "Streams messages as Server-Sent Events. To resume, reconnect to any server of the federation "
               "tree with the `id` of the last event. The server then sends the missed messages and reports "
@@ -206,15 +209,15 @@ static const struct route routes[] = {
      .gives = "200 MessageEvents,404"},
 
     {METHOD_PUT, "/v1/activities/{origin}/{number}", WHO_ACCOUNT, TAKES_ACTIVITY, 0,
-     .handle = activities_edit, .limited = true, .room = ROOM_OF_MESSAGE, .operation = "editActivity",
-     .tag = "activities", .summary = "Edit a room message",
+     .handle = activities_edit, .limited = true, .room = ROOM_OF_MESSAGE, .guests = true,
+     .operation = "editActivity", .tag = "activities", .summary = "Edit a room message",
      .about = "Replaces the activity of a stored room message. Only its author can edit it. The room's "
               "subscribers receive the new activity.",
      .body = "Activity", .gives = "204,403,404,507"},
 
     {METHOD_DELETE, "/v1/activities/{origin}/{number}", WHO_KNOWN, TAKES_NOTHING, JSON_MAX,
-     .handle = activities_delete, .limited = true, .room = ROOM_OF_MESSAGE, .operation = "deleteActivity",
-     .tag = "activities", .summary = "Delete a message",
+     .handle = activities_delete, .limited = true, .room = ROOM_OF_MESSAGE, .guests = true,
+     .operation = "deleteActivity", .tag = "activities", .summary = "Delete a message",
      .about = "Deletes a message by its ID, which subscribers receive as `name`. The sender, an admin or a "
               "moderator of its room can delete it, on the server where it was published or on any node of "
               "that server's cluster. "
@@ -223,7 +226,7 @@ static const struct route routes[] = {
 
     {METHOD_GET, "/v1/stream", WHO_LISTENER, TAKES_NOTHING, JSON_MAX, .handle = websocket_open,
      .limited = true, .room = ROOM_IN_QUERY, .query = "since last rooms to with events heartbeat lastEventId",
-     .headers = "Last-Event-ID", .operation = "openStream", .tag = "activities",
+     .headers = "Last-Event-ID", .guests = true, .operation = "openStream", .tag = "activities",
      .summary = "Open a WebSocket",
      .about = "Opens a WebSocket on which each text message is one line of the client protocol. The client "
               "receives messages with cursors for resuming, and can publish with `ACTIVITY_MESSAGE` without "

@@ -50,6 +50,7 @@ const char *const core_schemas[] = {
     "        admin: {const: true}",
     "        avatar: {$ref: '#/components/schemas/ImageVersion'}",
     "        bot: {const: true, description: \"Incoming webhooks can post as this account.\"}",
+    "        guest: {const: true, description: The user has only the rooms and groups that others gave.}",
     ("        groups: {type: array, items: {type: string}, description: \"The names of the user's groups. "
      "Present if the `groups` parameter is true.\"}"),
     "        has_password: {type: boolean, description: Present if the `has_password` parameter is true.}",
@@ -100,6 +101,7 @@ const char *const core_schemas[] = {
     ("        admin: {type: boolean, description: \"Only an admin account can set this field. An admin token "
      "cannot.\"}"),
     "        bot: {type: boolean, description: \"Only admins can create a bot. The field cannot change.\"}",
+    "        guest: {type: boolean, description: Only admins can create a guest.}",
     "        signup:",
     "          type: string",
     "          description: A sign-up link's secret. It needs `password`, and allows `name` and `email`.",
@@ -219,6 +221,7 @@ const char *const core_schemas[] = {
     "        disabled: {type: boolean}",
     "        expires_at: {$ref: '#/components/schemas/Expiry'}",
     "        admin: {type: boolean}",
+    "        guest: {type: boolean, description: A change ends the user's sessions. Admins only.}",
     "    SignIn:",
     "      type: object",
     "      additionalProperties: false",
@@ -239,6 +242,7 @@ const char *const core_schemas[] = {
     "        uuid: {$ref: '#/components/schemas/Uuid'}",
     "        login: {$ref: '#/components/schemas/Login'}",
     "        admin: {type: boolean}",
+    "        guest: {const: true}",
     ("        needs_second_factor: {const: true, description: \"The user is an admin, but has admin rights "
      "only after a sign-in with a second factor.\"}"),
     "        until: {$ref: '#/components/schemas/Time'}",
@@ -364,6 +368,7 @@ const char *const core_schemas[] = {
     "              position: {type: integer, format: int64, description: Sorts by the time of joining.}",
     "              muted: {const: true}",
     "              moderator: {const: true}",
+    "              guest: {const: true}",
     "              disabled: {const: true}",
     "        next: {type: [string, 'null']}",
     "    Setting:",
@@ -519,7 +524,7 @@ const char *const core_schemas[] = {
     "        sets:",
     "          type: array",
     ("          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, "
-     "admin, expires_at" USER_ATTRIBUTES(ATTRIBUTE_WORD) "]}"),
+     "admin, guest, expires_at" USER_ATTRIBUTES(ATTRIBUTE_WORD) "]}"),
     "    ChangeEvents:",
     "      description: The data of the events in the change feed. An event is named after its `kind`.",
     "      type: object",

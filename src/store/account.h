@@ -15,13 +15,14 @@ struct account {
     // even a cached one, and report a wrong password.
     bool disabled;
     bool admin, has_secret; // an admin may what an admin token may, and change other admins
-    bool bot; // It was created as a bot, so incoming webhooks may post as it. This never changes.
+    bool bot;   // It was created as a bot, so incoming webhooks may post as it. This never changes.
+    bool guest; // See directory/guests.h.
     int64_t created_ms, modified_ms;
     int64_t expires_ms;          // when it is to be disabled (directory/account_expiry.h), or 0
     uint64_t created;            // event clock of its creation: the order of lists
     uint64_t version;            // event clock of its last change (ETag, If-Match)
     uint64_t credential_version; // grows with every new secret, also of one that comes again under its uuid
-    uint64_t enabled;            // revision of the last re-enabling; earlier connections stay ended
+    uint64_t enabled; // revision of the last re-enabling or change of `guest`; earlier connections stay ended
     // The version of the avatar (files/avatars.h), or 0 if there is none. A new avatar does not change `version`.
     uint64_t avatar;
     bool has_had_avatar; // It stays true after the avatar's removal.

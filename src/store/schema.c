@@ -407,6 +407,8 @@ static const struct {
     {38, FAVORITES_MIGRATION},
     {38, MENTIONED_GROUPS_MIGRATION},
     {38, GROUP_ROOMS_MIGRATION},
+    // The state behind batch level 34.
+    {39, GUESTS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

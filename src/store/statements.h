@@ -6,6 +6,7 @@
 #include "store/directory/attributes_sql.h"
 #include "store/directory/erasure_sql.h"
 #include "store/directory/groups_sql.h"
+#include "store/directory/guests_sql.h"
 #include "store/directory/index_lists_sql.h"
 #include "store/directory/last_active_sql.h"
 #include "store/directory/privacy_sql.h"
@@ -55,7 +56,8 @@
     X(FLAG, admin)                                                                                           \
     X(FLAG, bot)                                                                                             \
     X(NUMBER, expires_ms)                                                                                    \
-    X(NATURAL, enabled)
+    X(NATURAL, enabled)                                                                                      \
+    X(FLAG, guest)
 
 enum {
 #define ACCOUNT_COLUMN(type, name) ACCOUNT_##name,
@@ -100,6 +102,7 @@ enum {
     ERASURE_STATEMENTS(X)                                                                                    \
     FILE_STATEMENTS(X)                                                                                       \
     GROUP_STATEMENTS(X)                                                                                      \
+    GUEST_STATEMENTS(X)                                                                                      \
     INDEX_LIST_STATEMENTS(X)                                                                                 \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \

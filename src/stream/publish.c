@@ -140,6 +140,10 @@ static enum publish_progress publish_public(struct shard *shard, const struct se
         return publish_finish(sender, request, PUBLISH_BAD_FILES);
     if (request->thread != 0 || (request->has_thread && room_subscription_of(sender->subscriber) != NULL))
         return publish_finish(sender, request, PUBLISH_BAD_THREAD);
+    if (sender->guest)
+        return publish_report(
+            sender, request,
+            (struct publish_result){.status = PUBLISH_STREAM_OFF, .reason = GUESTS_LACK_STREAM});
     enum publish_status status = may_publish_publicly(shard, sender);
     buf_truncate(&shard->frame, 0);
     if (status == PUBLISH_DONE && activity_encode(shard->parser, request, sender->user, &shard->frame) != 0)

@@ -118,6 +118,8 @@ struct publisher {
 // Gives up the results of the outstanding requests, which may still be applied.
 void publisher_fini(struct publisher *publisher);
 
+#define GUESTS_LACK_STREAM ROOM_STREAM_OFF " for guests; use a room or a direct conversation"
+
 struct sender {
     struct publisher *publisher;
     struct uuid account; // nil for an anonymous client, and for an admin token that acts for nobody
@@ -128,6 +130,7 @@ struct sender {
         token;      // The admin token that makes the request, or nil. With `account`, it acts for that user.
     bool admin;     // The sender may delete anybody's message.
     bool no_direct; // The credentials cover neither direct messages nor private user rooms.
+    bool guest;     // The sender cannot publish to the public stream.
     const struct room_limit *rooms; // the only rooms that the credentials cover, or NULL
     const struct address *from; // The audit log names this address, and `token_label` if there is a token.
     const char *token_label;

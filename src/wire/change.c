@@ -279,6 +279,10 @@ bool change_is_later(const struct change *change) {
            (change->email.text[0] || change->disabled || change->is_admin || change->is_bot);
 }
 
+bool change_modifies_account(const struct change *change) {
+    return change->sets != 0 || change->extension.sets_expiry || change->extension.sets_guest;
+}
+
 bool change_has_strict_rules(const struct change *change) {
     const unsigned ends_links =
         CHANGE_SETS_SECRET | CHANGE_SETS_EMAIL | CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN;
@@ -511,7 +515,7 @@ static void fields(struct coder *coder, struct change *change) {
     if (who & WHO_PRIVACY) code_privacy(coder, change);
     code_attributes(coder, change, flags & FLAG_ATTRIBUTES);
     if (first & EXTENDED) change_extension_code(coder, change);
-    coder_require(coder, change->kind != CHANGE_MODIFY || change->sets || change->extension.sets_expiry);
+    coder_require(coder, change->kind != CHANGE_MODIFY || change_modifies_account(change));
     coder_require(coder, change->kind != CHANGE_GROUP_MODIFY || change->sets || change->room.sets ||
                              change->extension.sets_rooms);
     coder_require(coder, coder->status != 0 || later == change_is_later(change));

@@ -41,7 +41,8 @@ bool change_can_keep_missed(const struct change *change) {
 
 bool change_can_end_sessions(const struct change *change) {
     switch (change->kind) {
-    case CHANGE_MODIFY: return (change->sets & (CHANGE_SETS_SECRET | CHANGE_SETS_DISABLED)) != 0;
+    case CHANGE_MODIFY:
+        return change->sets & (CHANGE_SETS_SECRET | CHANGE_SETS_DISABLED) || change->extension.sets_guest;
     case CHANGE_SESSION_ADD: return !uuid_is_nil(&change->signin.session);
     case CHANGE_DELETE:
     case CHANGE_SESSION_END:
@@ -179,4 +180,8 @@ void change_extension_code(struct coder *coder, struct change *change) {
     }
     if (extension->sets_rooms) code_group_rooms(coder, change);
     coder_require(coder, !extension->stays_out || change->kind == CHANGE_ROOM_MEMBER_LEAVE);
+    if (extension->sets_guest) {
+        coder_require(coder, change->kind == CHANGE_CREATE || change->kind == CHANGE_MODIFY);
+        extension->guest = code_flag(coder, extension->guest);
+    }
 }

@@ -48,6 +48,8 @@
 //   sets_rooms  A GROUP_ADD or GROUP_MODIFY gives the group the user rooms in `rooms` (store/messages/group_rooms.h).
 //             Such a GROUP_MODIFY needs no bit in `sets`.
 //   stays_out  A ROOM_MEMBER_LEAVE keeps groups from adding the user to the room, even if the user is no member now.
+//   sets_guest  A CREATE or MODIFY gives the account the flag `guest` (store/directory/guests.h). Such a MODIFY needs no
+//             bit in `sets`.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -72,7 +74,8 @@
     X(sets_room_kind, 32)                                                                                    \
     X(mentions_groups, 33)                                                                                   \
     X(sets_rooms, 33)                                                                                        \
-    X(stays_out, 33)
+    X(stays_out, 33)                                                                                         \
+    X(sets_guest, 34)
 // clang-format on
 
 // The change log and the audit log add this to the CHANGE_SETS_... bits of a GROUP_MODIFY with `sets_rooms`.
@@ -103,8 +106,9 @@ struct change_extension {
 #define EXTENSION_FLAG(flag, level) bool flag;
     CHANGE_EXTENSIONS(EXTENSION_FLAG)
 #undef EXTENSION_FLAG
-    bool merged;                          // The change repeats one from the other side of a split.
-    bool keeps_secret;                    // The secret that the change ends is not recorded as revoked.
+    bool merged;       // The change repeats one from the other side of a split.
+    bool keeps_secret; // The secret that the change ends is not recorded as revoked.
+    bool guest;
     char address[CHANGE_ADDRESS_MAX + 1]; // the client's address without a port, or empty
     struct logout_selection logouts;
     int64_t expires_ms; // wall clock time, or 0 for never

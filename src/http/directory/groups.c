@@ -177,9 +177,9 @@ static bool see_general(struct call *call) {
     bool admin = call_is_admins(call);
     if (store_room_settings(worker_store(call->worker), &settings, &err) != 0)
         call_broken(call, &err);
-    else if (!settings.general && !admin)
+    else if ((!settings.general && !admin) || call_is_guests(call))
         refuse(call);
-    else if (!permit_readers(&call->worker->settings, call->asker, admin))
+    else if (!call_sees_directory(call))
         call_problem(call, PROBLEM_FORBIDDEN,
                      TRANSLATABLE("only admins can list all users on this server (option directory)"), NULL);
     else

@@ -25,6 +25,7 @@ enum {
     FIELD_VERIFIED,
     FIELD_DISABLED,
     FIELD_ADMIN,
+    FIELD_GUEST,
     FIELD_EXPIRES,
     FIELD_ATTRIBUTES, // the first of the user attributes
     FIELDS_OF_CHANGE = FIELD_ATTRIBUTES + USER_ATTRIBUTE_COUNT,
@@ -45,7 +46,7 @@ enum { FIELD_REMOVE_SSH_KEYS = FIELDS_OF_CHANGE, FIELDS_OF_PATCH };
     [FIELD_VERIFIED] = {.name = "email_verified", .is_bool = true},                                          \
     [FIELD_DISABLED] = {.name = "disabled", .is_bool = true},                                                \
     [FIELD_EXPIRES] = {.name = "expires_at", .nullable = true},                                              \
-    [FIELD_ADMIN] = {.name = "admin", .is_bool = true}
+    [FIELD_GUEST] = {.name = "guest", .is_bool = true}, [FIELD_ADMIN] = {.name = "admin", .is_bool = true}
 
 static bool take_login(struct call *call, const struct value *value, struct change *change) {
     struct err err;
@@ -121,7 +122,11 @@ static bool take_own(struct call *call, const struct field fields[FIELDS_OF_CHAN
     change->is_admin = value_is_true(fields[FIELD_ADMIN].value);
     if (fields[FIELD_DISABLED].value) *sets |= CHANGE_SETS_DISABLED;
     if (fields[FIELD_ADMIN].value) *sets |= CHANGE_SETS_ADMIN;
-    for (size_t i = FIELD_VERIFIED; i <= FIELD_ADMIN; i++)
+    change->extension.guest = value_is_true(fields[FIELD_GUEST].value);
+    // A new full user needs no flag, and can therefore be created during an upgrade.
+    change->extension.sets_guest =
+        change->kind == CHANGE_MODIFY ? fields[FIELD_GUEST].value != NULL : change->extension.guest;
+    for (size_t i = FIELD_VERIFIED; i <= FIELD_GUEST; i++)
         if (fields[i].value) edit->of_admins = fields[i].name;
     return true;
 }
@@ -265,12 +270,12 @@ bool identities_modify(struct call *call) {
     unsigned sets;
     if (!edit_new(call, CHANGE_MODIFY) || !take_fields(call, fields, FIELDS_OF_PATCH, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
-    if (sets == 0 && !change->extension.sets_expiry)
+    change->sets = call->edit->sets = sets;
+    if (!change_modifies_account(change))
         return call_refuse(call, PROBLEM_FIELD,
                            "the body has no field to change; send a field such as login, name or password",
                            "login");
     change->uuid = call->target;
-    change->sets = call->edit->sets = sets;
     call->edit->keeps_verified = sets & CHANGE_SETS_EMAIL && fields[FIELD_VERIFIED].value == NULL;
     if (!call_if_match(call, change) || !notices_read_header(call)) return false;
     edit_fingerprint(call, sets | (call->edit->hashes ? 8u : 0) | (change->secret_hash[0] ? 16u : 0));

@@ -100,7 +100,8 @@ static void respond_account(struct call *call, const struct account *account,
 }
 
 static void respond_lookup(struct call *call, int found, const struct account *account,
-                           const struct identity_fields *fields, const struct err *err) {
+                           const struct identity_fields *fields, struct err *err) {
+    if (found == 1 && call_is_guests(call)) found = call_knows(call, &account->uuid, err);
     if (found < 0)
         call_broken(call, err);
     else if (found == 1)
@@ -114,9 +115,9 @@ void identities_get(struct call *call) {
     struct identity_fields fields = {0};
     struct account account;
     struct err err;
+    if (!identity_fields_read(call, &fields)) return;
     int found = store_find_uuid(worker_store(call->worker), &call->target, &account, NULL, &err);
-    if (found != 1 || identity_fields_read(call, &fields))
-        respond_lookup(call, found, &account, &fields, &err);
+    respond_lookup(call, found, &account, &fields, &err);
 }
 
 static void look_up_login(struct call *call, struct str text, const struct identity_fields *fields) {
@@ -167,7 +168,8 @@ static int fill_page(struct store *store, struct page *page, struct err *err) {
     const struct account_filter *filter = &query->filter;
     if (query->ordered || filter->app != NULL || filter->group != 0 || filter->inactive ||
         filter->without_password || filter->without_second_factor || filter->state != ACCOUNTS_ANY ||
-        filter->role != ROLE_ANY || (filter->email != NULL && filter->begins != NULL))
+        filter->role != ROLE_ANY || filter->guests != GUESTS_INCLUDED ||
+        (filter->email != NULL && filter->begins != NULL))
         return store_list_accounts(store, filter, &query->cursor, query->limit, add_to_page, page, err);
     if (filter->email != NULL)
         return store_email(store, filter->email, UINT_MAX, add_with_address, page, err);
@@ -211,7 +213,9 @@ void identities_list(struct call *call) {
     if (!identity_fields_read(call, &fields) || !call_parameter(call, "login", &by_login, &login)) return;
     if (fields.secrets && !permit_recent(call)) return;
     call->secret = fields.secrets;
-    if (!by_login)
+    if (!by_login && call_is_guests(call))
+        (void)call_refuse_guest(call);
+    else if (!by_login)
         respond_page(call, &fields);
     else if (fields.secrets)
         call_problem(call, PROBLEM_PARAMETER,

@@ -161,25 +161,26 @@ static const struct route routes[] = {
          "Starts a sign-in with a passkey (`sign_in`, without authentication), or the setup of a passkey or "
          "an authenticator app. A challenge works once, for five minutes (`totp`: ten).",
      .body = "NewChallenge", .gives = "201 Challenge,401,403,409,422"},
-    {METHOD_GET, CREDENTIALS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = list_credentials,
+    {METHOD_GET, CREDENTIALS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = list_credentials, .guests = true,
      .operation = "listCredentials", .tag = "sessions", .summary = "List a user's credentials",
      .about = "Returns the user's credentials, oldest first and without their secrets.",
      .gives = "200 Credentials,404"},
     {METHOD_POST, CREDENTIALS, WHO_OWNER, TAKES_JSON, JSON_MAX, .prepare = enrolment_prepare,
-     .steps = change_steps, .operation = "addCredential", .tag = "sessions", .summary = "Add a credential",
+     .steps = change_steps, .guests = true, .operation = "addCredential", .tag = "sessions",
+     .summary = "Add a credential",
      .about =
          "Only the account itself can add a credential, within ten minutes of signing in, and with a second "
          "factor if it has one. Adding `totp` ends the user's other sessions and all connections.",
      .body = "NewCredential", .gives = "201 Credential,404,409,422"},
     {METHOD_DELETE, CREDENTIALS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = reset_factors,
-     .steps = change_steps, .operation = "resetSecondFactors", .tag = "sessions",
+     .steps = change_steps, .guests = true, .operation = "resetSecondFactors", .tag = "sessions",
      .summary = "Reset second factors",
      .about = "Removes the user's authenticator app, recovery codes and passkeys, as if each were removed "
               "singly. App passwords and SSH keys stay.",
      .gives = "204,404"},
     {METHOD_DELETE, CREDENTIALS "/{credential}", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
-     .prepare = remove_credential, .steps = change_steps, .operation = "removeCredential", .tag = "sessions",
-     .summary = "Remove a credential",
+     .prepare = remove_credential, .steps = change_steps, .guests = true, .operation = "removeCredential",
+     .tag = "sessions", .summary = "Remove a credential",
      .about = "Removing a passkey ends the sessions and grants that began with it. Removing the "
               "authenticator app also removes the recovery codes, and sign-ins with a code then count as "
               "password sign-ins. Removing an app password closes the user's connections.",

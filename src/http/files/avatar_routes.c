@@ -32,30 +32,13 @@ static bool read_version(struct call *call, uint64_t *version) {
     return true;
 }
 
-// Without access to the directory, users see their own name, their correspondents' and those of the members of their
-// groups. Returns 1 if the client may see the name of the account in the path, 0 if not, or -1.
-static int may_see_name(const struct call *call, struct store *store, struct err *err) {
-    struct account shown;
-    struct room_view view;
-    const struct room_ref conversation = {.uuid = call->target, .direct = true};
-    int found = store_find_uuid(store, &call->target, &shown, NULL, err);
-    if (found != 1) return found;
-    if (permit_readers(&call->worker->settings, call->asker, call_is_admins(call)) ||
-        uuid_equal(&call->target, &call->account.uuid))
-        return 1;
-    found = store_share_group(store, call->account.created, shown.created, err);
-    if (found != 0 || file_call_is_restricted(call)) return found;
-    found = store_room_view(store, &call->account.uuid, &conversation, &view, err);
-    return found == 1 ? view.number != ROOM_UNUSED : found;
-}
-
 static enum step_result step_send_avatar(struct call *call) {
     struct store *store = worker_store(call->worker);
     struct avatar avatar = {0};
     struct err err;
     uint64_t version;
     if (!read_version(call, &version)) return STEP_OVER;
-    int found = may_see_name(call, store, &err);
+    int found = call_knows(call, &call->target, &err);
     if (found == 1) found = store_avatar(store, &call->target, &avatar, &err);
     bool may_lag = found == 0 || (found == 1 && version > avatar.version);
     if (may_lag && steps_catch_up(call)) return STEP_WAITING;
@@ -152,16 +135,16 @@ static const struct step write_steps[] = {
 
 static const struct route routes[] = {
     {METHOD_GET, AVATAR, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .steps = avatar_read_steps, .limited = true,
-     .room = ROOM_NOT_NEEDED, .query = "v", .headers = "If-None-Match Range If-Range",
+     .room = ROOM_NOT_NEEDED, .query = "v", .headers = "If-None-Match Range If-Range", .guests = true,
      .operation = "getAvatar", .tag = "identities", .summary = "Get a user's avatar",
      .about = "Needs a signed-in client that may see the user's name.",
      .gives = "200 FileContents,206 FileContents,304,404,416"},
     {METHOD_PUT, AVATAR, WHO_OWNER, TAKES_BYTES, AVATAR_MAX, .prepare = put_image, .steps = write_steps,
-     .operation = "setAvatar", .tag = "identities", .summary = "Set a user's avatar",
+     .guests = true, .operation = "setAvatar", .tag = "identities", .summary = "Set a user's avatar",
      .about = IMAGE "Needs the same rights as a change of the full name on an open server.",
      .body = "FileContents", .gives = "204,404,415,507"},
     {METHOD_DELETE, AVATAR, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = begin_change, .steps = write_steps,
-     .operation = "removeAvatar", .tag = "identities", .summary = "Remove a user's avatar",
+     .guests = true, .operation = "removeAvatar", .tag = "identities", .summary = "Remove a user's avatar",
      .about = "Succeeds also if the user has no avatar.", .gives = "204,404"},
 
     {METHOD_GET, LOGO, WHO_ANYONE, TAKES_NOTHING, JSON_MAX, .handle = send_logo, .query = "v",

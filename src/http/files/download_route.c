@@ -54,7 +54,7 @@ static const struct step steps[] = {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/files/{id}", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = steps, .limited = true,
-     .headers = "If-None-Match Range If-Range", .operation = "downloadFile", .tag = "files",
+     .headers = "If-None-Match Range If-Range", .guests = true, .operation = "downloadFile", .tag = "files",
      .summary = "Download a file",
      .about = "Returns a file of a message that the user can read, or the user's own unattached file. A PNG, "
               "JPEG, GIF, WebP, MP4, QuickTime, WebM, MP3 or Ogg file has its own media type. A download "

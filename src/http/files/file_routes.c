@@ -24,27 +24,28 @@ bool file_call_is_restricted(const struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_POST, "/v1/files", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = file_prepare_add,
-     .steps = file_add_steps, .limited = true, .headers = "Idempotency-Key", .operation = "createFile",
-     .tag = "files", .summary = "Start an upload",
+     .steps = file_add_steps, .limited = true, .headers = "Idempotency-Key", .guests = true,
+     .operation = "createFile", .tag = "files", .summary = "Start an upload",
      .about =
          "Reserves space for a file, and returns its ID. Send the contents with `writeFile`, and then "
          "attach the file with the parameter `files` of `postActivity`. Until then, the file is private, "
          "and it expires after a day.",
      .body = "NewFile", .gives = "201 Upload,409,507"},
     {METHOD_GET, "/v1/files", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = files_list, .limited = true,
-     .query = "limit after", .operation = "listFiles", .tag = "files", .summary = "List the user's files",
+     .query = "limit after", .guests = true, .operation = "listFiles", .tag = "files",
+     .summary = "List the user's files",
      .about = "Lists the files that the user has uploaded, largest first, with the user's quota.",
      .gives = "200 FilePage"},
 
     {METHOD_PUT, "/v1/files/{id}", WHO_ACCOUNT, TAKES_BYTES, FILE_PUT_MAX, .prepare = file_prepare_write,
-     .steps = file_write_steps, .limited = true, .bulk_body = true, .query = "offset",
+     .steps = file_write_steps, .limited = true, .bulk_body = true, .query = "offset", .guests = true,
      .operation = "writeFile", .tag = "files", .summary = "Upload a part of a file",
      .about = "Stores up to 1 MiB at `offset`. Bytes that the file already has are ignored, so it is safe to "
               "repeat the request, on any node. A gap gets status 409 with the field `received`. A request "
               "with an empty body only returns `received`.",
      .body = "FileContents", .gives = "200 UploadProgress,404,409,507"},
     {METHOD_DELETE, "/v1/files/{id}", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = file_prepare_delete,
-     .steps = file_delete_steps, .limited = true, .operation = "deleteFile", .tag = "files",
+     .steps = file_delete_steps, .limited = true, .guests = true, .operation = "deleteFile", .tag = "files",
      .summary = "Delete a file",
      .about = "Deletes a file that the user has uploaded, and its preview if it has one. The message stays, "
               "and gets the event `updated`.",

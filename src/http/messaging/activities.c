@@ -164,7 +164,8 @@ bool activities_room(struct call *call, struct buf *text, struct str *to, struct
 static bool take_rooms(struct call *call, struct buf *text, struct room_selection *selection, bool *rooms) {
     struct str value;
     bool found;
-    *selection = (struct room_selection){.no_direct = (call->principal.limits & PRINCIPAL_NO_DIRECT) != 0};
+    *selection = (struct room_selection){.no_direct = (call->principal.limits & PRINCIPAL_NO_DIRECT) != 0,
+                                         .guest = call_is_guests(call)};
     if (!activities_room(call, text, &selection->to, &selection->with) ||
         !call_parameter(call, "rooms", &found, &value))
         return false;
@@ -177,6 +178,7 @@ static bool take_rooms(struct call *call, struct buf *text, struct room_selectio
     if (found && !*rooms && !str_equal_text(value, "false"))
         return call_refuse(call, PROBLEM_PARAMETER, "the value must be true, false or all", "rooms");
     *rooms = *rooms || selection->to.ptr != NULL || selection->with.ptr != NULL;
+    if (!*rooms && selection->guest) return call_refuse(call, PROBLEM_FORBIDDEN, GUESTS_LACK_STREAM, "rooms");
     if (!*rooms || !call->lapsed) return true;
     // As an anonymous reader, the client would silently lose its room messages.
     return call_refuse(call, PROBLEM_CREDENTIALS_MISSING,

@@ -90,6 +90,7 @@ static const char *const schemas[] = {
     ROOM_PROPERTIES,
     "        topic: {type: string}",
     "        members: {type: integer, format: int32, description: The number of members.}",
+    "        guests: {$ref: '#/components/schemas/RoomGuests'}",
     "        user: {$ref: '#/components/schemas/Uuid'}",
     "        member: {type: [object, 'null'], description: The entry in the member list.}",
     "        deleted: {const: true, description: The account was deleted and has left all rooms.}",

@@ -14,8 +14,7 @@ static bool put_name(struct str name, void *json) {
 }
 
 static void list_names(struct call *call) {
-    const struct mentioner user = {call->account.uuid,
-                                   permit_readers(&call->worker->settings, call->asker, false)};
+    const struct mentioner user = {call->account.uuid, call_sees_directory(call)};
     struct login begins = {0};
     struct str text;
     struct err err;
@@ -36,7 +35,7 @@ static void list_names(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/group-names", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = list_names,
-     .query = "begins", .operation = "listGroupNames", .tag = "activities",
+     .query = "begins", .guests = true, .operation = "listGroupNames", .tag = "activities",
      .summary = "List the groups that can be mentioned",
      .about = "Returns the first 100 names in alphabetical order. A user whom the option `directory` does "
               "not let look up "

@@ -98,7 +98,7 @@ static bool read_target(struct call *call, const char *parameter, bool *given, s
     int found =
         author ? store_peer_named(store, value, target, &err) : store_room_named(store, value, target, &err);
     // A user who cannot read the directory must not learn which logins exist. No author has the UUID of General.
-    if (found == 0 && author && !permit_readers(&call->worker->settings, call->asker, call_is_admins(call))) {
+    if (found == 0 && author && !call_sees_directory(call)) {
         target->uuid = room_general;
         return true;
     }
@@ -166,7 +166,8 @@ static const struct route routes[] = {
     {METHOD_GET, "/v1/messages", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = page_steps, .limited = true,
      .room = ROOM_IN_QUERY,
      .query = "to with before after limit q pinned by mentions thread fold replies files saved unread",
-     .operation = "listMessages", .tag = "activities", .summary = "Read or search message history",
+     .guests = true, .operation = "listMessages", .tag = "activities",
+     .summary = "Read or search message history",
      .about = "Returns a page of the stored messages of one room, or of all the user's rooms. The newest "
               "message comes "
               "first, unless `after` or `unread` is given. A page has at most 1 MiB, and may be short or "
@@ -262,6 +263,7 @@ static const char *const schemas[] = {
     "          login: {type: string}",
     "          name: {type: string}",
     "          bot: {const: true}",
+    "          guest: {const: true}",
     "          avatar: {$ref: '#/components/schemas/ImageVersion'}",
     "    MessagePage:",
     "      type: object",

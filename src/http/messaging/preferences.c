@@ -132,25 +132,15 @@ static bool unblock(struct call *call) {
 }
 
 struct block_list {
-    struct store *store;
-    const struct uuid *reader;
+    const struct call *call;
     struct json_writer json;
-    bool sees_directory;
 };
-
-// Without access to the directory, a user knows the names of only the users with whom they have a conversation.
-static bool may_see_name(const struct block_list *list, const struct account *account) {
-    struct room_view view;
-    const struct room_ref room = {.uuid = account->uuid, .direct = true};
-    return list->sees_directory || (store_room_view(list->store, list->reader, &room, &view, NULL) == 1 &&
-                                    view.number != ROOM_UNUSED);
-}
 
 static bool write_blocked(const struct account *blocked, void *context) {
     struct block_list *list = context;
     json_begin_object(&list->json, NULL);
     json_put_uuid(&list->json, "uuid", &blocked->uuid);
-    if (may_see_name(list, blocked)) {
+    if (call_knows(list->call, &blocked->uuid, NULL) == 1) {
         json_put_text(&list->json, "login", blocked->login);
         json_put_text(&list->json, "name", blocked->name);
     }
@@ -161,13 +151,10 @@ static bool write_blocked(const struct account *blocked, void *context) {
 static void list_blocks(struct call *call) {
     struct err err;
     if (!permit_blocks(call) || !call_saw_all(call)) return;
-    struct block_list list = {.store = worker_store(call->worker),
-                              .reader = &call->account.uuid,
-                              .json = call_begin_json(call),
-                              .sees_directory =
-                                  permit_readers(&call->worker->settings, call->asker, call_is_admins(call))};
+    struct block_list list = {.call = call, .json = call_begin_json(call)};
     json_begin_array(&list.json, "blocks");
-    if (store_blocked_accounts(list.store, list.reader, write_blocked, &list, &err) < 0) {
+    if (store_blocked_accounts(worker_store(call->worker), &call->account.uuid, write_blocked, &list, &err) <
+        0) {
         call_broken(call, &err);
         return;
     }
@@ -184,11 +171,12 @@ static const struct route routes[] = {
      .about = "Needs a moderator of the room or an admin. An empty topic removes it.", .body = "Topic",
      .gives = "204,403,404"},
     {METHOD_GET, "/v1/notify", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = get_default_level,
-     .limited = true, .room = ROOM_IN_QUERY, .query = "to", .operation = "getNotificationDefault",
-     .tag = "activities", .summary = "Get the default notification level",
-     .about = "Needs a member of the room or an admin.", .gives = "200 NotificationDefault,404"},
+     .limited = true, .room = ROOM_IN_QUERY, .query = "to", .guests = true,
+     .operation = "getNotificationDefault", .tag = "activities",
+     .summary = "Get the default notification level", .about = "Needs a member of the room or an admin.",
+     .gives = "200 NotificationDefault,404"},
     {METHOD_PUT, "/v1/notify", WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = put_level,
-     .steps = preference_write_steps, .limited = true, .query = "to with",
+     .steps = preference_write_steps, .limited = true, .query = "to with", .guests = true,
      .operation = "setNotificationLevel", .tag = "activities",
      .summary = "Choose the notification level of a room",
      .about = "`notify` selects which messages of the room notify the user, and null returns to the room's "
@@ -196,17 +184,18 @@ static const struct route routes[] = {
               "moderator or an admin sets `default`.",
      .body = "NotificationLevel", .gives = "204,403,404,409"},
     {METHOD_GET, "/v1/blocks", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = list_blocks, .limited = true,
-     .operation = "listBlocks", .tag = "activities", .summary = "List blocked users",
+     .guests = true, .operation = "listBlocks", .tag = "activities", .summary = "List blocked users",
      .about = "Returns the users whom the calling user has blocked.", .gives = "200 Blocks"},
     {METHOD_PUT, "/v1/blocks/{uuid}", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = block,
-     .steps = preference_write_steps, .limited = true, .operation = "blockUser", .tag = "activities",
-     .summary = "Block a user",
+     .steps = preference_write_steps, .limited = true, .guests = true, .operation = "blockUser",
+     .tag = "activities", .summary = "Block a user",
      .about =
          "The blocked user can no longer send direct messages to the calling user, or add them to a room.",
      .gives = "204,404,409,422"},
     {METHOD_DELETE, "/v1/blocks/{uuid}", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = unblock,
-     .steps = preference_write_steps, .limited = true, .operation = "unblockUser", .tag = "activities",
-     .summary = "Unblock a user", .about = "Succeeds also if the user is not blocked.", .gives = "204,404"},
+     .steps = preference_write_steps, .limited = true, .guests = true, .operation = "unblockUser",
+     .tag = "activities", .summary = "Unblock a user", .about = "Succeeds also if the user is not blocked.",
+     .gives = "204,404"},
 };
 
 static const char *const schemas[] = {

@@ -204,6 +204,7 @@ static void submit(struct publication *publication, struct message *request) {
                             .as_of = call->principal.as_of,
                             .user = str_of(uuid_is_nil(&author->uuid) ? LOGIN_ANONYMOUS : author->login),
                             .admin = call_is_admins(call),
+                            .guest = author->guest,
                             .local = call_is_local(call),
                             .from = &call->conn->from,
                             .token_label = call->label,

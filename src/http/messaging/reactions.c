@@ -109,35 +109,37 @@ static const struct step steps[] = {
 
 static const struct route routes[] = {
     {METHOD_PUT, REACTION, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_reaction, .steps = steps,
-     .limited = true, .room = ROOM_OF_MESSAGE, .operation = "addReaction", .tag = "activities",
-     .summary = "React to a message",
+     .limited = true, .room = ROOM_OF_MESSAGE, .guests = true, .operation = "addReaction",
+     .tag = "activities", .summary = "React to a message",
      .about = "Adds the user's reaction to a stored room message. Every reader of the message who is not "
               "muted or blocked by its author can react. Repeating the request changes nothing.",
      .gives = "204,403,404,409"},
     {METHOD_DELETE, REACTION, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_reaction,
-     .steps = steps, .limited = true, .room = ROOM_OF_MESSAGE, .query = "all", .operation = "removeReaction",
-     .tag = "activities", .summary = "Remove a reaction",
+     .steps = steps, .limited = true, .room = ROOM_OF_MESSAGE, .query = "all", .guests = true,
+     .operation = "removeReaction", .tag = "activities", .summary = "Remove a reaction",
      .about = "Removes the user's own reaction, if there is one.", .gives = "204,403,404"},
     {METHOD_PUT, PIN, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_pin, .steps = steps,
-     .limited = true, .room = ROOM_OF_MESSAGE, .operation = "pinMessage", .tag = "activities",
+     .limited = true, .room = ROOM_OF_MESSAGE, .guests = true, .operation = "pinMessage", .tag = "activities",
      .summary = "Pin a message",
      .about = "Pins a stored room message for all its readers. The user needs the right to post in the room. "
               "Repeating the request changes nothing.",
      .gives = "204,403,404,409"},
     {METHOD_DELETE, PIN, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_pin, .steps = steps,
-     .limited = true, .room = ROOM_OF_MESSAGE, .operation = "unpinMessage", .tag = "activities",
-     .summary = "Unpin a message",
+     .limited = true, .room = ROOM_OF_MESSAGE, .guests = true, .operation = "unpinMessage",
+     .tag = "activities", .summary = "Unpin a message",
      .about = "Removes a message's pin. The user needs the right to post in the room. A moderator's message "
               "needs a moderator or the user who pinned it, and an admin's pin needs an admin.",
      .gives = "204,403,404"},
     {METHOD_PUT, SAVED, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_saving, .steps = steps,
-     .limited = true, .operation = "saveMessage", .tag = "activities", .summary = "Save a message",
+     .limited = true, .guests = true, .operation = "saveMessage", .tag = "activities",
+     .summary = "Save a message",
      .about = "Adds a stored room message to the user's private list of at most 1,000. "
               "Repeating the request changes nothing.",
      .gives = "204,403,404,409"},
     {METHOD_DELETE, SAVED, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .prepare = prepare_saving, .steps = steps,
-     .limited = true, .operation = "unsaveMessage", .tag = "activities", .summary = "Remove a saved message",
-     .about = "Removes a message from the user's list, if it is there.", .gives = "204,403,404"},
+     .limited = true, .guests = true, .operation = "unsaveMessage", .tag = "activities",
+     .summary = "Remove a saved message", .about = "Removes a message from the user's list, if it is there.",
+     .gives = "204,403,404"},
 };
 
 static const struct openapi_parameter parameters[] = {

@@ -54,6 +54,7 @@ static int write_title(struct room_list *list, const struct room_view *view) {
                                                      : view->name;
     json_put_text(&list->json, "name", title);
     if (peer.avatar != 0) json_put_int(&list->json, "avatar", (int64_t)peer.avatar);
+    if (peer.guest) json_put_bool(&list->json, "guest", true);
     return 0;
 }
 
@@ -109,11 +110,15 @@ static int write_webhooks(struct room_list *list, const struct room_view *view) 
     return count < 0 ? -1 : 0;
 }
 
-// Access check: as in the member list of a user room, names need access to the directory.
+// Access check: the members of a user room are as private as the directory, except for its guests.
+static bool sees_members(const struct room_name *name, const struct room_view *view) {
+    return !view->user_room || name->sees_directory || name->guest;
+}
+
 static int write_participants(struct room_list *list, const struct room_view *view) {
     struct list_request *request = list->request;
     struct participants others;
-    if (!request->name.sees_directory) return 0;
+    if (!sees_members(&request->name, view)) return 0;
     if (store_participants(list->store, &request->name.reader, view, &others, &request->job.err) != 0)
         return -1;
     if (others.is_conversation) json_put_bool(&list->json, "conversation", true);
@@ -125,6 +130,7 @@ static int write_participants(struct room_list *list, const struct room_view *vi
         json_put_text(&list->json, "login", user->login);
         json_put_text(&list->json, "name", user->name);
         if (user->avatar != 0) json_put_int(&list->json, "avatar", (int64_t)user->avatar);
+        if (user->guest) json_put_bool(&list->json, "guest", true);
         json_end_object(&list->json);
     }
     json_end_array(&list->json);
@@ -185,7 +191,9 @@ static int write_room(struct room_list *list, const struct room_view *view) {
         if (view->temporary) json_put_bool(json, "temporary", true);
     }
     room_options_write(json, &view->options);
-    if (write_webhooks(list, view) != 0 || write_participants(list, view) != 0) return -1;
+    if (write_webhooks(list, view) != 0 || write_participants(list, view) != 0 ||
+        room_write_guests(json, list->store, view, sees_members(name, view), &list->request->job.err) != 0)
+        return -1;
     json_end_object(json);
     return 0;
 }
@@ -218,9 +226,9 @@ static int query_rooms(struct history_job *job, struct store *store) {
     int found = name->given ? room_name_find(name, store, &view, &job->err) : 1;
     if (found != 1) return found;
     if (store_room_settings(store, &settings, &job->err) != 0) return -1;
-    json_put_bool(&list.json, "general", settings.general);
+    json_put_bool(&list.json, "general", settings.general && !name->guest);
     json_put_text(&list.json, "direct", direct_policy_name(settings.direct));
-    if (!settings.public_stream) json_put_bool(&list.json, "public_stream", false);
+    if (!settings.public_stream || name->guest) json_put_bool(&list.json, "public_stream", false);
     json_begin_array(&list.json, "rooms");
     int rc = name->given ? write_room(&list, &view)
                          : store_room_views(store, &name->reader, name->scope, add_room, &list, &job->err);
@@ -350,14 +358,15 @@ const struct step read_marker_steps[] = {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/read", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = list_steps, .limited = true,
-     .room = ROOM_IN_QUERY, .query = "to with replies", .operation = "listConversations", .tag = "activities",
-     .summary = "List rooms with unread counts",
+     .room = ROOM_IN_QUERY, .query = "to with replies", .guests = true, .operation = "listConversations",
+     .tag = "activities", .summary = "List rooms with unread counts",
      .about = "Returns General and the user's groups, user rooms and direct conversations, or only the named "
               "room.",
      .gives = "200 Conversations,404"},
     {METHOD_PUT, "/v1/read", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
      .steps = read_marker_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with replies",
-     .operation = "markRead", .tag = "activities", .summary = "Mark a room as read, unread or favourite",
+     .guests = true, .operation = "markRead", .tag = "activities",
+     .summary = "Mark a room as read, unread or favourite",
      .about = "Advances the user's read marker in a room. A lower ID changes nothing. The server stores "
               "markers once a "
               "second, so the response can take that long. `unread` sets or clears a mark instead, and "
@@ -396,6 +405,8 @@ static const char *const schemas[] = {
     "        favorite: {type: boolean, description: Present only for a favourite of the user.}",
     ("        members: {type: integer, format: int32, description: \"For General, it depends on the option "
      "`directory`.\"}"),
+    "        guest: {const: true, description: The other user of a direct conversation is a guest.}",
+    "        guests: {$ref: '#/components/schemas/RoomGuests'}",
     "        can_post: {type: boolean}",
     "        muted: {type: boolean}",
     "        webhooks: {type: array, items: {type: string}, description: The names of its webhooks.}",
@@ -424,13 +435,24 @@ static const char *const schemas[] = {
     "              login: {type: string}",
     "              name: {type: string}",
     "              avatar: {$ref: '#/components/schemas/ImageVersion'}",
+    "              guest: {const: true}",
+    "    RoomGuests:",
+    "      description: The enabled guests of a room. Absent if it has none.",
+    "      type: object",
+    "      required: [count, names]",
+    "      properties:",
+    "        count: {type: integer, format: int32}",
+    "        names:",
+    "          description: Up to five of them. Empty if the reader may not list the room's members.",
+    "          type: array",
+    "          items: {type: string}",
     "    Conversations:",
     "      type: object",
     "      required: [general, direct, rooms]",
     "      properties:",
-    "        general: {type: boolean, description: \"Whether General is on (`herald.general`).\"}",
+    "        general: {type: boolean, description: \"Whether the user has General (`herald.general`).\"}",
     "        direct: {enum: [anyone, shared, 'off'], description: \"The value of `herald.direct`.\"}",
-    "        public_stream: {type: boolean, description: Present only while `herald.public_stream` is off.}",
+    "        public_stream: {type: boolean, description: Present only if the user has no public stream.}",
     "        rooms: {type: array, items: {$ref: '#/components/schemas/Conversation'}}",
     NULL,
 };

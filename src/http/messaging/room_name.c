@@ -29,7 +29,8 @@ bool room_name_read(struct call *call, struct room_name *name) {
     *name = (struct room_name){
         .reader = call->account.uuid,
         .scope = call->principal.limits & PRINCIPAL_NO_DIRECT ? ROOMS_NOT_DIRECT : ROOMS_ALL,
-        .sees_directory = permit_readers(&call->worker->settings, call->asker, call_is_admins(call)),
+        .sees_directory = call_sees_directory(call),
+        .guest = call_is_guests(call),
         .sees_saved = room_name_sees_saved(call),
     };
     if (!room_permit_read_to(call, &to, &room) || !call_parameter(call, "with", &name->direct, &user))

@@ -9,9 +9,10 @@
 struct room_name {
     struct uuid reader;
     enum room_scope scope; // the rooms that the reader's credentials cover
-    bool sees_directory;   // The option `directory` lets the reader look up any account.
-    bool sees_saved;       // See room_name_sees_saved.
-    bool given;            // The request has `to` or `with`.
+    bool sees_directory;   // See call_sees_directory.
+    bool guest;
+    bool sees_saved; // See room_name_sees_saved.
+    bool given;      // The request has `to` or `with`.
     bool direct;
     char text[LOGIN_MAX_BYTES * 4 + 1]; // It is empty if the value was too long to name anything.
 };

@@ -76,8 +76,8 @@ static bool prepare_update(struct call *call) {
 
 static const struct route routes[] = {
     {METHOD_GET, "/v1/threads", WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .steps = list_steps, .limited = true,
-     .room = ROOM_IN_QUERY, .query = "to with thread before", .operation = "listThreads", .tag = "activities",
-     .summary = "List followed threads",
+     .room = ROOM_IN_QUERY, .query = "to with thread before", .guests = true, .operation = "listThreads",
+     .tag = "activities", .summary = "List followed threads",
      .about =
          "Returns up to 100 followed threads that have a readable reply or a mark, the most recently active "
          "first. The first page ends with up to 100 older threads that have a mark, which later pages "
@@ -86,7 +86,8 @@ static const struct route routes[] = {
      .gives = "200 Threads,404"},
     {METHOD_PUT, "/v1/threads", WHO_ACCOUNT, TAKES_JSON, JSON_MAX, .prepare = prepare_update,
      .steps = read_marker_steps, .limited = true, .room = ROOM_IN_QUERY, .query = "to with thread",
-     .operation = "updateThread", .tag = "activities", .summary = "Follow a thread, or mark it",
+     .guests = true, .operation = "updateThread", .tag = "activities",
+     .summary = "Follow a thread, or mark it",
      .about = "Needs a room and `thread`. A marker can take a second, never moves "
               "back, and is ignored unless the user follows the thread. `unread` also follows the thread.",
      .body = "ThreadUpdate", .gives = "204,404,409"},

@@ -1,5 +1,5 @@
-// Responds with user rooms, their members and their reserved names. Everybody who is signed in can see an open room.
-// Only its members and admins can see a private room.
+// Responds with user rooms, their members and their reserved names. Every full user can see an open room. Only its
+// members and admins can see a private room, and guests see only their own rooms.
 #include "base/translatable.h"
 #include "http/messaging/user_room_routes.h"
 
@@ -18,13 +18,15 @@ static bool covers_private_rooms(const struct call *call) {
     return (call->principal.limits & PRINCIPAL_NO_DIRECT) == 0;
 }
 
-static bool sees_directory(const struct call *call) {
-    return permit_readers(&call->worker->settings, call->asker, call_is_admins(call));
+// Refuses a client without access to the directory. `detail` names that option, which is not the cause for a guest.
+static bool permit_directory(struct call *call, const char *detail, const char *field) {
+    if (call_is_guests(call)) return call_refuse_guest(call);
+    return call_sees_directory(call) || call_refuse(call, PROBLEM_FORBIDDEN, detail, field);
 }
 
 int user_rooms_may_create(struct call *call, struct err *err) {
     if (call_is_admins(call)) return 1;
-    return sees_directory(call) ? store_anyone_creates_rooms(worker_store(call->worker), err) : 0;
+    return call_sees_directory(call) ? store_anyone_creates_rooms(worker_store(call->worker), err) : 0;
 }
 
 // Writes nothing if there is no such account. Returns 0 or -1.
@@ -96,6 +98,7 @@ static bool see_room(struct call *call, const struct uuid *uuid, struct seen_roo
         found = -1;
     if (found == 1 && seen->room.private_since != 0 && !call_is_admins(call))
         found = seen->member.joined != 0 && covers_private_rooms(call);
+    if (found == 1 && call_is_guests(call)) found = seen->member.joined != 0;
     if (found < 0) return call_fail(call, &err);
     if (found == 0) user_room_refuse(call);
     return found == 1;
@@ -148,11 +151,12 @@ static bool permit_members_and_admins(struct call *call, const struct seen_room 
 static bool permit_member_list(struct call *call) {
     struct seen_room seen;
     if (!see_room(call, &call->target, &seen)) return false;
-    if (!sees_directory(call))
-        return call_refuse(
-            call, PROBLEM_FORBIDDEN,
+    if (!call_is_guests(call) &&
+        !permit_directory(
+            call,
             TRANSLATABLE("only admins can list the members of a user room on this server (option directory)"),
-            NULL);
+            NULL))
+        return false;
     return permit_members_and_admins(call, &seen);
 }
 
@@ -171,6 +175,7 @@ struct room_page {
     bool with_creator, failed;
     struct uuid user; // If it is not nil, the page has only the rooms of this user.
     bool is_admin, shows_private;
+    const struct call *call; // Only the list of joins needs it.
 };
 
 static bool add_room(const struct user_room *room, const struct room_member *member, void *context) {
@@ -204,10 +209,10 @@ static bool read_user(struct call *call, const struct room_match *match, struct 
     if (!uuid_parse(text, user) || uuid_is_nil(user) || match->count > 0)
         return call_refuse(call, PROBLEM_PARAMETER,
                            "user must be a UUID, and cannot be combined with members", "user");
-    return sees_directory(call) || uuid_equal(user, &call->account.uuid) ||
-           call_refuse(call, PROBLEM_FORBIDDEN,
-                       "only admins can list the rooms of another user on this server (option directory)",
-                       "user");
+    return uuid_equal(user, &call->account.uuid) ||
+           permit_directory(
+               call, "only admins can list the rooms of another user on this server (option directory)",
+               "user");
 }
 
 // Reads `q` into part->fold. Text that cannot occur in any name is replaced by a character that no name has.
@@ -228,13 +233,10 @@ static bool read_members(struct call *call, const struct user_room_query *query,
     if (match->count > 0 && (query->all || query->part[0] != '\0'))
         return call_refuse(call, PROBLEM_PARAMETER,
                            "members cannot be combined with q or all; send only one of them", "members");
-    if (match->count > 0 && !sees_directory(call))
-        return call_refuse(
-            call, PROBLEM_FORBIDDEN,
-            TRANSLATABLE(
-                "only admins can find a room by its members on this server (option directory); ask an admin"),
-            "members");
-    return true;
+    return match->count == 0 || permit_directory(call,
+                                                 TRANSLATABLE("only admins can find a room by its members on "
+                                                              "this server (option directory); ask an admin"),
+                                                 "members");
 }
 
 // Returns false after it has sent an error response.
@@ -299,22 +301,24 @@ static bool add_join(const struct room_join *join, void *context) {
     json_begin_object(json, NULL);
     json_put_text(json, "kind", kinds[join->kind]);
     json_put_int(json, "at", join->at_ms);
-    joins->failed = write_user(joins->store, json, "user", &join->account, &joins->err) != 0 ||
-                    write_user(joins->store, json, "by", &join->added_by, &joins->err) != 0;
+    int names_adder = call_is_guests(joins->call) ? call_knows(joins->call, &join->added_by, &joins->err) : 1;
+    joins->failed =
+        names_adder < 0 || write_user(joins->store, json, "user", &join->account, &joins->err) != 0 ||
+        (names_adder == 1 && write_user(joins->store, json, "by", &join->added_by, &joins->err) != 0);
     json_end_object(json);
     joins->page.last = join->revision;
     return !joins->failed;
 }
 
 void user_rooms_joins(struct call *call) {
-    struct room_page joins = {.store = worker_store(call->worker)};
+    struct room_page joins = {.store = worker_store(call->worker), .call = call};
     struct seen_room seen;
     if (!see_room(call, &call->target, &seen) || !permit_members_and_admins(call, &seen) ||
         !list_page_begin(call, "joins", &joins.page))
         return;
     struct room_join_query query = {
         .room = seen.room.created, .before = joins.page.last, .limit = joins.page.limit};
-    if (!sees_directory(call)) query.concerning = call->account.uuid;
+    if (!call_sees_directory(call)) query.concerning = call->account.uuid;
     int count = store_room_joins(joins.store, &query, add_join, &joins, &joins.err);
     list_page_finish(call, &joins.page, joins.failed ? -1 : count, &joins.err);
 }

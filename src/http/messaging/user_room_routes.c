@@ -8,8 +8,8 @@
 
 static const struct route routes[] = {
     {METHOD_GET, ROOMS, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_list, .limited = true,
-     .query = "q all creator limit after members temporary user", .operation = "listRooms", .tag = "rooms",
-     .summary = "List user rooms",
+     .query = "q all creator limit after members temporary user", .guests = true, .operation = "listRooms",
+     .tag = "rooms", .summary = "List user rooms",
      .about = "Returns a page of the open rooms and the user's private rooms, in order of creation.",
      .gives = "200 RoomPage"},
     {METHOD_POST, ROOMS, WHO_KNOWN, TAKES_JSON, JSON_MAX, .prepare = user_rooms_create, WRITE,
@@ -17,7 +17,7 @@ static const struct route routes[] = {
      .about = "Creates a room with the user as its moderator. The setting `herald.rooms` decides who may.",
      .body = "NewRoom", .gives = "201 Room,404,409"},
     {METHOD_GET, ROOM, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_get, .limited = true,
-     .room = ROOM_IN_PATH, .query = "creator", .operation = "getRoom", .tag = "rooms",
+     .room = ROOM_IN_PATH, .query = "creator", .guests = true, .operation = "getRoom", .tag = "rooms",
      .summary = "Get a user room",
      .about = "Returns a room. Only its members and admins can see a private room.", .gives = "200 Room,404"},
     {METHOD_PATCH, ROOM, WHO_KNOWN, TAKES_PATCH, JSON_MAX, .prepare = user_rooms_modify, WRITE,
@@ -32,14 +32,14 @@ static const struct route routes[] = {
      .gives = "204,404"},
     {METHOD_GET, ROOM "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_members,
      .limited = true, .room = ROOM_IN_PATH, .query = "limit after flagged online begins users details",
-     .ignored = "status", .operation = "listRoomMembers", .tag = "rooms",
+     .ignored = "status", .guests = true, .operation = "listRoomMembers", .tag = "rooms",
      .summary = "List the members of a user room",
      .about =
          "Returns a page of members in the order in which they joined. Only members and admins can read the "
          "list, and with `directory = admin` only admins.",
      .gives = "200 MemberPage,404"},
     {METHOD_GET, ROOM "/joins", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_joins,
-     .limited = true, .query = "limit after", .operation = "listRoomJoins", .tag = "rooms",
+     .limited = true, .query = "limit after", .guests = true, .operation = "listRoomJoins", .tag = "rooms",
      .summary = "List who was added to a user room",
      .about =
          "Returns a page of the users who were added to the room, or who joined it while it was private, "
@@ -54,7 +54,8 @@ static const struct route routes[] = {
          "Only moderators and admins can send a body, or add a user who was removed.",
      .body = "Membership", .gives = "204,404,409"},
     {METHOD_DELETE, MEMBER, WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .prepare = user_rooms_drop_member, WRITE,
-     .limited = true, .operation = "deleteRoomMember", .summary = "Leave a user room, or remove a member",
+     .limited = true, .guests = true, .operation = "deleteRoomMember",
+     .summary = "Leave a user room, or remove a member",
      .about =
          "Users can leave any room. Moderators and admins can remove another user, who cannot join again.",
      .gives = "204,404"},

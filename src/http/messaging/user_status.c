@@ -13,25 +13,12 @@
 
 // --- reading -------------------------------------------------------------------------------------------------
 
-// Access check. Returns 1 if the caller can look the user up or has a direct conversation with them, 0 if not, or -1.
-static int knows_user(struct call *call, const struct uuid *user, struct err *err) {
-    const struct room_ref conversation = {.uuid = *user, .direct = true};
-    struct room_view view;
-    if (call->asker != ASKER_ACCOUNT || call->rooms.applies) return 0;
-    if (uuid_equal(user, &call->account.uuid) ||
-        permit_readers(&call->worker->settings, call->asker, call_is_admins(call)))
-        return 1;
-    if (call->principal.limits & PRINCIPAL_NO_DIRECT) return 0;
-    int found = store_room_view(worker_store(call->worker), &call->account.uuid, &conversation, &view, err);
-    return found == 1 ? view.number != ROOM_UNUSED : found;
-}
-
-// Returns the result of knows_user. A blocked caller gets an empty status, which does not reveal the block.
+// Returns the result of call_knows. A blocked caller gets an empty status, which does not reveal the block.
 static int read_visible(struct call *call, const struct uuid *user, struct user_status *status,
                         struct err *err) {
     struct store *store = worker_store(call->worker);
     *status = (struct user_status){0};
-    int known = knows_user(call, user, err);
+    int known = call->asker == ASKER_ACCOUNT && !call->rooms.applies ? call_knows(call, user, err) : 0;
     if (known != 1) return known;
     int blocked = store_blocks(store, user, &call->account.uuid, err);
     if (blocked != 0) return blocked;
@@ -142,16 +129,17 @@ static const struct step write_steps[] = {
 
 static const struct route routes[] = {
     {METHOD_GET, PATH, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = get_status, .limited = true,
-     .operation = "getUserStatus", .tag = "activities", .summary = "Get a user's status",
+     .guests = true, .operation = "getUserStatus", .tag = "activities", .summary = "Get a user's status",
      .about = "Needs a user who can look the account up, or who has a direct conversation with it. Parts "
               "that have ended "
               "are omitted, and a user whom the owner has blocked gets an empty object.",
      .gives = "200 UserStatus,404"},
     {METHOD_PUT, PATH, WHO_OWNER, TAKES_JSON, JSON_MAX, .prepare = put_status, .steps = write_steps,
-     .operation = "setUserStatus", .tag = "activities", .summary = "Set a status or pause notifications",
-     .about = "Replaces the user's own status.", .body = "UserStatusUpdate", .gives = "204,403,404"},
+     .guests = true, .operation = "setUserStatus", .tag = "activities",
+     .summary = "Set a status or pause notifications", .about = "Replaces the user's own status.",
+     .body = "UserStatusUpdate", .gives = "204,403,404"},
     {METHOD_DELETE, PATH, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = delete_status, .steps = write_steps,
-     .operation = "deleteUserStatus", .tag = "activities", .summary = "Delete a status",
+     .guests = true, .operation = "deleteUserStatus", .tag = "activities", .summary = "Delete a status",
      .about = "Removes the text and ends the pause. It needs the user or an admin.", .gives = "204,403,404"},
 };
 

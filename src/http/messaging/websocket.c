@@ -49,7 +49,7 @@ struct websocket {
     uint64_t ping_ms;       // The last ping was sent, or the last input arrived, at this time.
     uint64_t unanswered_ms; // The first unanswered ping was sent at this time, or it is 0.
     char user[LOGIN_MAX_BYTES + 1];
-    bool has_rooms;
+    bool guest, has_rooms;
     struct room_limit rooms[]; // The application's limit is allocated only with `has_rooms`.
 };
 
@@ -139,6 +139,7 @@ static bool say_line(struct websocket *socket, struct str line) {
                             .credential = follow->principal.credential_version,
                             .as_of = worker->told, // A revocation up to here has closed the connection.
                             .user = str_of(socket->user),
+                            .guest = socket->guest,
                             .from = &conn->from,
                             .no_direct = (follow->principal.limits & PRINCIPAL_NO_DIRECT) != 0,
                             .rooms = socket->has_rooms ? socket->rooms : NULL,
@@ -415,6 +416,7 @@ static struct websocket *websocket_new(struct call *call) {
     static const struct publisher_ops publisher_ops = {.report = on_report, .resume = on_resume};
     struct websocket *socket = calloc(1, sizeof *socket + (call->rooms.applies ? sizeof call->rooms : 0));
     if (socket == NULL) return NULL;
+    socket->guest = call_is_guests(call);
     socket->has_rooms = call->rooms.applies;
     if (socket->has_rooms) socket->rooms[0] = call->rooms;
     socket->publisher.ops = &publisher_ops;

@@ -60,18 +60,18 @@ static const struct route routes[] = {
      .body = "AuthorizationRequest", .gives = "200 Authorization,422"},
 
     {METHOD_GET, "/v1/identities/{uuid}/apps", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = user_apps_list,
-     .query = "all", .operation = "listUserApps", .tag = "applications",
+     .query = "all", .guests = true, .operation = "listUserApps", .tag = "applications",
      .summary = "List a user's applications",
      .about = "Returns all applications that admit the user and have an address, in order of creation.",
      .gives = "200 UserApps,404"},
-    {METHOD_GET, GRANTS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = grants_list, .operation = "listGrants",
-     .tag = "applications", .summary = "List a user's grants",
+    {METHOD_GET, GRANTS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = grants_list, .guests = true,
+     .operation = "listGrants", .tag = "applications", .summary = "List a user's grants",
      .about =
          "Returns the user's sign-ins to applications, oldest first. A user has at most 20 grants for each "
          "application.",
      .gives = "200 Grants,404"},
     {METHOD_DELETE, GRANTS "/{grant}", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .prepare = grants_end,
-     .operation = "endGrant", .tag = "applications", .summary = "End a grant",
+     .guests = true, .operation = "endGrant", .tag = "applications", .summary = "End a grant",
      .about = "Ends one sign-in to an application. Its access tokens and its refresh token stop working.",
      .gives = "204,404"},
 

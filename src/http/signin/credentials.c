@@ -19,6 +19,7 @@
 #include "http/signin/local_token.h"
 #include "http/signin/token.h"
 #include "http/signup/signup_routes.h"
+#include "store/directory/guests.h"
 #include "store/messages/rooms.h"
 #include "store/signin/grants.h"
 #include "store/signin/user_credentials.h"
@@ -244,9 +245,24 @@ bool call_is_admins(const struct call *call) {
     return call->asker == ASKER_ACCOUNT && call->account.admin;
 }
 
+bool call_is_guests(const struct call *call) {
+    return call->asker == ASKER_ACCOUNT && call->account.guest;
+}
+
 bool permit_readers(const struct http_settings *settings, enum asker asker, bool admin) {
     return admin || settings->directory == DIRECTORY_PUBLIC ||
            (asker == ASKER_ACCOUNT && settings->directory == DIRECTORY_AUTHENTICATED);
+}
+
+bool call_sees_directory(const struct call *call) {
+    return !call_is_guests(call) &&
+           permit_readers(&call->worker->settings, call->asker, call_is_admins(call));
+}
+
+int call_knows(const struct call *call, const struct uuid *user, struct err *err) {
+    if (call_sees_directory(call)) return 1;
+    return store_knows(worker_store(call->worker), &call->account.uuid, user,
+                       (call->principal.limits & PRINCIPAL_NO_DIRECT) == 0, err);
 }
 
 bool permit_listeners(const struct http_settings *settings, enum asker asker) {
@@ -309,7 +325,8 @@ static bool may(const struct call *call) {
     switch (call->route->who) {
     case WHO_ANYONE:
     case WHO_VISITOR: return true;
-    case WHO_READER: return permit_readers(settings, call->asker, admin) || asks_for_itself(call);
+    case WHO_READER: // The routes that are open to guests find only the users whom the guest knows.
+        return call_is_guests(call) || call_sees_directory(call) || asks_for_itself(call);
     case WHO_LISTENER: return permit_listeners(settings, call->asker);
     case WHO_CREATOR: return admin || settings->registration == REGISTRATION_OPEN;
     case WHO_OWNER: return admin || is_account(call, &call->target);
@@ -477,6 +494,16 @@ static bool assigns_look_alike(const struct call *call) {
            strcmp(account.login, change->login.name) != 0;
 }
 
+static bool is_closed_to_guests(const struct route *route) {
+    enum who who = route->who;
+    return !route->guests && who != WHO_ANYONE && who != WHO_VISITOR && who != WHO_SIGNS_IN &&
+           who != WHO_CREATOR;
+}
+
+bool call_refuse_guest(struct call *call) {
+    return call_refuse(call, PROBLEM_FORBIDDEN, GUESTS_CANNOT, "Authorization");
+}
+
 bool permit_call(struct call *call) {
     bool nobody = call->asker == ASKER_NOBODY || call->route->who == WHO_SESSION;
     enum problem problem = nobody ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN;
@@ -486,6 +513,7 @@ bool permit_call(struct call *call) {
             call, PROBLEM_FORBIDDEN,
             "these credentials are limited to messaging and lookups; sign in with the account's password",
             "Authorization");
+    if (call_is_guests(call) && is_closed_to_guests(call->route)) return call_refuse_guest(call);
     if (!room_permit_call(call)) return false;
     if (!may(call)) return call_refuse(call, problem, cure(call), "Authorization");
     if (!permit_token(call) || !permit_cookie(call)) return false;
@@ -525,8 +553,9 @@ bool permit_self_service(struct call *call) {
     const struct change *change = &call->edit->proposal.change;
     // A private server restricts what applications rely on, and they never receive avatars.
     const struct http_settings *settings = &call->worker->settings;
-    if ((change->kind == CHANGE_AVATAR_PUT ? settings->given_self_service : settings->self_service) ==
-        SELF_SERVICE_ALL)
+    // A guest could pose as a colleague, or learn from a conflict that a login exists.
+    enum self_service of_profile = call_is_guests(call) ? SELF_SERVICE_PASSWORD : settings->self_service;
+    if ((change->kind == CHANGE_AVATAR_PUT ? settings->given_self_service : of_profile) == SELF_SERVICE_ALL)
         return signup_permit_rename(call);
     if (settings->given_self_service == SELF_SERVICE_ALL && signup_corrects_address(call))
         return signup_permit_address(call);

@@ -138,6 +138,8 @@ int account_history_compare(struct store *store, const struct change *change, co
         {redates && after->expires_ms == 0, {.kind = HISTORY_expiry_removed}},
         {after->admin != (before != NULL && before->admin),
          {.kind = after->admin ? HISTORY_admin_granted : HISTORY_admin_revoked}},
+        {after->guest != (before != NULL && before->guest),
+         {.kind = after->guest ? HISTORY_became_guest : HISTORY_became_full_user}},
     };
     for (size_t i = 0; i < sizeof differences / sizeof *differences; i++)
         if (differences[i].happened &&

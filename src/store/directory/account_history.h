@@ -44,7 +44,9 @@
     X(group_left,         18, 365, "group", NULL)       \
     X(expiry_set,         19, 365, NULL,    "to")       \
     X(expiry_removed,     20, 365, NULL,    NULL)       \
-    X(expired,            21, 365, NULL,    NULL)
+    X(expired,            21, 365, NULL,    NULL)       \
+    X(became_guest,       22, 365, NULL,    NULL)       \
+    X(became_full_user,   23, 365, NULL,    NULL)
 // clang-format on
 
 enum account_event_kind {

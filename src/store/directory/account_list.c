@@ -146,12 +146,13 @@ static void add_state(struct query *query) {
     if (disabled) add_condition(query, " AND disabled_id NOT NULL");
 }
 
-static void add_role(struct query *query) {
-    enum account_role role = query->filter->role;
-    if (role == ROLE_ANY) return;
+// Requires a value of the column `flag`, which has a partial index.
+static void add_flag(struct query *query, const char *flag, bool value) {
     query->cost++;
-    add_condition(query, role == ROLE_ADMIN ? " AND +created IN" : " AND +created NOT IN");
-    add_condition(query, " (SELECT created FROM accounts INDEXED BY accounts_admin WHERE admin)");
+    query->rc |=
+        buf_printf(&query->conditions,
+                   " AND +created %sIN (SELECT created FROM accounts INDEXED BY accounts_%s WHERE %s)",
+                   value ? "" : "NOT ", flag, flag);
 }
 
 static int add_filters(struct query *query) {
@@ -177,7 +178,8 @@ static int add_filters(struct query *query) {
     }
     if (filter->app != NULL && add_app(query, filter->app) != 0) return -1;
     add_state(query);
-    add_role(query);
+    if (filter->role != ROLE_ANY) add_flag(query, "admin", filter->role == ROLE_ADMIN);
+    if (filter->guests != GUESTS_INCLUDED) add_flag(query, "guest", filter->guests == GUESTS_ONLY);
     return 0;
 }
 

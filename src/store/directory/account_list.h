@@ -9,6 +9,7 @@
 
 enum account_state { ACCOUNTS_ANY, ACCOUNTS_ENABLED, ACCOUNTS_DISABLED };
 enum account_role { ROLE_ANY, ROLE_ADMIN, ROLE_NOT_ADMIN };
+enum account_guests { GUESTS_INCLUDED, GUESTS_ONLY, GUESTS_LEFT_OUT };
 
 // An account must meet every condition that is set.
 struct account_filter {
@@ -18,6 +19,7 @@ struct account_filter {
     uint64_t group;           // `created` of a group that the account is in, or 0
     enum account_state state;
     enum account_role role;
+    enum account_guests guests;
     bool without_password, without_second_factor;
     bool inactive;          // No activity is recorded on `inactive_since` or later.
     int64_t inactive_since; // days since 1970

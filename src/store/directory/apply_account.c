@@ -3,6 +3,7 @@
 #include "store/directory/account_expiry.h"
 #include "store/directory/account_history.h"
 #include "store/directory/attributes.h"
+#include "store/directory/guests.h"
 #include "store/directory/last_active.h"
 #include "store/messages/room_joins.h"
 #include "store/messages/webhooks_private.h"
@@ -48,6 +49,7 @@ static void fill(struct account *account, const struct change *change, uint64_t 
     account->disabled = change->disabled;
     account->admin = change->is_admin;
     account->bot = change->is_bot;
+    account->guest = change->extension.sets_guest && change->extension.guest;
     if (change->extension.sets_expiry) account->expires_ms = change->extension.expires_ms;
     account->created_ms = change->moved ? change->created_ms : change->at_ms;
     account->modified_ms = change->moved ? change->modified_ms : change->at_ms;
@@ -95,12 +97,13 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
     assert(change->login.name[0] && change->login.fold[0]);
     fill(&account, change, store->meta.clock + 1);
     if ((account.admin && !person_allows(change)) ||
-        ((account.disabled || account.verified || account.bot || account.expires_ms != 0) &&
+        ((account.disabled || account.verified || account.bot || account.guest || account.expires_ms != 0) &&
          !admin_allows(change)))
         return OUTCOME_FORBIDDEN;
     if (account.admin && account.expires_ms != 0)
         return answer_refuse(answer, OUTCOME_FORBIDDEN, ADMINS_CANNOT_EXPIRE);
-    enum outcome outcome = privacy_permit(store, change, answer, err);
+    enum outcome outcome = guests_permit(&account, answer);
+    if (outcome == OUTCOME_DONE) outcome = privacy_permit(store, change, answer, err);
     if (outcome == OUTCOME_DONE) outcome = account_permit_login(store, change, answer, err);
     if (outcome == OUTCOME_DONE) outcome = email_meet(store, change, account.created, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
@@ -143,7 +146,7 @@ static enum outcome permit(struct store *store, const struct change *change, con
     if (after && after->admin && !before->admin && !person_allows(change)) return OUTCOME_FORBIDDEN;
     bool says = change->kind == CHANGE_MODIFY &&
                 (change->sets & (CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN) || attributes_need_admin(change) ||
-                 change->extension.sets_expiry ||
+                 change->extension.sets_expiry || change->extension.sets_guest ||
                  (change->sets & CHANGE_SETS_EMAIL && change->verified && !proves_address));
     if (says && !admin_allows(change) && !(before->admin && own)) return OUTCOME_FORBIDDEN;
     if (store->needs_no_admin || !counts_as_admin(before) || (after && counts_as_admin(after)))
@@ -194,7 +197,8 @@ static struct account modified(const struct change *change, const struct account
     }
     if (change->sets & CHANGE_SETS_ADMIN) account.admin = change->is_admin;
     if (change->sets & CHANGE_SETS_DISABLED) account.disabled = change->disabled;
-    if (before->disabled && !account.disabled) account.enabled = clock;
+    if (change->extension.sets_guest) account.guest = change->extension.guest;
+    if ((before->disabled && !account.disabled) || before->guest != account.guest) account.enabled = clock;
     account.expires_ms = account_expiry_after(change, before);
     if (change->sets & CHANGE_SETS_SECRET) {
         account.credential_version++;
@@ -229,6 +233,7 @@ static int modify_account(struct store *store, const struct change *change, cons
                   AS_PASSWORD(&holding->credential.key, holding->credential.hash)) != 0 ||
         keep_rights(store, change, account, err) != 0 ||
         account_expiry_write(store, before, account, err) != 0 ||
+        guests_write(store, before, account, err) != 0 ||
         attributes_write(store, account->created, before->attributes, account->attributes, err) != 0)
         return -1;
     if ((change->sets & (CHANGE_SETS_LOGIN | CHANGE_SETS_NAME)) == 0 &&
@@ -246,7 +251,8 @@ static void end_whole(struct answer *answer) {
 static int end_sessions(struct store *store, const struct change *change, const struct account *before,
                         bool renames, struct answer *answer, struct err *err) {
     const struct account *now = &answer->account;
-    bool shut = change->sets & CHANGE_SETS_SECRET || (now->disabled && !before->disabled);
+    bool shut = change->sets & CHANGE_SETS_SECRET || (now->disabled && !before->disabled) ||
+                now->guest != before->guest;
     if (renames || shut || (before->admin && !now->admin)) end_whole(answer);
     return shut ? sessions_end(store, change, now, err) : 0;
 }
@@ -255,7 +261,7 @@ enum outcome apply_modify(struct store *store, const struct change *change, stru
                           struct err *err) {
     struct holding holding = {0};
     check(change);
-    assert(change->sets || change->extension.sets_expiry);
+    assert(change_modifies_account(change));
     assert((change->sets & ~(unsigned)(CHANGE_SETS_ACCOUNT | CHANGE_SETS_ATTRIBUTES)) == 0);
     enum outcome outcome = meet(store, change, &holding, answer, err);
     if (outcome != OUTCOME_DONE) goto out;
@@ -268,11 +274,13 @@ enum outcome apply_modify(struct store *store, const struct change *change, stru
     answer->also_sets =
         attributes_apply(change, strcmp(before.name, holding.account.name) != 0, &holding.account);
     if (before.expires_ms != holding.account.expires_ms) answer->also_sets |= CHANGE_SETS_EXPIRY;
+    if (before.guest != holding.account.guest) answer->also_sets |= CHANGE_SETS_GUEST;
     struct link_use link;
     outcome = link_meet(store, change, &before, &link, answer, err);
     if (outcome == OUTCOME_DONE)
         outcome = permit(store, change, &before, &holding.account, link.verifies, err);
     if (outcome == OUTCOME_DONE) outcome = account_expiry_permit(change, &before, &holding.account, answer);
+    if (outcome == OUTCOME_DONE) outcome = guests_permit(&holding.account, answer);
     if (outcome == OUTCOME_DONE && change->sets & CHANGE_SETS_EMAIL)
         outcome = email_meet(store, change, before.created, answer, err);
     // Another spelling is another name: sessions speak under the old one.

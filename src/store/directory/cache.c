@@ -24,7 +24,7 @@ struct kept {
     uint64_t created, version, credential_version, enabled, avatar;
     struct uuid uuid;
     uint16_t fold, login, name, from, email, attributes; // lengths of the texts, with their terminators
-    bool has_secret : 1, verified : 1, disabled : 1, admin : 1, bot : 1, has_had_avatar : 1;
+    bool has_secret : 1, verified : 1, disabled : 1, admin : 1, bot : 1, guest : 1, has_had_avatar : 1;
     bool asked; // since the hand last came by
     char texts[];
 };
@@ -80,6 +80,7 @@ static struct kept *kept_new(uint64_t hash, const char *fold, const struct accou
                           .disabled = account->disabled,
                           .admin = account->admin,
                           .bot = account->bot,
+                          .guest = account->guest,
                           .avatar = account->avatar,
                           .has_had_avatar = account->has_had_avatar};
     char *at = put_text(kept->texts, fold, &kept->fold);
@@ -110,6 +111,7 @@ static void kept_copy(const struct kept *kept, struct account *account) {
     account->disabled = kept->disabled;
     account->admin = kept->admin;
     account->bot = kept->bot;
+    account->guest = kept->guest;
     account->avatar = kept->avatar;
     account->has_had_avatar = kept->has_had_avatar;
 }

@@ -94,7 +94,7 @@ int store_membership(struct store *store, const struct uuid *group, const struct
 int store_groups(struct store *store, uint64_t after, unsigned limit,
                  bool (*each)(const struct group *group, void *context), void *context, struct err *err);
 // Lists a group's members in the order in which they joined. For the next page, pass the `position` of
-// the last member as the cursor. For room_general, it lists all enabled accounts in order of creation.
+// the last member as the cursor. For room_general, it lists all enabled full users in order of creation.
 typedef bool member_callback(const struct account *account, const struct membership *membership,
                              void *context);
 int store_members(struct store *store, const struct uuid *group, uint64_t after, unsigned limit,

@@ -70,6 +70,7 @@ int identity_write(struct buf *out, const struct account *account, const struct 
     if (account->avatar != 0)
         rc |= buf_append_text(out, ",\"avatar\":") | buf_append_u64(out, account->avatar);
     if (account->bot) rc |= buf_append_text(out, ",\"bot\":true");
+    if (account->guest) rc |= buf_append_text(out, ",\"guest\":true");
     if (more->own) rc |= put_own(out, account);
     if (more->groups.len > 0) rc |= buf_append_text(out, ",\"groups\":") | buf_append_str(out, more->groups);
     if (more->has_password)
@@ -97,7 +98,8 @@ static int write_account(struct buf *out, const struct logged *logged, bool own)
     } fields[] = {{"login", CHANGE_SETS_LOGIN, true},        {"name", CHANGE_SETS_NAME, true},
                   {"password", CHANGE_SETS_SECRET, true},    {"email", CHANGE_SETS_EMAIL, false},
                   {"disabled", CHANGE_SETS_DISABLED, false}, {"admin", CHANGE_SETS_ADMIN, false},
-                  {"expires_at", CHANGE_SETS_EXPIRY, false}, USER_ATTRIBUTES(ATTRIBUTE_FIELD)};
+                  {"expires_at", CHANGE_SETS_EXPIRY, false}, {"guest", CHANGE_SETS_GUEST, true},
+                  USER_ATTRIBUTES(ATTRIBUTE_FIELD)};
     static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the change feed");
     const char *before = ",\"sets\":[";
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {

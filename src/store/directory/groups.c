@@ -1,6 +1,7 @@
 // Groups and their members. See directory.h.
 #include "base/translatable.h"
 #include "store/directory/account_history.h"
+#include "store/directory/guests.h"
 #include "store/messages/group_rooms.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/moderation.h"
@@ -336,6 +337,8 @@ enum outcome apply_member_add(struct store *store, const struct change *change, 
     struct membership before = {0};
     int found = meet_both(store, change, &group, &account, answer, err);
     if (found <= 0) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
+    if (account.guest && change->room.sets & ROOM_SETS_MODERATOR && change->room.moderator)
+        return answer_refuse(answer, OUTCOME_FORBIDDEN, GUESTS_NEVER_MODERATE);
     found = find_member(store, group.created, account.created, &before, err);
     if (found < 0) return OUTCOME_FAILED;
     bool is_member = found == 1 || group.created == ROOM_GENERAL;

@@ -7,7 +7,7 @@
 #define GROUP_TABLES "groups LEFT JOIN rooms ON id = created "
 // Whether an account, given by its `created`, is in the member list of the room with the number ?4.
 #define IS_LISTED(created)                                                                                   \
-    "iif(?4 = 0, EXISTS (SELECT 1 FROM accounts e WHERE e.created = " created " AND NOT e.disabled), "       \
+    "iif(?4 = 0, EXISTS (SELECT 1 FROM accounts e WHERE e.created = " created " AND " EVERYBODY "), "        \
     "EXISTS (SELECT 1 FROM membership WHERE account = " created " AND grp = ?4) OR "                         \
     "EXISTS (SELECT 1 FROM user_room_members WHERE account = " created " AND room = ?4 AND joined > 0)) "
 
@@ -47,8 +47,8 @@
       "SELECT joined, muted, moderator, restarted, locks FROM membership WHERE account = ?1 AND grp = ?2")   \
     X(MEMBER_COUNT, true, "SELECT count(*) FROM membership WHERE account = ?1 AND grp > 0")                  \
     X(MEMBER_ADD, false,                                                                                     \
-      "INSERT INTO membership (account, grp, joined, muted, moderator, after_id, locks) "                    \
-      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) "                                                                 \
+      "INSERT INTO membership (account, grp, joined, muted, moderator, after_id, locks, of_guest) "          \
+      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, " OF_GUEST ") "                                                   \
       "ON CONFLICT DO UPDATE SET muted = ?4, moderator = ?5, locks = ?7")                                    \
     X(MEMBER_REMOVE, false, "DELETE FROM membership WHERE account = ?1 AND grp = ?2")                        \
     X(MEMBER_LEAVES, false,                                                                                  \

@@ -1,5 +1,6 @@
 // Applies the changes of user rooms, their names and their members. See wire/user_room_change.h.
 #include "base/translatable.h"
+#include "store/directory/guests.h"
 #include "store/messages/group_rooms.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/moderation.h"
@@ -57,7 +58,7 @@ static void note_name(struct room_edit *edit, const char *name) {
 
 // --- the actor -----------------------------------------------------------------------------------------------
 
-// Finds the room, and hides a private room from an actor who cannot read it.
+// Finds the room, and hides a private room from an actor who cannot read it. For a guest, every room is private.
 static enum outcome find_room(struct room_edit *edit) {
     int found = store_user_room(edit->store, &edit->change->uuid, &edit->room, edit->err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
@@ -65,7 +66,9 @@ static enum outcome find_room(struct room_edit *edit) {
         if (store_room_member(edit->store, &edit->room.uuid, &edit->actor.uuid, &edit->of_actor, edit->err) !=
             0)
             return OUTCOME_FAILED;
-        if (edit->room.private_since != 0 && (edit->of_actor.joined == 0 || edit->fields.open_only))
+        bool is_private = edit->room.private_since != 0;
+        if (edit->of_actor.joined == 0 ? is_private || edit->actor.guest
+                                       : is_private && edit->fields.open_only)
             return OUTCOME_ABSENT;
     }
     note_name(edit, edit->room.name);
@@ -147,7 +150,7 @@ static enum outcome save_member(struct room_edit *edit, uint64_t joined, bool re
     int64_t room = (int64_t)edit->room.created, account = (int64_t)edit->account.created;
     bool moderator = fields->sets & USER_ROOM_SETS_MODERATOR ? fields->moderator : before->moderator;
     struct room_member after = {.muted = fields->sets & USER_ROOM_SETS_MUTED ? fields->muted : before->muted,
-                                .moderator = moderator && joined != 0,
+                                .moderator = moderator && joined != 0 && !edit->account.guest,
                                 .removed = removed};
     enum outcome outcome = is_about_actor(edit) ? OUTCOME_DONE
                                                 : moderation_permit_member(edit->change, &edit->account,
@@ -212,9 +215,10 @@ static enum outcome permit_addition(struct room_edit *edit) {
                                     TRANSLATABLE("this user has blocked you, so you cannot add the user"));
     // Changes from before batch level 16 let a moderator add any removed user.
     int allowed = edit->of_account.removed && !edit->change->moderation.enforced ? 1 : may_reach(edit);
-    return allowed < 0    ? OUTCOME_FAILED
-           : allowed == 1 ? OUTCOME_DONE
-                          : refuse(edit, OUTCOME_ABSENT, NO_SUCH_USER);
+    if (allowed != 1) return allowed < 0 ? OUTCOME_FAILED : refuse(edit, OUTCOME_ABSENT, NO_SUCH_USER);
+    if (!edit->account.guest || moderates(edit)) return OUTCOME_DONE;
+    return refuse(edit, OUTCOME_FORBIDDEN,
+                  TRANSLATABLE("only a moderator of the room or an admin can add a guest"));
 }
 
 static enum outcome set_member(struct room_edit *edit) {
@@ -228,6 +232,8 @@ static enum outcome set_member(struct room_edit *edit) {
     enum outcome outcome =
         find_account(edit, edit->admin ? TRANSLATABLE("no user has this UUID") : NO_SUCH_USER);
     if (outcome != OUTCOME_DONE) return outcome;
+    if (edit->account.guest && sets & USER_ROOM_SETS_MODERATOR && edit->fields.moderator)
+        return refuse(edit, OUTCOME_FORBIDDEN, GUESTS_NEVER_MODERATE);
     if (edit->of_account.joined != 0 || !(sets & USER_ROOM_JOINS))
         return save_member(edit, edit->of_account.joined, edit->of_account.removed);
     if (!edit->admin) outcome = permit_addition(edit);
@@ -460,6 +466,8 @@ enum outcome apply_user_room(struct store *store, const struct change *change, s
     int found =
         edit.admin ? 1 : room_user_find(store, &edit.fields.actor, edit.fields.credential, &edit.actor, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_CREDENTIAL;
+    if (edit.actor.guest && change->kind != CHANGE_ROOM_MEMBER_LEAVE)
+        return refuse(&edit, OUTCOME_FORBIDDEN, GUESTS_CANNOT);
     if (change->kind == CHANGE_USER_ROOM_ADD) return add_room(&edit);
     if (change->kind == CHANGE_ROOM_NAME_RELEASE) return release_name(&edit);
     enum outcome outcome = find_room(&edit);

@@ -28,7 +28,7 @@
       "WHERE g.grp = ?1 ORDER BY g.room")                                                                    \
     X(GROUP_JOINERS, false,                                                                                  \
       "SELECT account, (SELECT count(*) FROM user_room_members m WHERE m.account = g.account AND "           \
-      "m.joined > 0) FROM membership g WHERE grp = ?1 AND joined >= ?2 ORDER BY joined")                     \
+      "m.joined > 0) FROM membership g WHERE grp = ?1 AND joined >= ?2 AND NOT of_guest ORDER BY joined")    \
     X(GROUP_JOIN, false,                                                                                     \
       "INSERT OR IGNORE INTO user_room_members (account, room, joined, position, muted, moderator, "         \
       "removed) VALUES (?1, ?2, ?3, ?4, 0, 0, 0)")                                                           \

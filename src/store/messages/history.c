@@ -120,7 +120,8 @@ int history_follow(struct store *store, const struct change *change, const struc
         return -1;
     if (change->kind == CHANGE_DELETE && store->history.last_id > 0)
         return STORE_RUN(store, STATEMENT_MARKERS_OF_ACCOUNT_DELETE, err, AS_NUMBER(account));
-    if (change->kind != CHANGE_MODIFY || answer->account.enabled != answer->clock || change->revised)
+    if (change->kind != CHANGE_MODIFY || answer->account.enabled != answer->clock || change->revised ||
+        change->extension.sets_guest)
         return 0;
     // Changes from before batch level 7 treat re-enabling an account as joining its groups again.
     return STORE_RUN(store, STATEMENT_MEMBER_RESTART, err, AS_NUMBER(account),

@@ -3,9 +3,9 @@
 
 #define MENTIONED_GROUPS_MIGRATION "ALTER TABLE messages ADD COLUMN mentioned_groups BLOB;"
 
-// Access check: ?1 is the user, and ?2 says whether that user may look up others.
+// Access check: ?1 is the user, and ?2 says whether that user may look up others, which a guest never may.
 #define MENTIONABLE_GROUPS                                                                                   \
-    "FROM accounts a CROSS JOIN groups g WHERE a.uuid = ?1 AND (?2 OR a.admin "                              \
+    "FROM accounts a CROSS JOIN groups g WHERE a.uuid = ?1 AND ((?2 AND NOT a.guest) OR a.admin "            \
     "OR EXISTS (SELECT 1 FROM membership WHERE account = a.created AND grp = g.created)) "
 
 #define MENTIONED_GROUP_STATEMENTS(X)                                                                        \

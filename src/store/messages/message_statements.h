@@ -12,7 +12,10 @@
     "max(cleared, expired), 0 "                                                                              \
     "FROM rooms r LEFT JOIN accounts ON uuid = iif(a = ?1, b, a) "
 
-#define ENABLED_ACCOUNTS_SELECT "SELECT accounts - (SELECT count(*) FROM accounts WHERE disabled) FROM meta"
+// Counts the accounts that meet EVERYBODY, from the indexes of the others.
+#define GENERAL_SIZE_SELECT                                                                                  \
+    "SELECT accounts - (SELECT count(*) FROM accounts WHERE disabled) - "                                    \
+    "(SELECT count(*) FROM accounts INDEXED BY accounts_guest WHERE guest AND NOT disabled) FROM meta"
 
 // This condition is true for a row that an unfinished bulk deletion will remove.
 #define MESSAGE_IS_PURGED                                                                                    \
@@ -64,7 +67,8 @@
       "backfill = ?12, keeps_all = ?13")                                                                     \
     X(ROOM_SETTINGS, true,                                                                                   \
       "SELECT key, value FROM settings WHERE key BETWEEN 'herald.direct' AND 'herald.public_stream'")        \
-    X(ROOM_USER, true, "SELECT created, credential_version FROM accounts WHERE uuid = ?1 AND NOT disabled")  \
+    X(ROOM_USER, true,                                                                                       \
+      "SELECT created, credential_version, guest FROM accounts WHERE uuid = ?1 AND NOT disabled")            \
     X(ROOM_OF_GROUP, true,                                                                                   \
       "SELECT " GROUP_ROOM_COLUMNS "FROM groups g "                                                          \
       "LEFT JOIN membership m ON m.account = ?1 AND m.grp = g.created "                                      \
@@ -119,18 +123,18 @@
       "UPDATE rooms SET next_removal = (SELECT min(m.id) FROM messages m WHERE m.room = rooms.id "           \
       "AND m.id <= expired) WHERE next_removal <= ?1")                                                       \
     X(MEMBER_RESTART, false, "UPDATE membership SET after_id = ?2, restarted = ?3 WHERE account = ?1")       \
-    X(ENABLED_ACCOUNTS, true, ENABLED_ACCOUNTS_SELECT)                                                       \
+    X(GENERAL_SIZE, true, GENERAL_SIZE_SELECT)                                                               \
     X(GENERAL_MEMBERS, true,                                                                                 \
       "SELECT " ACCOUNT_COLUMNS "secret_hash IS NOT NULL, created, muted, moderator, 0 FROM accounts "       \
       "LEFT JOIN membership ON account = created AND grp = 0 "                                               \
-      "WHERE ?1 IS NOT NULL AND created > ?2 AND NOT disabled ORDER BY created LIMIT ?3")                    \
+      "WHERE ?1 IS NOT NULL AND created > ?2 AND " EVERYBODY "ORDER BY created LIMIT ?3")                    \
     X(MEMBERS_FLAGGED, true,                                                                                 \
       "SELECT " ACCOUNT_COLUMNS                                                                              \
       "secret_hash IS NOT NULL, joined, muted, moderator, restarted FROM membership "                        \
       "CROSS JOIN accounts ON created = account WHERE grp = (SELECT created FROM groups WHERE uuid = ?1 "    \
       "UNION ALL "                                                                                           \
       "SELECT id FROM rooms WHERE id = 0 AND group_uuid = ?1) AND joined > ?2 AND (muted OR moderator) "     \
-      "ORDER BY joined LIMIT ?3")                                                                            \
+      "AND (grp > 0 OR NOT guest) ORDER BY joined LIMIT ?3")                                                 \
     X(MESSAGE, true, MESSAGE_SELECT "WHERE m.id = ?1")                                                       \
     X(MESSAGES, true, MESSAGE_SELECT "WHERE m.id > ?1 AND m.id <= ?2 ORDER BY m.id")                         \
     X(MESSAGE_NAMED, true, "SELECT id FROM messages WHERE origin = ?1 AND number = ?2 AND target IS NULL")   \

@@ -30,6 +30,7 @@ struct str setting_trim_end(struct str value);
 struct room_user { // an enabled account
     struct uuid uuid;
     uint64_t created, credential_version; // See struct account.
+    bool guest;
 };
 // Returns 1 if the account exists and is enabled, 0 if not, or -1. A `credential` other than 0 must be its
 // current credential version.

@@ -32,7 +32,7 @@
 #define MODERATION_STATEMENTS(X)                                                                             \
     X(GENERAL, true,                                                                                         \
       "SELECT group_uuid, '" GENERAL_NAME "', speakers, 0, modified_ms, 0, version, "                        \
-      "(" ENABLED_ACCOUNTS_SELECT "), live_only, past_all, max_age_ms "                                      \
+      "(" GENERAL_SIZE_SELECT "), live_only, past_all, max_age_ms "                                          \
       "FROM general JOIN rooms USING (id) WHERE id = 0")                                                     \
     X(GENERAL_MODIFY, false,                                                                                 \
       "UPDATE general SET speakers = ?1, version = ?2, modified_ms = ?3 WHERE id = 0")                       \
@@ -43,8 +43,10 @@
       "WHERE created = ?1")                                                                                  \
     X(ROOM_JOINS, true,                                                                                      \
       "SELECT revision, account, added_by, kind, at_ms FROM room_joins WHERE room = ?1 AND revision < ?2 "   \
-      "AND (?3 IS NULL OR account = ?3 OR added_by = ?3 OR kind = 1 "                                        \
-      "OR (kind = 3 AND (SELECT admin FROM accounts WHERE uuid = account))) "                                \
+      "AND (?3 IS NULL OR account = ?3 OR (NOT (SELECT guest FROM accounts WHERE uuid = ?3) AND (added_by "  \
+      "= ?3 "                                                                                                \
+      "OR kind = 1 "                                                                                         \
+      "OR (kind = 3 AND (SELECT admin FROM accounts WHERE uuid = account))))) "                              \
       "ORDER BY revision DESC LIMIT ?4")                                                                     \
     X(ROOM_JOIN_EXISTS, true, "SELECT 1 FROM room_joins WHERE account = ?1 AND room = ?2 AND at_ms = ?3")    \
     X(ROOM_JOIN_ADD, false,                                                                                  \

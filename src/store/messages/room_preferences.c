@@ -2,6 +2,7 @@
 #include "store/messages/room_preferences.h"
 
 #include "base/translatable.h"
+#include "store/directory/guests.h"
 #include "store/messages/habits_private.h"
 
 // Returns DONE if the count that the statement makes for the account is below `limit`, and otherwise FULL or FAILED.
@@ -167,10 +168,11 @@ int store_blocked_accounts(struct store *store, const struct uuid *account,
     return give_accounts(&row, each, context, err);
 }
 
-static enum outcome may_block(struct store *store, const struct change *change, struct answer *answer,
-                              struct err *err) {
+static enum outcome may_block(struct store *store, const struct change *change, bool by_guest,
+                              struct answer *answer, struct err *err) {
     struct account other;
-    int found = store_find_uuid(store, &change->uuid, &other, NULL, err);
+    int found = by_guest ? store_knows(store, &change->member, &change->uuid, true, err)
+                         : store_find_uuid(store, &change->uuid, &other, NULL, err);
     if (found != 1) return found < 0 ? OUTCOME_FAILED : OUTCOME_ABSENT;
     enum outcome outcome =
         preferences_check_limit(store, STATEMENT_BLOCK_COUNT, &change->member, BLOCKS_MAX, err);
@@ -181,7 +183,7 @@ static enum outcome may_block(struct store *store, const struct change *change, 
 
 enum outcome apply_block(struct store *store, const struct change *change, struct answer *answer,
                          struct err *err) {
-    struct room_user user;
+    struct room_user user = {0};
     bool adds = change->kind == CHANGE_BLOCK_ADD;
     // A merge also keeps the blocks of an account that is disabled.
     enum outcome outcome = OUTCOME_DONE;
@@ -195,7 +197,7 @@ enum outcome apply_block(struct store *store, const struct change *change, struc
     int blocked = store_blocks(store, &change->member, &change->uuid, err);
     if (blocked < 0) return OUTCOME_FAILED;
     if ((blocked == 1) == adds) return OUTCOME_REPEATED;
-    if (adds) outcome = may_block(store, change, answer, err);
+    if (adds) outcome = may_block(store, change, user.guest, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     enum statement which = adds ? STATEMENT_BLOCK_ADD : STATEMENT_BLOCK_REMOVE;
     int rc = STORE_RUN(store, which, err, AS_ID(&change->member), AS_ID(&change->uuid));

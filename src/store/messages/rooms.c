@@ -3,6 +3,7 @@
 // A user room or a group's room has its `created` revision as its number, General has 0, and direct rooms have
 // negative numbers. Except for a user room, a room gets its row only with its first message or option. Nodes of a
 // cluster therefore hold the same rows, no matter when each of them migrated its database.
+#include "store/directory/guests.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/user_rooms.h"
@@ -83,15 +84,17 @@ int room_user_find(struct store *store, const struct uuid *account, uint64_t cre
     struct row row = ROW_BEGIN(store, STATEMENT_ROOM_USER, AS_ID(account));
     int found = row_next(&row, err);
     if (found == 1) {
-        *user = (struct room_user){
-            .uuid = *account, .created = row_natural(&row, 0), .credential_version = row_natural(&row, 1)};
+        *user = (struct room_user){.uuid = *account,
+                                   .created = row_natural(&row, 0),
+                                   .credential_version = row_natural(&row, 1),
+                                   .guest = row_number(&row, 2) != 0};
         found = credential == 0 || credential == user->credential_version;
     }
     row_end(&row);
     return found;
 }
 
-static bool copy_access(struct row *row, struct room_access *access) {
+static bool copy_access(struct row *row, const struct room_user *user, struct room_access *access) {
     struct room_view *view = &access->view;
     uint64_t since = row_natural(row, COLUMN_SINCE);
     struct str name;
@@ -103,6 +106,7 @@ static bool copy_access(struct row *row, struct room_access *access) {
     view->members = row_natural(row, COLUMN_MEMBERS);
     view->muted = row_number(row, COLUMN_MUTED) != 0;
     view->moderator = row_number(row, COLUMN_MODERATOR) != 0;
+    view->of_guest = user->guest;
     view->user_room = sqlite3_column_count(row->statement) > COLUMN_PRIVATE;
     view->is_private = view->user_room && row_number(row, COLUMN_PRIVATE) != 0;
     view->archived = view->user_room && row_number(row, COLUMN_ARCHIVED) != 0;
@@ -127,7 +131,7 @@ static int find_with(struct store *store, enum statement which, const struct roo
     struct row row = which == STATEMENT_ROOM_GENERAL ? ROW_BEGIN(store, which, reader)
                                                      : ROW_BEGIN(store, which, reader, AS_ID(&room->uuid));
     int found = row_next(&row, err);
-    if (found == 1 && !copy_access(&row, access)) found = row_damaged(&row, err);
+    if (found == 1 && !copy_access(&row, user, access)) found = row_damaged(&row, err);
     row_end(&row);
     return found;
 }
@@ -141,8 +145,8 @@ int room_find(struct store *store, const struct room_user *user, const struct ro
     return found != 0 ? found : find_with(store, STATEMENT_USER_ROOM_VIEW, user, room, access, err);
 }
 
-// Finds the account to which `user` wants to write. Returns 0 if it is missing or disabled, or if
-// herald.direct forbids the message.
+// Finds the account to which `user` wants to write. Returns 0 if it is missing or disabled, if
+// herald.direct forbids the message, or if a guest does not know the account.
 static int find_recipient(struct store *store, const struct room_user *user, const struct uuid *peer,
                           struct account *recipient, struct err *err) {
     struct room_settings settings;
@@ -150,12 +154,10 @@ static int find_recipient(struct store *store, const struct room_user *user, con
     int found = settings.direct == DIRECT_OFF ? 0 : store_find_uuid(store, peer, recipient, NULL, err);
     if (found != 1) return found;
     if (recipient->disabled) return 0;
-    if (settings.direct == DIRECT_ANYONE || recipient->created == user->created) return 1;
-    return store_share_group(store, user->created, recipient->created, err);
-}
-
-int store_share_group(struct store *store, uint64_t one, uint64_t other, struct err *err) {
-    struct row row = ROW_BEGIN(store, STATEMENT_ROOMS_SHARED, AS_NATURAL(one), AS_NATURAL(other));
+    if (settings.direct == DIRECT_ANYONE || recipient->created == user->created)
+        return user->guest ? store_knows(store, &user->uuid, peer, true, err) : 1;
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_ROOMS_SHARED, AS_NATURAL(user->created), AS_NATURAL(recipient->created));
     return row_take_number(&row, &(int64_t){0}, err);
 }
 
@@ -165,21 +167,25 @@ static int find_unused(struct store *store, const struct room_user *user, const 
     struct account recipient;
     int found = find_recipient(store, user, &room->uuid, &recipient, err);
     if (found != 1) return found;
-    *access = (struct room_access){
-        .view = {.ref = *room, .number = ROOM_UNUSED, .options.past_all = true, .members = 2},
-        .member = true,
-        .empty = true};
+    *access = (struct room_access){.view = {.ref = *room,
+                                            .number = ROOM_UNUSED,
+                                            .options.past_all = true,
+                                            .members = 2,
+                                            .of_guest = user->guest},
+                                   .member = true,
+                                   .empty = true};
     (void)str_copy(str_of(recipient.login), access->view.name, sizeof access->view.name);
     return 1;
 }
 
-// Like room_find, but hides General while it is off, and also finds a direct room that the user may start.
+// Like room_find, but hides General while it is off and from guests, and also finds a direct room that the user may start.
 static int find_open(struct store *store, const struct room_user *user, const struct room_ref *room,
                      struct room_access *access, struct err *err) {
     struct room_settings settings;
     int found = room_find(store, user, room, access, err);
     if (found == 0 && room->direct) return find_unused(store, user, room, access, err);
     if (found != 1 || access->view.number != ROOM_GENERAL) return found;
+    if (user->guest) return 0;
     return store_room_settings(store, &settings, err) != 0 ? -1 : settings.general;
 }
 
@@ -230,7 +236,7 @@ static int give_views(struct row *row, struct view_list *list, struct err *err) 
     struct room_access access;
     int more = 0;
     while (!list->ended && (more = row_next(row, err)) == 1) {
-        if (!copy_access(row, &access)) {
+        if (!copy_access(row, &list->user, &access)) {
             more = row_damaged(row, err);
             break;
         }
@@ -307,8 +313,9 @@ enum outcome room_may_post(struct store *store, const struct change *change, con
     found = find_open(store, user, room, access, err);
     if (found == 1 && room->direct && access->view.number != ROOM_UNUSED)
         found = find_recipient(store, user, &room->uuid, &recipient, err);
-    bool by_webhook = change->kind == CHANGE_WEBHOOK_POST; // Its bot need not be a member.
-    if (found != 1 || (backend ? access->view.is_private : !access->member && !by_webhook))
+    // A webhook's bot need not be a member, and neither need a full user for whom a token posts.
+    bool needs_membership = user->guest || (!backend && change->kind != CHANGE_WEBHOOK_POST);
+    if (found != 1 || (backend && access->view.is_private) || (needs_membership && !access->member))
         return refusal(found, OUTCOME_ABSENT);
     found = is_speaker(store, &user->uuid, &access->view, err);
     if (found != 1) return refusal(found, OUTCOME_MUTED);

@@ -1,5 +1,5 @@
 // Rooms and their read and write permissions. A room belongs to a group, to a pair of accounts (a direct
-// room), or to all enabled accounts (General), or it is a user room (user_rooms.h). messages.h reads the messages.
+// room), or to everybody but guests (General), or it is a user room (user_rooms.h). messages.h reads the messages.
 //
 // Lookups return 1 if found, 0 if not, and -1 on error. Lists work as in store.h. To get consistent results
 // from several calls, make them between store_hold and store_release.
@@ -52,6 +52,7 @@ struct room_view {
     struct uuid speakers;        // See struct group.
     uint64_t members;            // It includes disabled accounts. See store_count_members.
     bool muted, moderator;
+    bool of_guest;                                   // The account is a guest (directory/guests.h).
     bool user_room, is_private, archived, temporary; // Only a user room can have the last three flags.
     enum room_kind kind;                             // of a user room
     // The account can read the messages with an ID above `floor` and a database revision of at least `since`.
@@ -72,7 +73,7 @@ int store_room_named(struct store *store, struct str to, struct room_ref *room, 
 int store_peer_named(struct store *store, struct str with, struct room_ref *room, struct err *err);
 
 // Finds a room that `account` can read. That requires an enabled account, and membership of the group or
-// the user room, or General being on, or a direct room that has been used or to which the account may write.
+// the user room, or General being on for a full user, or a direct room that has been used or to which the account may write.
 int store_room_view(struct store *store, const struct uuid *account, const struct room_ref *room,
                     struct room_view *view, struct err *err);
 
@@ -93,9 +94,6 @@ enum room_scope room_view_scope(const struct room_view *view);
 int store_room_views(struct store *store, const struct uuid *account, enum room_scope scope,
                      bool (*each)(const struct room_view *view, void *context), void *context,
                      struct err *err);
-
-// Returns 1 if two accounts, each given by its `created`, are members of the same group, 0 if not, or -1.
-int store_share_group(struct store *store, uint64_t one, uint64_t other, struct err *err);
 
 // Makes the permission checks of a MESSAGE change without storing anything, for live-only and oversized
 // messages. Returns DONE, LIVE_ONLY, CREDENTIAL, FORBIDDEN, ABSENT, MUTED or FAILED, as described in

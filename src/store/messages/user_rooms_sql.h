@@ -51,6 +51,7 @@
 // The position of a member who joins `room` at `revision`. It is that revision, unless a group has added many members at once.
 #define NEXT_POSITION(room, revision)                                                                        \
     "max(" revision ", (SELECT ifnull(max(position), 0) + 1 FROM user_room_members WHERE room = " room ")) "
+#define POSITION_OF_JOINER "iif(?3, " NEXT_POSITION("?2", "?3") ", 0)"
 
 // The columns of every query for a room (rooms.c), and four more. A removed user counts as muted, because a token can
 // post on behalf of a user who is not a member.
@@ -66,6 +67,7 @@
       "SELECT " USER_ROOM_COLUMNS ", " ROOM_MEMBER_COLUMNS "FROM user_rooms u "                              \
       "LEFT JOIN user_room_members m ON m.room = u.id AND m.account = " ACCOUNT_OF_UUID                      \
       "WHERE u.id > ?2 AND (u.private_since = 0 OR ?4 OR (?5 AND m.joined > 0)) "                            \
+      "AND (m.joined > 0 OR NOT EXISTS (SELECT 1 FROM accounts WHERE uuid = ?1 AND guest)) "                 \
       "AND instr(u.fold, ?6) AND NOT iif(u.temporary, ?7, ?8) ORDER BY u.id LIMIT ?3")                       \
     X(USER_ROOMS_OF, true,                                                                                   \
       "SELECT " USER_ROOM_COLUMNS ", " ROOM_MEMBER_COLUMNS ROOMS_OF_MEMBER                                   \
@@ -110,12 +112,10 @@
       "AND (NOT ?4 OR muted OR moderator) ORDER BY position LIMIT ?3")                                       \
     X(ROOM_MEMBER_COUNT, false, "SELECT count(*) FROM user_room_members WHERE account = ?1 AND joined > 0")  \
     X(ROOM_MEMBER_PUT, false,                                                                                \
-      "INSERT INTO user_room_members (account, room, joined, muted, moderator, removed, locks, position) "   \
-      "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, iif(?3, " NEXT_POSITION(                                          \
-          "?2", "?3") ", 0)) "                                                                               \
-                      "ON CONFLICT DO UPDATE SET position = iif(joined = ?3, position, excluded.position), " \
-                      "joined = ?3, "                                                                        \
-                      "muted = ?4, moderator = ?5, removed = ?6, locks = ?7")                                \
+      "INSERT INTO user_room_members (account, room, joined, muted, moderator, removed, locks, of_guest, "   \
+      "position) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, " OF_GUEST ", " POSITION_OF_JOINER ") "                 \
+      "ON CONFLICT DO UPDATE SET position = iif(joined = ?3, position, excluded.position), joined = ?3, "    \
+      "muted = ?4, moderator = ?5, removed = ?6, locks = ?7")                                                \
     X(ROOM_MEMBER_DELETE, false, "DELETE FROM user_room_members WHERE account = ?1 AND room = ?2")           \
     X(ROOM_MEMBERS_OF_ROOM_DELETE, false, "DELETE FROM user_room_members WHERE room = ?1")                   \
     X(ROOM_MEMBERS_OF_ACCOUNT_UNCOUNT, false,                                                                \

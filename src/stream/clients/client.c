@@ -409,8 +409,19 @@ void client_ended(struct client *client) {
     client_finish(client, CLOSE_ENDED); // also one that is being redirected
 }
 
+// Returns why the connection cannot serve this account, or NULL. Its first LOGIN decides about the public stream.
+static const char *refusal_of_guest(const struct client *client, const struct account *account) {
+    if (client->session.entered)
+        return account->guest == client->guest
+                   ? NULL
+                   : "a connection cannot switch between a guest and a full user; open another connection";
+    return account->guest && !client->in_rooms ? GUESTS_LACK_STREAM : NULL;
+}
+
 static void client_answered(struct client *client, const struct request *request) {
     bool ok = request->verdict == VERDICT_OK;
+    const char *refusal = ok ? refusal_of_guest(client, &request->account) : request->info;
+    client->guest = request->account.guest;
     client->request = NULL;
     client->account = request->account.uuid;
     client->credential = request->account.credential_version;
@@ -420,7 +431,7 @@ static void client_answered(struct client *client, const struct request *request
     if (ok && shard_has_ended(client->shard, &client->account, client->as_of))
         client_ended(client);
     else if (request->kind == REQUEST_LOGIN)
-        session_login_done(&client->session, ok, request->user, request->info);
+        session_login_done(&client->session, ok && refusal == NULL, request->user, refusal);
     else
         session_register_done(&client->session, ok, request->user, request->info);
     if (client->shard->draining) client_stop(client);

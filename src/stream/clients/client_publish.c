@@ -59,6 +59,7 @@ bool client_publish(void *context, const struct message *message, struct str use
                             .account = client->account,
                             .credential = client->credential,
                             .user = user,
+                            .guest = client->guest,
                             .from = &client->from,
                             .paid_us = &client->paid_us,
                             .subscriber = client->listen};

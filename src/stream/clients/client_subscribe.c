@@ -62,7 +62,8 @@ static void on_events(void *context) {
 // Sets *position to where the client starts in the public ring buffer.
 static enum subscribe_result subscribe_with_cursors(struct client *client, reel_pos *position) {
     struct shard *shard = client->shard;
-    const struct room_selection *selection = &client->wish->selection;
+    struct room_selection *selection = &client->wish->selection;
+    selection->guest = client->guest;
     struct subscriber_ask ask = {
         .since = client->wish->since, .write = write_line, .more = on_events, .context = client};
     enum subscribe_result result = client->in_rooms ? room_subscription_open(&shard->rooms, &ask, selection,

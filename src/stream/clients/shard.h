@@ -59,7 +59,8 @@ struct client {
     bool tallies;           // it wants to know where in the reel it begins to hear
     bool goes_on;           // it wants cursors
     bool in_rooms;          // and rooms
-    bool rooms_only;        // It has subscribed to a single room.
+    bool rooms_only;        // It has subscribed to a single room, or is a guest.
+    bool guest;             // Its first LOGIN was a guest's.
     bool awaits_results;    // Its next line, or its end, waits for the results of its requests.
     bool line_too_long;     // The refusal of that line follows the results of the earlier requests.
     bool resets;            // The connection must end with a reset, because a normal close means success.

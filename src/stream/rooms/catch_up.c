@@ -14,6 +14,8 @@
 bool room_filter_selects(const struct room_filter *filter, const struct room_ref *room,
                          enum room_scope scope) {
     if (scope == ROOMS_ALL && filter->no_direct) return false;
+    // Access check: the feed offers the events of General to every subscription.
+    if (filter->guest && room_is_general(&room->uuid)) return false;
     if (filter->single)
         return room->direct == filter->room.direct && uuid_equal(&room->uuid, &filter->room.uuid);
     return scope <= filter->scope;

@@ -24,6 +24,7 @@ struct room_filter {
     enum room_scope scope;
     bool single;    // Only `room` is selected.
     bool no_direct; // The credentials cover neither direct messages nor private user rooms.
+    bool guest;
     struct room_ref room;
     unsigned events; // See struct room_selection.
 };

@@ -2,6 +2,7 @@
 #include "stream/rooms/subscription_private.h"
 
 #include "base/log.h"
+#include "store/directory/guests.h"
 #include "store/messages/room_members.h"
 #include "store/messages/user_rooms.h"
 #include "stream/rooms/room_details.h"
@@ -53,12 +54,13 @@ static bool takes(const struct room_subscription *watcher, enum subject subject)
            (watcher->events & ~watcher->left_out & class_of(subject));
 }
 
-// Access check: the member lists of General and of user rooms are as private as the directory.
+// Access check: the member lists of General and of user rooms are as private as the directory. Guests know the
+// members of their own rooms.
 static bool sees(const struct room_subscription *watcher, enum subject subject, const struct uuid *room,
                  enum room_scope scope) {
     // The database no longer knows a deleted account's rooms, so every watcher gets its UUID, and nothing else.
     if (subject == DETAIL_DELETION) return true;
-    return (subject == DETAIL_TOPIC || scope == ROOMS_GROUPS || watcher->admin ||
+    return (subject == DETAIL_TOPIC || scope == ROOMS_GROUPS || watcher->admin || watcher->filter.guest ||
             !watcher->feed->settings->private_directory) &&
            room_filter_selects(&watcher->filter, &(struct room_ref){.uuid = *room}, scope);
 }
@@ -154,10 +156,19 @@ static void announce(struct pass *pass, struct announcement announcement) {
     delivery_unref(announcement.delivery);
 }
 
+static bool is_guest_in_general(struct pass *pass, const struct announcement *announcement) {
+    struct account account;
+    if (!room_is_general(&announcement->room)) return false;
+    int found = store_find_uuid(pass->store, &announcement->user, &account, NULL, &pass->err);
+    pass->failed |= found < 0;
+    return found == 1 && account.guest;
+}
+
 // A user who has closed one subscription can still be online in the room through another.
 static void announce_presence(struct pass *pass, struct announcement announcement, bool with_details) {
     if (user_presence_is_online(pass->feed->presence, &announcement.user, &announcement.room) !=
-        announcement.state)
+            announcement.state ||
+        is_guest_in_general(pass, &announcement))
         return;
     announcement.clock = UINT64_MAX;
     announcement.subject = PRESENCE;
@@ -251,13 +262,17 @@ static void take_room_member(struct pass *pass, const struct logged *logged) {
         announce_member(pass, &logged->member, &logged->group, joins, logged->clock);
 }
 
-// The members of General are the enabled accounts.
+// The members of General are the enabled full users.
 static void take_account(struct pass *pass, const struct logged *logged) {
     struct account account;
     int found = store_find_uuid(pass->store, &logged->uuid, &account, NULL, &pass->err);
     pass->failed = found < 0;
-    if (found == 1 && !(account.disabled && logged->kind == CHANGE_CREATE))
-        announce_member(pass, &logged->uuid, &room_general, !account.disabled, logged->clock);
+    if (found != 1) return;
+    bool is_member = account_is_everybody(&account);
+    bool may_have_left =
+        logged->kind == CHANGE_MODIFY && (!account.guest || logged->sets & CHANGE_SETS_GUEST);
+    if (is_member || may_have_left)
+        announce_member(pass, &logged->uuid, &room_general, is_member, logged->clock);
 }
 
 static void report_membership(struct pass *pass, const struct logged *logged) {
@@ -269,7 +284,8 @@ static void report_membership(struct pass *pass, const struct logged *logged) {
     } else if (change_family(logged->kind) == FAMILY_ROOM_MEMBER) {
         take_room_member(pass, logged);
     } else if (logged->kind == CHANGE_CREATE ||
-               (logged->kind == CHANGE_MODIFY && (logged->sets & CHANGE_SETS_DISABLED))) {
+               (logged->kind == CHANGE_MODIFY &&
+                (logged->sets & (CHANGE_SETS_DISABLED | CHANGE_SETS_GUEST)))) {
         take_account(pass, logged);
     } else if (logged->kind == CHANGE_DELETE) {
         // The database no longer knows the account's groups.
@@ -304,7 +320,8 @@ static void add_detail(struct pass *pass, enum subject subject, const struct log
 }
 
 static void collect_details(struct pass *pass, const struct logged *logged) {
-    const unsigned listed_fields = CHANGE_SETS_LOGIN | CHANGE_SETS_NAME | CHANGE_SETS_DISABLED;
+    const unsigned listed_fields =
+        CHANGE_SETS_LOGIN | CHANGE_SETS_NAME | CHANGE_SETS_DISABLED | CHANGE_SETS_GUEST;
     enum change_kind kind = logged->kind;
     enum change_family family = change_family(kind);
     if (family == FAMILY_MEMBERSHIP || family == FAMILY_ROOM_MEMBER ||

@@ -21,6 +21,7 @@ int room_details_of_member(struct buf *out, struct store *store, struct user_pre
     if (listed < 0 || store_count_members(store, &view, &members, err) != 0) return -1;
     struct json_writer json = json_begin(out);
     json_put_int(&json, "members", members);
+    if (room_write_guests(&json, store, &view, true, err) != 0) return -1;
     json_put_uuid(&json, "user", user);
     if (listed == 1) {
         json_begin_object(&json, "member");

@@ -7,7 +7,7 @@
 #include "store/store.h"
 #include "stream/rooms/user_presence.h"
 
-// Writes the room's number of members, and the user's entry in its member list or null.
+// Writes the room's number of members, its guests, and the user's entry in its member list or null.
 int room_details_of_member(struct buf *out, struct store *store, struct user_presence *presence,
                            const struct uuid *room, const struct uuid *user, struct err *err);
 // `field` is "online" or "deleted".

@@ -6,7 +6,7 @@
 int room_is_reachable(struct store *store, const struct uuid *account, const struct room_view *view,
                       bool private_directory, struct err *err) {
     struct account user;
-    if (!private_directory || !view->ref.direct || view->number != ROOM_UNUSED) return 1;
+    if (!private_directory || view->of_guest || !view->ref.direct || view->number != ROOM_UNUSED) return 1;
     int found = store_find_uuid(store, account, &user, NULL, err);
     return found == 1 ? user.admin : found;
 }

@@ -8,7 +8,7 @@
 int room_lookup(struct store *store, const struct uuid *account, struct str to, struct str with,
                 bool private_directory, struct room_view *view, struct err *err);
 // If only admins may look up users (`private_directory`), only admins can start a direct conversation. Other
-// users could otherwise find out which accounts exist.
+// users could otherwise find out which accounts exist. That does not hold for guests, who find only users whom they know.
 int room_is_reachable(struct store *store, const struct uuid *account, const struct room_view *view,
                       bool private_directory, struct err *err);
 // Finds the room of a stored message without checking any permission. It returns 0 for a direct message.

@@ -491,7 +491,8 @@ enum subscribe_result room_subscription_open(struct room_feed *feed, struct subs
                                                           .scope = selection->scope,
                                                           .single = single,
                                                           .events = selection->events,
-                                                          .no_direct = selection->no_direct},
+                                                          .no_direct = selection->no_direct,
+                                                          .guest = selection->guest},
                                                .events = selection->events & ROOM_WANTS_MEMBER_EVENTS,
                                                .admin = selection->admin,
                                                .as_of = as_of};
@@ -504,8 +505,8 @@ enum subscribe_result room_subscription_open(struct room_feed *feed, struct subs
     }
     if (!uuid_is_nil(account)) subscription_start(subscription, ask, &history);
     ask->rooms = &subscription->hooks;
-    ask->rooms_only = single;
-    if (single) {
+    ask->rooms_only = single || selection->guest;
+    if (ask->rooms_only) {
         ask->since = (struct str){0};
         ask->last = 0;
     }

@@ -37,6 +37,7 @@ struct room_selection {
     struct str to, with;
     bool no_direct;  // The credentials cover neither direct messages nor private user rooms.
     bool admin;      // The credentials have the rights of an admin.
+    bool guest;      // The user gets neither General nor the public stream.
     unsigned events; // ROOM_WANTS_...
 };
 

@@ -13,7 +13,17 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_38(struct store *store) {
+    const char *sql =
+        "DROP INDEX accounts_guest; ALTER TABLE accounts DROP COLUMN guest;"
+        "ALTER TABLE requests DROP COLUMN guest;"
+        "DROP INDEX membership_guests; ALTER TABLE membership DROP COLUMN of_guest;"
+        "DROP INDEX user_room_members_guests; ALTER TABLE user_room_members DROP COLUMN of_guest";
+    assert_int_equal(store_exec(store, sql, NULL), 0);
+}
+
 static inline void undo_migrations_after_37(struct store *store) {
+    undo_migrations_after_38(store);
     const char *sql = "DROP TABLE favorites; ALTER TABLE messages DROP COLUMN mentioned_groups;"
                       "DROP TABLE group_rooms; DROP INDEX user_room_members_position;"
                       "ALTER TABLE user_room_members DROP COLUMN position;"

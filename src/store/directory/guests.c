@@ -1,0 +1,33 @@
+// Stores the flag of a guest, and decides whom a user knows. See guests.h.
+#include "store/directory/guests.h"
+
+#include "store/messages/messages_private.h"
+
+int store_knows(struct store *store, const struct uuid *reader, const struct uuid *other, bool in_private,
+                struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_KNOWS, AS_ID(reader), AS_ID(other), AS_NUMBER(in_private));
+    return row_take_number(&row, &(int64_t){0}, err);
+}
+
+enum outcome guests_permit(const struct account *account, struct answer *answer) {
+    if (account->guest && account->bot)
+        return answer_refuse(answer, OUTCOME_FORBIDDEN,
+                             "a bot cannot be a guest; create an ordinary account instead");
+    if (account->guest && account->admin)
+        return answer_refuse(answer, OUTCOME_FORBIDDEN,
+                             "an admin cannot be a guest; remove one of the two roles first");
+    return OUTCOME_DONE;
+}
+
+int guests_write(struct store *store, const struct account *before, const struct account *after,
+                 struct err *err) {
+    if (before->guest == after->guest) return 0;
+    if (STORE_RUN(store, STATEMENT_GUEST_PUT, err, AS_NATURAL(after->created), AS_NUMBER(after->guest),
+                  AS_NATURAL(after->enabled)) != 0)
+        return -1;
+    if (STORE_RUN(store, STATEMENT_GUEST_IN_GROUPS, err, AS_NATURAL(after->created),
+                  AS_NUMBER(after->guest)) != 0)
+        return -1;
+    return STORE_RUN(store, STATEMENT_GUEST_IN_ROOMS, err, AS_NATURAL(after->created),
+                     AS_NUMBER(after->guest), AS_NUMBER(LOCK_PROMOTED));
+}

@@ -1,0 +1,38 @@
+// The columns and the SQL statements for guests (guests.h). Only statements.h includes this file.
+#pragma once
+
+// Each membership repeats its account's flag, so that finding a room's guests reads no other members or guests.
+#define GUESTS_MIGRATION                                                                                     \
+    "ALTER TABLE accounts ADD COLUMN guest INTEGER NOT NULL DEFAULT 0;"                                      \
+    "ALTER TABLE requests ADD COLUMN guest INTEGER NOT NULL DEFAULT 0;"                                      \
+    "ALTER TABLE membership ADD COLUMN of_guest INTEGER NOT NULL DEFAULT 0;"                                 \
+    "ALTER TABLE user_room_members ADD COLUMN of_guest INTEGER NOT NULL DEFAULT 0;"                          \
+    "CREATE INDEX accounts_guest ON accounts (created, disabled) WHERE guest;"                               \
+    "CREATE INDEX membership_guests ON membership (grp) WHERE of_guest;"                                     \
+    "CREATE INDEX user_room_members_guests ON user_room_members (room) WHERE of_guest AND joined > 0;"
+
+// The condition of account_is_everybody, for the innermost table `accounts` of a query.
+#define EVERYBODY "(NOT disabled AND NOT guest) "
+
+// The value of `of_guest` for the account whose `created` is ?1.
+#define OF_GUEST "(SELECT guest FROM accounts WHERE created = ?1)"
+
+#define GUEST_STATEMENTS(X)                                                                                  \
+    X(GUEST_PUT, false, "UPDATE accounts SET guest = ?2, enabled = ?3 WHERE created = ?1")                   \
+    X(GUEST_IN_GROUPS, false, "UPDATE membership SET of_guest = ?2, moderator = 0 WHERE account = ?1")       \
+    X(GUEST_IN_ROOMS, false,                                                                                 \
+      "UPDATE user_room_members SET of_guest = ?2, moderator = 0, locks = locks & ~?3 WHERE account = ?1")   \
+    X(GUESTS_OF_ROOM, true,                                                                                  \
+      "SELECT iif(name = '', login, name) FROM (SELECT account FROM membership INDEXED BY "                  \
+      "membership_guests "                                                                                   \
+      "WHERE grp = ?1 AND of_guest UNION ALL SELECT account FROM user_room_members "                         \
+      "INDEXED BY user_room_members_guests WHERE room = ?1 AND of_guest AND joined > 0) "                    \
+      "CROSS JOIN accounts ON created = account WHERE NOT disabled")                                         \
+    X(KNOWS, true,                                                                                           \
+      "SELECT 1 FROM accounts r CROSS JOIN accounts o ON o.uuid = ?2 WHERE r.uuid = ?1 AND (?1 = ?2 "        \
+      "OR (?3 AND EXISTS (SELECT 1 FROM rooms WHERE (a = ?1 AND b = ?2) OR (a = ?2 AND b = ?1))) "           \
+      "OR EXISTS (SELECT 1 FROM membership x CROSS JOIN membership y ON y.account = o.created AND "          \
+      "y.grp = x.grp WHERE x.account = r.created AND x.grp > 0) "                                            \
+      "OR (r.guest AND EXISTS (SELECT 1 FROM user_room_members x CROSS JOIN user_room_members y "            \
+      "ON y.account = o.created AND y.room = x.room CROSS JOIN user_rooms u ON u.id = x.room "               \
+      "WHERE x.account = r.created AND x.joined > 0 AND y.joined > 0 AND (?3 OR u.private_since = 0))))")
