@@ -323,6 +323,7 @@ static int apply(struct walk *walk, enum cli_option option, const char *name, co
     case CLI_OPTION_email: args->email = value; return 0;
     case CLI_OPTION_disabled: return take_choice(walk, name, value, &args->disabled);
     case CLI_OPTION_is_admin: return take_choice(walk, name, value, &args->is_admin);
+    case CLI_OPTION_is_guest: return take_choice(walk, name, value, &args->is_guest);
     case CLI_OPTION_token_file: args->token_file = value; return 0;
     case CLI_OPTION_data:
         args->data = value;

@@ -46,6 +46,9 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_last_name] = "Applications receive it, and only an admin can change it.",
     [CLI_OPTION_email_verified] = "In an import, `yes` marks the addresses as verified unless their line "
                                   "says otherwise. Applications receive only verified addresses.",
+    [CLI_OPTION_is_guest] = "A change signs the user out. A new guest keeps all rooms and groups, which the command "
+                            "lists, and loses any moderator role.",
+    [CLI_OPTION_guest] = "A guest has only the rooms and groups that others give, and knows only their members.",
     [CLI_OPTION_disabled] = "A disabled user cannot log in, and the login stays taken.",
     [CLI_OPTION_expires] = "The account is then disabled, or the token refused. A date means the end of that "
                            "day in UTC. A time, "

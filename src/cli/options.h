@@ -51,6 +51,7 @@
       "whether the e-mail address is known to be the user's")                                                \
     X(disabled, "--disabled", NULL, "yes|no", ONE, CLI_IN(modify), "disable or enable the account")          \
     X(is_admin, "--admin", NULL, "yes|no", ONE, CLI_IN(modify), "grant or revoke the admin role")            \
+    X(is_guest, "--guest", NULL, "yes|no", ONE, CLI_IN(modify), "make the user a guest, or a full user")     \
     X(new_password, "--new-password", NULL, "[PASSWORD]", MAYBE, CLI_IN(user) | CLI_IN(modify),              \
       "the new password; omit the value or use -, as with --password")                                       \
     X(new_password_file, "--new-password-file", NULL, "FILE", ONE, CLI_IN(user) | CLI_IN(modify),            \
@@ -244,6 +245,7 @@
     X(expires, "--expires", NULL, "WHEN", ONE, CLI_IN(user) | CLI_IN(modify) | CLI_IN(admin),                \
       "a date (2027-07-31), a time, a duration (30d, 12h) or never")                                         \
     X(bot, "--bot", NULL, NULL, NONE, CLI_IN(user), "the account is a program, and the chat labels it so")   \
+    X(guest, "--guest", NULL, NULL, NONE, CLI_IN(user), "create a guest, or list only the guests")           \
     X(job_title, "--job-title", NULL, "TEXT", ONE, CLI_IN(user) | CLI_IN(modify),                            \
       "the job title that the chat shows; '' for none")                                                      \
     X(user_group, "--group", NULL, "NAME", ONE, CLI_IN(user), "add the user to this group; repeatable")      \

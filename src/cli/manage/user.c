@@ -21,7 +21,7 @@ static enum cli_needs needs_of_show(const struct args *args) {
 // The short forms `modify` and `delete` prompt users for their own password, unless only an admin can make the change.
 static enum cli_needs needs_of_change(const struct args *args) {
     bool is_for_admins = args->noun == CLI_user || args->data || args->disabled || args->is_admin ||
-                         args->email_verified || args_listed(args, CLI_OPTION_first_name) ||
+                         args->is_guest || args->email_verified || args_listed(args, CLI_OPTION_first_name) ||
                          args_listed(args, CLI_OPTION_last_name) || args_listed(args, CLI_OPTION_job_title);
     return is_for_admins ? FOR_OWNER_OR_ADMIN : FOR_OWNER_OR_TOKEN;
 }
@@ -30,18 +30,18 @@ static const struct cli_row subcommands[] = {
     {"add", "LOGIN [FULL NAME]", 1, -1, "create a user account", .sets_password = true, .has_names = true,
      .run = account_add,
      .options = "--name --group --email --email-verified --first-name --last-name --new-password "
-                "--new-password-file --expires --bot --job-title",
+                "--new-password-file --expires --guest --bot --job-title",
      .more = "Run it on the server, or use an admin token or an admin's --user, unless the server is open.\n"
              "--new-password sets the new user's password. Without --user, --password does the same. With "
              "--user, --password is the admin's password.\n"
              "If the new user gets no password, the command shows how to create a link for choosing one.",
      .manual = "The full name defaults to the first and last name, or is empty. Only an admin can change or "
                "delete an account that has no password. The command fails if the login is taken, whereas "
-               "`user import` skips existing users. --group, --bot and --job-title need an admin, and the "
+               "`user import` skips existing users. --group, --guest, --bot and --job-title need an admin, and the "
                "group must exist.",
      .example = "carol 'Carol Reed' --email carol@example.org --group staff"},
     {"list", "[WORD...]", 0, -1, "list users, or find who has access or is inactive",
-     .needs_with = needs_of_list, .run = user_list_run, .options = "--app --status --inactive --without",
+     .needs_with = needs_of_list, .run = user_list_run, .options = "--app --status --guest --inactive --without",
      .more = "On a terminal, an admin gets a table with the last activity, passwords and second factors. "
              "Otherwise, each line has the UUID, the time of creation, the login and the full name, oldest "
              "first.\n"
@@ -144,7 +144,7 @@ static const struct cli_row subcommands[] = {
          "admin token recreates the same users. Password hashes are included only with --with-secrets.",
      .manual =
          "The imported users keep their UUIDs, timestamps and order. CSV has the columns `email, "
-         "email_verified, disabled, groups, account_expires_at, first_name, last_name` and `job_title` if an "
+         "email_verified, disabled, groups, guest, account_expires_at, first_name, last_name` and `job_title` if an "
          "account "
          "has a value for them. "
          "For admins, --columns can also name `last_active`, `has_password` and `second_factors`, which an "

@@ -2,6 +2,7 @@
 #include "cli/manage/user.h"
 
 #include "cli/connect/lookup.h"
+#include "cli/manage/guest.h"
 #include "cli/manage/unix.h"
 #include "render/plain.h"
 
@@ -31,6 +32,7 @@ static enum exits join(struct api *api, const char *group, const char *user_uuid
             login, group);
         return outcome;
     }
+    if (args_listed(api->args, CLI_OPTION_guest)) guest_say_group(api, uuid, login);
     unix_remind(api, group);
     if (api->args->json) return EXIT_DONE;
     return output_line(&line, plain_append(&line, str_of(group)) ||
