@@ -147,8 +147,8 @@ const char *const core_schemas[] = {
     ("        new_groups: {type: array, maxItems: 1000, items: {type: string}, description: The groups that "
      "are created.}"),
     ("        missing: {type: integer, format: int32, description: \"With `moves`, the number of enabled "
-     "users who are not in the file, without admins, bots and applications' accounts. Absent if a line is "
-     "unreadable.\"}"),
+     "users who are not in the file, without admins, bots and applications' accounts. Guests count only if "
+     "the file has a guest. Absent if a line is unreadable.\"}"),
     ("        first_missing: {type: array, maxItems: 20, items: {type: string}, description: The logins of "
      "the first of these users.}"),
     "        without_password:",
@@ -194,6 +194,7 @@ const char *const core_schemas[] = {
     "        groups: {type: array, items: {type: string}}",
     "        password: {type: boolean, description: \"Whether the file has a password for the user.\"}",
     "        disabled: {type: boolean, description: Present if the file marks the user as disabled.}",
+    "        guest: {type: boolean, description: Present if the file marks the user as a guest.}",
     "        expires_at: {type: string, format: date-time, description: Present if the file has a date.}",
     "    PasswordHash:",
     "      type: string",

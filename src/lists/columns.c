@@ -55,6 +55,7 @@ static const struct {
                        "groups, group, group names, groups_obj, cohort, class, memberOf, Gruppen, Gruppe, "
                        "Klasse, groupes, groupe, classe, grupos, grupo, clase"},
     [COLUMN_EXPIRES] = {"account_expires_at", "account_expires_at"},
+    [COLUMN_GUEST] = {"guest", "guest, is guest"},
     [COLUMN_ADMIN] = {"admin", "admin"},
     [COLUMN_TITLE] = {"job_title", "job_title"},
     [COLUMN_BOT] = {"bot", "bot"},
@@ -438,12 +439,12 @@ static void find_suspects(const struct columns_choice *args, const struct headin
 static void find_roles(const struct columns_choice *args, const struct headings *all,
                        struct column_places *columns) {
     columns->slack_id = find_one("user id, id", all);
-    columns->role_names = COLUMN_ABSENT;
-    if (args->given[COLUMN_STATUS] && args->names[COLUMN_STATUS].len == 0) return;
-    columns->role_names = find_one("roles", all);
+    columns->role_names = columns_ignores(args, COLUMN_GUEST) ? COLUMN_ABSENT : find_one("roles", all);
+    columns->role_status = find_one("status", all);
     for (size_t i = 0; i < all->count && columns->role_count < COLUMN_ROLES; i++) {
         enum slack_role role = slack_role_of_heading(all->forms[i][0].text);
-        if (role == SLACK_MEMBER || columns_is(columns, i)) continue;
+        if (role == SLACK_MEMBER || columns_is(columns, i) || columns_ignores(args, slack_role_column(role)))
+            continue;
         columns->roles[columns->role_count].is = role;
         columns->roles[columns->role_count++].at = i;
     }
@@ -530,7 +531,7 @@ const char *columns_is(const struct column_places *columns, size_t at) {
         if (columns->candidates[i].at == at && columns->candidates[i].is != COLUMN_LOGIN)
             return known[columns->candidates[i].is].key;
     for (size_t i = 0; i < columns->role_count; i++)
-        if (columns->roles[i].at == at) return known[COLUMN_STATUS].key;
+        if (columns->roles[i].at == at) return known[slack_role_column(columns->roles[i].is)].key;
     return NULL;
 }
 

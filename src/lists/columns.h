@@ -26,6 +26,7 @@ enum column {
     COLUMN_STATUS,  // a word such as "active" or "suspended"
     COLUMN_GROUPS,  // a file may have several of these
     COLUMN_EXPIRES, // has only one heading, because a column "expires" may be about a membership or a card
+    COLUMN_GUEST,
     COLUMN_ADMIN, // used only in Herald's exports or with --columns, so that no admin is created by accident
     COLUMN_TITLE, // used under the same conditions, because only admins can set a job title
     COLUMN_BOT,   // used under the same conditions
@@ -76,10 +77,11 @@ struct column_places {
     struct {
         enum slack_role is;
         size_t at;
-    } roles[COLUMN_ROLES]; // Columns such as "is_bot". They count as status columns.
+    } roles[COLUMN_ROLES]; // Columns such as "is_bot" and "is_restricted".
     size_t role_count;
     size_t slack_id;   // The column that would hold Slackbot's ID.
     size_t role_names; // The column that would hold Mattermost's roles.
+    size_t role_status; // The column that would hold Slack's status, even if --columns ignores it.
     struct {
         size_t has_password, uuid, created;
     } export;                     // The columns that mark an exported line, even if --columns ignores them.
@@ -109,8 +111,9 @@ struct columns_choice {
 // Parses a value such as "login=Email,name=Full name". Returns -1 and sets `err` if it is invalid.
 int columns_choose(const char *text, struct columns_choice *args, struct err *err);
 bool columns_chosen(const struct columns_choice *args); // true if any column was chosen
+bool columns_ignores(const struct columns_choice *args, enum column column); // Its heading is empty.
 // Returns a bit for each chosen column that exports usually omit in some JSON objects or LDIF entries: the
-// clear-text password, the groups, the expiry date, "disabled" and "deleted".
+// clear-text password, the groups, the expiry date, "guest", "disabled" and "deleted".
 // A missing "enabled" or status could mean either.
 unsigned columns_sparse(const struct columns_choice *args);
 bool columns_is_named(struct str heading, struct str name);

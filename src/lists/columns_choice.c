@@ -21,11 +21,15 @@ bool columns_chosen(const struct columns_choice *args) {
     return any;
 }
 
+bool columns_ignores(const struct columns_choice *args, enum column column) {
+    return args->given[column] && args->names[column].len == 0;
+}
+
 unsigned columns_sparse(const struct columns_choice *args) {
     unsigned set = 0;
     for (enum column i = 0; i < COLUMN_COUNT; i++) {
         bool sparse = i == COLUMN_DISABLED || i == COLUMN_DELETED || i == COLUMN_GROUPS ||
-                      i == COLUMN_EXPIRES || (i == COLUMN_PASSWORD && args->clear);
+                      i == COLUMN_EXPIRES || i == COLUMN_GUEST || (i == COLUMN_PASSWORD && args->clear);
         if (sparse && args->names[i].len > 0) set |= 1u << i;
     }
     return set;

@@ -93,6 +93,8 @@ int line_check(const struct list_record *record, enum importer importer, struct 
     if (login_is_anonymous(&login))
         return err_set(err, ERR_INVALID, "login: \"anonymous\" is reserved; choose another login");
     if (record->expires_ms != 0 && line_is_admin(record)) return err_set(err, ERR_INVALID, LINE_ADMIN_EXPIRY);
+    if (record->guest && (line_is_admin(record) || line_is_bot(record)))
+        return err_set(err, ERR_INVALID, LINE_GUEST_ROLE);
     if (check_name(buf_str(&record->name), err) != 0) return -1;
     if (record->email.len > 0 && email_parse(buf_str(&record->email), &email, err) != 0) return -1;
     return importer == IMPORTER_ANONYMOUS ? 0 : check_groups(&record->groups, err);

@@ -14,6 +14,9 @@ enum effect {
     REPLACES_OWNER = 1 << 23,  // It also loses the name or the address that it has.
     SHARES_ADDRESS = 1 << 24,
     REVIVES = 1 << 25, // The account is enabled, or has expired and gets a later date. No rule permits that.
+    RESTRICTS = 1 << 26, // An enabled full user becomes a guest.
+    MARKS_GUEST = 1 << 27, // A disabled full user becomes a guest.
+    UNRESTRICTS = 1 << 28, // A guest becomes a full user.
 };
 
 enum need {
@@ -35,6 +38,9 @@ static const struct {
     {CHANGE_SETS_EMAIL, UPDATE},
     {CHANGE_SETS_DISABLED, UPDATE},
     {CHANGE_SETS_EXPIRY, UPDATE},
+    {RESTRICTS, UPDATE},
+    {MARKS_GUEST, 0},
+    {UNRESTRICTS, UPDATE | OWN_UUID},
     {DESCRIBES_OWNER, PERSON},
     // It does not matter what else the line does, because the next run could add the groups or the role.
     {REPLACES_OWNER, OWN_UUID},
@@ -106,6 +112,7 @@ static unsigned find_effects(const struct line_plan *plan, const struct line_use
     if (plan->action == LINE_CREATE) return effects | CREATES;
     bool revives =
         (plan->sets & CHANGE_SETS_DISABLED && account->disabled) || (plan->extends && account->expired);
+    if (plan->sets_guest) effects |= account->guest ? UNRESTRICTS : account->disabled ? MARKS_GUEST : RESTRICTS;
     return effects | USES_ACCOUNT | plan->sets | flag_if(plan->sets_expiry, CHANGE_SETS_EXPIRY) |
            flag_if(plan->renames || plan->replaces_part || plan->changes_address, DESCRIBES_OWNER) |
            flag_if(replaces_owner(plan, user, account), REPLACES_OWNER) | flag_if(revives, REVIVES);

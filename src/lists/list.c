@@ -49,6 +49,7 @@ static int begin(struct list *reader, const struct list_source *source, struct p
                             .chosen = &source->chosen,
                             .makes_passwords = source->makes_passwords,
                             .verifies = source->verifies,
+                            .open_server = source->open_server,
                             .skips_chain = source->skips_chain,
                             .hides_data = source->hides_data,
                             .now_ms = source->now_ms,

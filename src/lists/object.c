@@ -284,7 +284,6 @@ enum list_result record_take_members(struct list *reader, const struct members *
         if (i == reader->columns.export.has_password && value_kind(value) == VALUE_BOOL) cells[i] = STR("1");
     }
     cells_choose(reader, cells, &row, &texts);
-    if (record->lacks_team && texts.role == SLACK_MEMBER) texts.role = SLACK_GUEST;
     row_doubts_check(reader, cells, &row, &texts);
     for (size_t i = 0; i < COLUMN_COUNT + columns->more_count; i++) {
         enum column column = i < COLUMN_COUNT ? (enum column)i : columns->more[i - COLUMN_COUNT].is;

@@ -19,7 +19,7 @@ static const char *const all[ROW_COLUMNS_MOST] = {"login",         "name",
                                                   "has_password",  "second_factors",
                                                   "email",         "email_verified",
                                                   "disabled",      "admin",
-                                                  "groups",        "bot",
+                                                  "groups", "bot", "guest",
                                                   EXPIRY_COLUMN,   USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
 #define USUAL     6  // the number of default columns
 #define READ_ONLY 7  // the first column that an import cannot set
@@ -84,7 +84,7 @@ int row_choose(const char *list, struct row_columns *columns, struct err *err) {
         if (!column || columns->count == ROW_COLUMNS_MOST)
             return err_set(err, ERR_INVALID,
                            "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
-                           "created_from, email, email_verified, disabled, admin, groups, bot, " EXPIRY_COLUMN
+                           "created_from, email, email_verified, disabled, admin, groups, bot, guest, " EXPIRY_COLUMN
                                USER_ATTRIBUTES(ATTRIBUTE_WORD) ", last_active, has_password, second_factors",
                            (int)name.len, name.ptr);
         columns->names[columns->count++] = column;

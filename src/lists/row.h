@@ -7,7 +7,7 @@
 #include "wire/value.h"
 
 // The functions that append to a buffer return -1 if out of memory. A row includes its line ending.
-#define ROW_COLUMNS_MOST (17 + USER_ATTRIBUTE_COUNT)
+#define ROW_COLUMNS_MOST (18 + USER_ATTRIBUTE_COUNT)
 
 // The columns to write, in order.
 struct row_columns {
@@ -16,7 +16,7 @@ struct row_columns {
     bool read_only; // They include last_active, has_password or second_factors, which are never a default.
 };
 // These functions use bit masks of the optional CSV columns: email, email_verified, disabled, admin, groups,
-// bot, account_expires_at and the user attributes.
+// bot, guest, account_expires_at and the user attributes.
 unsigned row_filled(const struct value *identity);        // the columns for which this account has a value
 unsigned row_included(const struct row_columns *columns); // the columns that the file has
 int row_names(unsigned set, struct buf *out); // appends "email, groups"; returns -1 if out of memory

@@ -20,8 +20,12 @@ static bool contains(struct str text, const char *part) {
     return text.len > 0 && memmem(text.ptr, text.len, part, strlen(part)) != NULL;
 }
 
+bool slack_is_mattermost_guest(struct str roles) {
+    return contains(roles, "system_guest");
+}
+
 bool slack_is_mattermost_role(struct str roles) {
-    return contains(roles, "system_user") || contains(roles, "system_guest");
+    return contains(roles, "system_user") || slack_is_mattermost_guest(roles);
 }
 
 static struct str cell_at(const struct str *cells, size_t at) {
@@ -31,7 +35,8 @@ static struct str cell_at(const struct str *cells, size_t at) {
 enum slack_role slack_role_of_row(const struct column_places *columns, const struct str *cells) {
     if (slack_is_slackbot(cell_at(cells, columns->slack_id))) return SLACK_BOT;
     enum slack_role role = account_status_role(cell_at(cells, columns->at[COLUMN_STATUS]));
-    if (role == SLACK_MEMBER && contains(cell_at(cells, columns->role_names), "system_guest"))
+    if (role == SLACK_MEMBER && (account_status_role(cell_at(cells, columns->role_status)) == SLACK_GUEST ||
+ slack_is_mattermost_guest(cell_at(cells, columns->role_names))))
         role = SLACK_GUEST;
     for (size_t i = 0; i < columns->role_count; i++)
         if (columns->roles[i].is > role && account_status_truth(cell_at(cells, columns->roles[i].at)) == 1)

@@ -127,12 +127,13 @@ class Move(School):
         self.options, self.is_running = options, True
         for user in (line["user"] for line in export.lines if line["type"] == "user" and accounts):
             self.account(user["username"], f"{user['first_name']} {user['last_name']}".strip(), user["email"],
-                         disabled=bool(user["delete_at"]))
+                         disabled=bool(user["delete_at"]), guest="system_guest" in user["roles"])
 
-    def account(self, login: str, name: str, email: str, verified: bool = True, disabled: bool = False) -> None:
+    def account(self, login: str, name: str, email: str, verified: bool = True, disabled: bool = False,
+                guest: bool = False) -> None:
         password = new_secret()
         created = self.ask("POST", "/v1/identities", {"login": login, "password": password, "name": name, "email": email,
-                                                      "email_verified": verified})
+                                                      "email_verified": verified, **({"guest": True} if guest else {})})
         self.people[login] = Person(login, password, created["uuid"])
         if disabled:
             self.change(login, disabled=True)

@@ -138,7 +138,8 @@ def import_users(site, blocks):
         follow(site.machine, block)
     users = {row["login"]: row for row in csv.DictReader(site.herald("user", "export", "--format", "csv").splitlines())}
     assert set(users) == {"admin", "ann", "bob", "mara", "leo", "gus"}
-    assert {login for login, row in users.items() if row["disabled"] == "yes"} == {"leo", "gus"}
+    assert {login for login, row in users.items() if row["disabled"] == "yes"} == {"leo"}
+    assert {login for login, row in users.items() if row["guest"] == "yes"} == {"gus"}
     sheet = site.machine.path(f"{FOLDER}/sheet.csv")
     assert sheet.stat().st_mode & 0o077 == 0
     return {row["login"]: (row["login"], row["password"]) for row in csv.DictReader(sheet.read_text("utf-8-sig").splitlines())}

@@ -39,6 +39,7 @@ int work_open(struct import *import, struct err *err) {
                              .columns = args->columns,
                              .makes_passwords = args->passwords != NULL,
                              .verifies = args->email_verified && strcmp(args->email_verified, "true") == 0,
+                             .open_server = import->privacy != PRIVACY_PRIVATE,
                              .now_ms = clock_wall_ms(),
                              .accounts = {account_exists, import},
                              .chosen = args->chosen};
@@ -141,7 +142,8 @@ static enum exits import_file(struct import *import) {
 
 // Many writes would be on their way before the first response reveals a server that is too old. The records' own
 // requests report any other failure.
-static enum exits check_version(struct api *api) {
+static enum exits check_server(struct import *import) {
+    struct api *api = &import->api;
     struct ask ask;
     api_fill(api, &ask, "GET", SERVERS_ABOUT, STR(""));
     ask.timeout_ms = SERVERS_CONNECT_MS;
@@ -149,17 +151,23 @@ static enum exits check_version(struct api *api) {
     ask.fails_fast = true;
     enum exits outcome =
         api_wait(api, &ask) && !api->servers.unsupported ? EXIT_DONE : refusal_say(api, &ask);
+    struct err err;
+    const struct value *about = outcome == EXIT_DONE && ask.end == ASK_ANSWERED && ask.status == 200
+                                    ? value_read(api->parser, buf_str(&ask.answer), &err) : NULL;
+    if (about != NULL)
+        import->privacy = value_is_true(value_member(about, "private")) ? PRIVACY_PRIVATE : PRIVACY_OPEN;
     ask_fini(&ask);
     return outcome;
 }
 
 // A password is tried by one question, before many go out at a time: a wrong one fails once, and a right one is remembered by the server.
-static enum exits identify(struct api *api) {
+static enum exits identify(struct import *import) {
+    struct api *api = &import->api;
     const char *user = api->args->target->user;
     if (!api_identify(api, CREDENTIALS_OPTIONAL)) return EXIT_USAGE;
     enum exits outcome = api_find_admin(api, user);
     if (outcome != EXIT_DONE) return outcome;
-    if (api->is_admin || !user) return check_version(api);
+    if (api->is_admin || !user) return check_server(import);
     say("%s is not an admin, so nothing was imported; an admin can grant the role: herald user modify %s "
         "--admin yes",
         user, user);
@@ -174,7 +182,7 @@ enum exits import_run(struct args *args) {
     if (!import || !import->slots) {
         say("out of memory");
     } else if (api_open(&import->api, args, &outcome)) {
-        outcome = identify(&import->api);
+        outcome = identify(import);
         args->chosen.moves = import->api.is_admin;
         if (outcome == EXIT_DONE) outcome = import_file(import);
         work_say_leavers(import);

@@ -14,6 +14,7 @@ struct missing {
     struct seen of_apps;  // the logins of applications' accounts
     struct seen matched;  // the case-folded logins of refused lines that have an account
     struct noted refused; // enabled users whose lines were refused
+    struct noted guests; // the missing guests, if the file has none
     struct buf people;    // UUID and login of each user, NUL-terminated
     struct buf shown;     // the users as the command prints them
     uint64_t count, all;
@@ -79,6 +80,10 @@ static int add_missing(void *context, struct buf *out, const struct value *ident
     if (refused && !seen_has(&missing->import->listed.disabled, str_of(parsed.fold)))
         noted_add(&missing->refused, login, STR(""));
     if (list_has(&missing->import->reader, login)) return 0;
+    if (value_is_true(value_member(identity, "guest")) && !missing->import->reader.has_guests) {
+        noted_add(&missing->guests, login, STR(""));
+        return 0;
+    }
     missing->count++;
     return put_text(&missing->people, value_member_text(identity, "uuid")) ||
            put_text(&missing->people, login) || show(missing, login, value_member_text(identity, "name"));
@@ -163,6 +168,8 @@ enum exits missing_disable(struct import *import) {
     if (outcome == EXIT_DONE && missing.count > 0) outcome = check_refused_lines(import, &missing);
     if (outcome == EXIT_DONE && missing.count > 0) outcome = finish(import, &missing);
     noted_say(&missing.refused, "these users stay enabled, because their lines were refused",
+              "disable those who have left with herald user disable LOGIN");
+    noted_say(&missing.guests, "these guests stay enabled, because the file has no guests",
               "disable those who have left with herald user disable LOGIN");
     seen_fini(&missing.of_apps);
     seen_fini(&missing.matched);

@@ -62,6 +62,7 @@ static int add_options(struct buf *out, const struct comparison *found) {
     if (((is_new && user->name.len > 0) || found->has_other_name) &&
         add_option(out, "--name", buf_str(&user->name)))
         return -1;
+    if (is_new && user->was_guest && buf_append_text(out, " --guest")) return -1;
     if (!is_new && !found->lacks_address) return 0;
     return add_option(out, "--email", buf_str(&user->email)) || buf_append_text(out, " --email-verified yes");
 }
@@ -117,6 +118,7 @@ static int assign(struct author *user, const struct account *account, struct err
     user->uuid = account->uuid;
     user->has_account = true;
     user->is_enabled = !account->disabled;
+    user->is_guest = account->guest;
     buf_truncate(&user->login, 0);
     return buf_append_text(&user->login, account->login) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
 }

@@ -2,6 +2,7 @@
 #include "cli/mattermost/catalog.h"
 
 #include "cli/mattermost/post_text.h"
+#include "lists/slack_roles.h"
 #include "wire/preference_change.h"
 
 #include <inttypes.h>
@@ -351,6 +352,7 @@ static int add_user(struct catalog *catalog, uint64_t line, const struct value *
     if (author->line != 0)
         return refuse_repeat(author->kind == AUTHOR_BOT ? "bot" : "user", author->line, err);
     author->line = line;
+    author->was_guest = slack_is_mattermost_guest(value_member_text(user, "roles"));
     author->kind = deleted_ms > 0 ? AUTHOR_DEACTIVATED : AUTHOR_ACTIVE;
     if (text_append_line(&author->email, value_member_text(user, "email"), DETAIL_MAX) < 0 ||
         text_append_line(&author->name, value_member_text(user, "first_name"), DETAIL_MAX) < 0 ||

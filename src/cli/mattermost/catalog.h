@@ -23,6 +23,7 @@ struct author {
     struct uuid uuid;
     struct buf login;
     bool has_account, is_enabled;
+    bool was_guest, is_guest; // in the export; in Herald
 };
 
 struct team {

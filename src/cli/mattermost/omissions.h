@@ -23,6 +23,7 @@
     X(PIN_LIMIT, "pins beyond 100 in one room")                                                              \
     X(MEMBER_ACCOUNT, "memberships of users without an account")                                             \
     X(MEMBER_UNLISTED, "memberships of channels that the export does not list")                              \
+    X(MODERATOR, "moderator roles of guests")                                                                \
     X(CUT, "ends of names and topics that are too long")                                                     \
     X(HEADER, "headers of direct and group conversations")                                                   \
     X(SAVED, "marks of saved messages")                                                                      \

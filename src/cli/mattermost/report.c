@@ -6,6 +6,7 @@
 #include "cli/table.h"
 #include "lists/seen.h"
 #include "render/plain.h"
+#include "store/directory/guests.h"
 #include "store/files/files.h"
 #include "store/messages/retention.h"
 
@@ -72,7 +73,7 @@ static struct str bytes_of(const struct uuid *uuid) {
 
 static bool add_outsider(const struct account *account, void *context) {
     struct outsiders *found = context;
-    if (account->disabled || account->bot || seen_has(&found->members, bytes_of(&account->uuid))) return true;
+    if (!account_is_everybody(account) || account->bot || seen_has(&found->members, bytes_of(&account->uuid))) return true;
     add_name(found->report, "  ", found->team->name);
     add_name(found->report, "\t", str_of(account->login));
     add_name(found->report, "\t", str_of(account->name));
@@ -80,7 +81,7 @@ static bool add_outsider(const struct account *account, void *context) {
     return found->report->status == 0;
 }
 
-// A public channel admitted only the members of its team, but an open room admits every enabled user.
+// A public channel admitted only the members of its team, but an open room admits every enabled full user.
 static void print_outsiders(struct report *report) {
     struct history_job *job = report->job;
     const struct team *team;
@@ -101,6 +102,19 @@ static void print_outsiders(struct report *report) {
                   "Users outside the team whom --open admits to its public channels (disable those who must "
                   "not read them):",
                   "  TEAM\tLOGIN\tNAME\n");
+}
+
+static void print_unrestricted_guests(struct report *report) {
+    const struct author *author;
+    for (size_t i = 0; (author = catalog_author_at(&report->job->catalog, i)) != NULL; i++) {
+        if (!author->was_guest || !author->has_account || author->is_guest) continue;
+        add_name(report, "  ", buf_str(&author->login));
+        add_text(report, "\n");
+    }
+    add_text(report, report->rows.len > 0 ? "\n" : "");
+    print_section(report,
+                  "Guests whose accounts are full users (herald user modify LOGIN --guest yes limits them to their "
+                  "rooms):", "");
 }
 
 static void print_authors(struct report *report) {
@@ -270,6 +284,7 @@ enum exits report_print(struct history_job *job, const struct args *args) {
     struct report report = {.job = job};
     print_rooms(&report);
     print_outsiders(&report);
+    print_unrestricted_guests(&report);
     print_authors(&report);
     print_omissions(&report);
     print_quotas(&report);

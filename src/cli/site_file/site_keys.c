@@ -16,6 +16,7 @@ static const struct option_field user_fields[] = {
     {CLI_OPTION_email, FIELD_TEXT, "email"},
     {CLI_OPTION_email_verified, FIELD_FLAG, "email_verified"},
     {CLI_OPTION_is_admin, FIELD_FLAG, "admin"},
+    {CLI_OPTION_is_guest, FIELD_FLAG, "guest"},
     {CLI_OPTION_disabled, FIELD_FLAG, "disabled"},
     {CLI_OPTION_expires, FIELD_TEXT, "expires"},
     USER_ATTRIBUTES(ATTRIBUTE_FIELD){0},

@@ -38,6 +38,7 @@ int import_put_record(struct buf *out, const struct list_record *record) {
     for (const char *before = ""; groups.len > 0; before = ",")
         rc |= buf_append_text(out, before) | value_write_text(out, next_text(&groups));
     rc |= buf_append_text(out, "]");
+    if (record->guest) rc |= buf_append_text(out, ",\"guest\":true");
     if (record->expires_ms != 0) {
         char time[CLOCK_RFC3339_SIZE];
         clock_rfc3339(record->expires_ms, time);

@@ -36,13 +36,15 @@ int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struc
     (void)snprintf(shares, sizeof shares,
                    "shares its e-mail address with %s, so the address is not verified%s", holder,
                    plan->action == LINE_CREATE ? "; " LINE_NEW_LOGIN_REMEDY : "");
-    const char *remark = line_plan_remark(plan, record);
+    const char *remark = line_plan_remark(plan, record), *of_guest = line_plan_guest_remark(plan, record);
     const struct {
         bool applies;
         const char *text, *code;
     } all[] = {
         {record->locked && !plan->stays_enabled, LIST_LOCKED},
         {remark != NULL, remark, "status"},
+        {of_guest != NULL, of_guest, "status"},
+        {plan->guest_joins, LINE_GUEST_JOINS},
         {plan->shares_address, shares},
         {plan->kept_attributes, LIST_ATTRIBUTES_KEPT},
         {plan->kept_expiry, "has another expiry date in the file; only an update sets it"},

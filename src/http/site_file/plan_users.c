@@ -115,6 +115,20 @@ static bool read_rights(struct site_entry *entry, struct user *user) {
                        "an admin cannot have an expiry date; write expires: never, or admin: no");
 }
 
+// Only a list with the account's UUID can make a guest a full user, and a site file has no UUIDs.
+static bool read_guest(struct site_entry *entry, struct user *user) {
+    struct account *after = &user->after;
+    after->guest = user->before.guest || flag_or(entry, "guest", false);
+    user->change.extension.sets_guest = user->change.extension.guest = after->guest != user->before.guest;
+    if (user->before.guest && after->admin)
+        return SITE_REFUSE(entry, "admin", "a guest cannot be an admin; first use herald user modify LOGIN --guest no");
+    if (after->guest && after->admin)
+        return SITE_REFUSE(entry, "guest", "an admin cannot be a guest; write admin: no, or remove this key");
+    if (!user->before.guest && after->guest && (after->bot || entry->posts))
+        return SITE_REFUSE(entry, "guest", "a bot cannot be a guest; remove this key");
+    return true;
+}
+
 // --- steps -------------------------------------------------------------------------------------------------
 
 static bool counts_as_admin(const struct account *account) {
@@ -206,6 +220,11 @@ static void warn_of_account(struct site_entry *entry, const struct account *befo
                          "herald user enable");
     if (after->admin && value_member(entry->body, "admin") == NULL && !entry->only_disables)
         site_warn(entry, "stays an admin although the entry does not say so; write admin: yes or admin: no");
+    if (before->guest && !entry->only_disables && !flag_or(entry, "guest", false))
+        site_warn(entry, "stays a guest although the entry does not say so; write guest: yes, or use herald user "
+                         "modify LOGIN --guest no");
+    if (after->guest && !before->guest)
+        site_warn(entry, "the guest keeps the rooms that herald user show LOGIN lists");
     if (!before->has_secret && value_member(entry->body, "password") != NULL)
         site_warn(
             entry,
@@ -225,6 +244,7 @@ static bool modify(struct site_entry *entry, struct user *user) {
     if (strcmp(before->email, after->email) != 0) site_note_text(entry, "email", before->email);
     if (before->verified != after->verified) site_note_bool(entry, "email_verified", before->verified);
     if (before->admin != after->admin) site_note_bool(entry, "admin", before->admin);
+    if (before->guest != after->guest) site_note_bool(entry, "guest", before->guest);
     if (before->disabled != after->disabled) site_note_bool(entry, "disabled", before->disabled);
     if (before->expires_ms != after->expires_ms)
         site_note_text(entry, "expires", expiry_format(before->expires_ms, text));
@@ -254,7 +274,7 @@ bool site_plan_user(struct site_entry *entry) {
     }
     user.change.kind = user.exists ? CHANGE_MODIFY : CHANGE_CREATE;
     user.change.uuid = user.after.uuid;
-    bool planned = read_names(entry, &user) && read_email(entry, &user) && read_rights(entry, &user) &&
+    bool planned = read_names(entry, &user) && read_email(entry, &user) && read_rights(entry, &user) && read_guest(entry, &user) &&
                    pass_gate(entry, &user) && keep_an_admin(entry, &user) &&
                    (user.exists ? modify(entry, &user) : create(entry, &user));
     // A refused user is known too, so that the entries that name it report only their own mistakes.

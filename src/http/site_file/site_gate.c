@@ -85,6 +85,7 @@ static void compare(const struct site_entry *entry, const struct account *before
         before->verified && after->verified && line_is_same_address(out->user.email, out->account.email);
     out->plan = (struct line_plan){.action = uuid_is_nil(&before->uuid) ? LINE_CREATE : LINE_UPDATE,
                                    .sets = before->disabled != after->disabled ? CHANGE_SETS_DISABLED : 0u,
+                                   .sets_guest = before->guest != after->guest,
                                    .verifies = after->verified && !stays_verified,
                                    .frees_address = before->verified && !stays_verified,
                                    .promotes = after->admin && !before->admin,

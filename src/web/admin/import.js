@@ -22,6 +22,7 @@ const COLUMNS = {
   email: "E-mail",
   groups: "Groups",
   disabled: "Disabled",
+  guest: "Guest",
   account_expires_at: "Expiry date",
   uuid: "Unique ID (UUID)",
   "": "Ignore",
@@ -227,7 +228,7 @@ export const open = (root, page) => {
         one.email,
         one.groups.join(", "),
         one.password ? "••••••••" : "none",
-        one.disabled ? "Disabled" : "Enabled",
+        (one.disabled ? "Disabled" : "Enabled") + (one.guest ? " guest" : ""),
         ...(dates ? [expiryCell(one.expires_at)] : []),
       ].map((text) => make("td", {}, name(text))),
     );

@@ -48,7 +48,7 @@ def export(*items, end="\n"):
 
 
 @pytest.mark.parametrize("mark, end", [("", "\n"), ("\ufeff", "\r\n")], ids=["clean", "windows"])
-def test_a_piped_export_creates_members_with_passwords_and_disables_guests_and_leavers(command, tmp_path, mark, end):
+def test_a_piped_export_creates_members_and_guests_with_passwords_and_disables_leavers(command, tmp_path, mark, end):
     member, busy, guest, leaver, bot = logins = [new_name() for _ in range(5)]
     text = export(VERSION, item("role", name="system_user"), item("team", name="staff"), user(member, delete_at=0),
                   user(busy, channels=40_000), user(guest, roles="system_guest", delete_at=0),
@@ -58,10 +58,11 @@ def test_a_piped_export_creates_members_with_passwords_and_disables_guests_and_l
     assert done.returncode == DONE and "entries skipped because they are not users: 5" in done.stderr, done.stderr
     *accounts, no_account = map(command.user, logins)
     assert no_account is None
-    assert [one.get("disabled") for one in accounts] == [None, None, True, True]
+    assert [one.get("disabled") for one in accounts] == [None, None, None, True]
+    assert [one.get("guest") for one in accounts] == [None, None, True, None]
     assert [(one["email"], one["email_verified"]) for one in accounts] == [(f"{one}@example.org", True) for one in logins[:4]]
     passwords = {row["login"]: row["password"] for row in csv.DictReader(sheet.read_text("utf-8-sig").splitlines())}
-    assert {login for login, password in passwords.items() if password} == {member, busy}
+    assert {login for login, password in passwords.items() if password} == {member, busy, guest}
     assert command.signs_in(busy, passwords[busy])
 
 

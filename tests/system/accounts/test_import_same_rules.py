@@ -28,8 +28,8 @@ KINDS = ["visitor", "admin", "bot", "disabled", *PUPILS]
 OPTIONS = {"update": 0.7, "replace_groups": 0.2, "allow_self_registered": 0.3, "verified": 0.7}
 UPDATES = {"update", "replace_groups"}
 COLUMNS = {"name": 0.7, "email": 0.8, "groups": 0.7, "disabled": 0.4, "email_verified": 0.3, "password": 0.4, "status": 0.3,
-           "account_expires_at": 0.6}
-FIELDS = "login", "name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot", "has_password"
+           "account_expires_at": 0.6, "guest": 0.3}
+FIELDS = "login", "name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot", "guest", "has_password"
 
 
 class Site:
@@ -117,6 +117,7 @@ def random_line(random, login, school, account):
             "account_expires_at": random.choices(["", "never", PAST, "2998-07-31", "2999-07-31T12:00Z", "03/04/2999"],
                                                  [30, 30, 15, 40, 30, 1])[0],
             "status": random.choice(["", "Member", "Member", "Single-Channel Guest", "Bot", "Deactivated"]),
+            "guest": random.choices(["", "no", "yes"], [4, 2, 1])[0],
             # Later lines overtake a line whose password is hashed.
             "password": random.choices(["", PASSWORD, "short"], [12, 1, 1])[0]}
 
@@ -175,6 +176,7 @@ def check_access(before, after, lines, options):
         assert new["login"] == old["login"] and (new["disabled"] or not old["disabled"]), f"{old} became {new}"
         if line.get("uuid", uuid) != uuid:
             assert new == old, "the export of another account took effect"
+        assert new["guest"] or not old["guest"], f"{line} made {old} a full user"  # No export says "no".
         if line.get("uuid") == uuid:
             continue
         assert old["name"] in ("", new["name"]) or old["bot"], f"{old} became {new}"
@@ -200,7 +202,8 @@ def check_dry_run(before, after, dry):
     for verb, login, rest in re.findall(r"(?m)^(create|change|join|leave|disable) +(\S+) *(.*)", dry.stdout):
         if verb == "create" or login not in expected:
             assert login in actual and rest.startswith(actual[login]["name"]), f"the dry run promised {login}"
-            expected[login] = actual[login] | {"groups": set(), "disabled": "(disabled)" in rest or ""}
+            expected[login] = actual[login] | {"groups": set(), "disabled": "(disabled)" in rest or "",
+                                               "guest": "(guest)" in rest or ""}
         elif verb == "change":
             fields = {field: value or "" for field, value in json.loads(rest[rest.index("{"):]).items()}
             expected[login] |= ({"email_verified": ""} if "email" in fields else {}) | fields
@@ -224,7 +227,7 @@ def check_preview(before, after, preview):
         announcements = {f'to "{new["name"]}", and': "name" in changed, "expiry date changes": "expires_at" in changed,
                          f"address becomes {new['email']}": changed & {"email", "email_verified"},
                          "the account is ": "disabled" in changed, "gets new groups": new["groups"] - old["groups"],
-                         "leaves ": old["groups"] - new["groups"]}
+                         "the user becomes a guest": "guest" in changed, "leaves ": old["groups"] - new["groups"]}
         for text, happened in announcements.items():
             assert (text in notes) == bool(happened), (text, notes, old, new)
 
@@ -235,6 +238,8 @@ def check_missing(before, after, lines, refused):
     missing = {uuid for uuid, old in before.items() if old["login"] not in listed and not old["disabled"]}
     disabled = {uuid for uuid in missing if after[uuid]["disabled"]}
     people = {uuid for uuid in missing if not (before[uuid]["admin"] or before[uuid]["bot"] or before[uuid]["login"] == "robot")}
+    if not any(line.get("guest") == "yes" or "Guest" in line.get("status", "") for line in lines):
+        people = {uuid for uuid in people if not before[uuid]["guest"]}
     if any(lines[index]["login"] not in by_login(after) for index in refused):
         assert not disabled, "a refused line without an account did not stop --disable-missing"
     assert disabled == people or (refused and not disabled), "--disable-missing disabled the wrong users"

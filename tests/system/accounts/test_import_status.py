@@ -95,14 +95,14 @@ def test_the_dry_run_of_an_update_names_every_user_who_stays_disabled(importer):
     assert all(login in report for login in leavers) and " more;" not in report
 
 
-@pytest.mark.parametrize("guests", [0, 999, 1001])
-def test_routine_notes_do_not_hide_a_user_who_stays_disabled(shared, home, tmp_path, guests):
+@pytest.mark.parametrize("expired", [0, 999, 1001])
+def test_routine_notes_do_not_hide_a_user_who_stays_disabled(shared, home, tmp_path, expired):
     importer = Importer("http", shared, home, tmp_path)
     leaver = importer.add(disabled=True)
-    lines = ["login,status", *(f"bot{number},Bot" for number in range(1001)), f"{leaver},active",
-             *(f"guest{number},Guest" for number in range(guests))]
+    lines = ["login,status,account_expires_at", *(f"bot{number},Bot," for number in range(1001)), f"{leaver},active,",
+             *(f"old{number},active,2020-07-31" for number in range(expired))]
     preview, = importer.pieces("\n".join(lines).encode(), preview="true", update="true", codes="true")
-    shown = min(guests, 999)
+    shown = min(expired, 999)
     assert [note.get("code") for note in preview["notes"]] == [None] * (999 - shown) + ["status"] * (shown + 1)
 
 
@@ -121,32 +121,17 @@ def slack_file(name, logins):
 
 
 @pytest.mark.parametrize("name", ["members.csv", "users.json"])
-def test_slacks_guests_are_created_disabled_and_its_bots_are_left_out(importer, name):
+def test_slacks_guests_are_created_as_guests_and_its_bots_are_left_out(importer, name):
     member, single, multi, *bots = logins = [new_name() for _ in range(5)]
     text = slack_file(name, logins)
     for preview in ["preview"], []:
         report = importer.report(text, *preview, name=name)
-        assert set(re.findall(r"(\S+) is a guest and is created disabled", report)) == {single, multi}, report
         assert re.findall(r"(\S+) is a bot in the file and is skipped", report) == bots
-    assert [importer.user(login).get("disabled") for login in (member, single, multi)] == [None, True, True]
-    importer.modify(multi, disabled=False)
     for options in [], ["update"], YEARLY:
         assert "stay" not in importer.report(text, *options, name=name)
-        assert [importer.user(login).get("disabled") for login in (member, single, multi)] == [None, True, None]
+        users = map(importer.user, (member, single, multi))
+        assert [(user.get("guest"), user.get("disabled")) for user in users] == [(None, None), (True, None), (True, None)]
     assert not any(map(importer.user, [*bots, "USLACKBOT"]))
-
-
-def test_mattermosts_guests_are_created_disabled(importer):
-    member, guest, admitted = logins = [new_name() for _ in range(3)]
-    lines = [json.dumps({"type": "user", "user": {"username": login, "roles": roles, "delete_at": 0}}) + "\n"
-             for login, roles in zip(logins, ["system_admin system_user", "system_guest", "system_guest"], strict=True)]
-    text = '{"type":"version","version":1}\n' + "".join(lines[:2])
-    for preview in ["preview"], []:
-        report = importer.report(text, *preview, name="export.jsonl")
-        assert re.findall(r"(\S+) is a guest and is created disabled", report) == [guest] and "roles" not in report
-    importer.report(text, *YEARLY, name="export.jsonl")
-    importer.report(lines[2], name="export.jsonl", columns="status=")
-    assert [importer.user(login).get("disabled") for login in (member, guest, admitted)] == [None, True, None]
 
 
 def test_a_mattermost_user_without_a_team_is_created_disabled(importer):
@@ -169,10 +154,14 @@ def test_a_guest_whom_the_file_also_blocks_is_disabled(importer):
     assert importer.user(login)["disabled"]
 
 
-def test_columns_overrides_slacks_roles(importer):
+@pytest.mark.parametrize("name, columns, is_guest", [
+    ("users.json", "status=,bot=is_bot", True), ("users.json", "guest=,bot=is_bot", None),
+    ("members.csv", "status=", True), ("members.csv", "guest=", None)])
+def test_columns_overrides_slacks_roles_and_only_the_field_guest_admits_guests_fully(importer, name, columns, is_guest):
     _, guest, _, bot, _ = logins = [new_name() for _ in range(5)]
-    importer.report(slack_file("users.json", logins), name="users.json", columns="status=,bot=is_bot")
-    assert "disabled" not in importer.user(guest) and importer.user(bot)["bot"]
+    importer.report(slack_file(name, logins), name=name, columns=columns)
+    assert importer.user(guest).get("guest") == is_guest and "disabled" not in importer.user(guest)
+    assert "bot" not in columns or importer.user(bot)["bot"]
 
 
 def test_the_existing_account_of_a_skipped_bot_is_not_missing(start, home, tmp_path):

@@ -35,6 +35,27 @@ def site(start, home):
     return site
 
 
+def test_a_file_creates_and_converts_guests_but_makes_no_guest_a_full_user(site):
+    guests = {"users": {"carl": {"guest": True}, "tom": {"guest": True}}}
+    assert site.converge(guests) == ["user carl: created", "user tom: changed guest (was no)"]
+    for entry in {}, {"guest": False}:
+        done = site.attempt({"users": {"carl": entry}})
+        assert done.stdout == "changed 0\n" and "stays a guest although" in done.stderr, done
+    assert site.user("carl")["guest"] and site.user("tom")["guest"]
+
+
+def test_a_file_makes_no_guest_an_admin_and_no_admin_or_bot_a_guest(site):
+    site.apply({"users": {"carl": {"guest": True}, "eve": ADMIN}})
+    hook = {"webhooks": {"other": ALERTS | {"as": "new", "webhook-secret": secret("other")}}}
+    for login, entry, more, cause in [("carl", {"admin": True, "guest": False}, {}, "a guest cannot be an admin"),
+                                      ("eve", {"guest": True}, {}, "an admin cannot be a guest"),
+                                      ("monitoring", {"guest": True}, {}, "a bot cannot be a guest"),
+                                      ("new", {"guest": True}, hook, "a bot cannot be a guest")]:
+        assert cause in site.refusal({"users": {login: entry}} | more)
+    site.apply({"users": {"eve": {"admin": False, "guest": True}}})
+    assert site.user("eve")["guest"]
+
+
 def test_each_change_by_hand_is_undone_and_printed(site, start, home):
     (token,) = control(site.server, command="token_list")["tokens"]
     for command in ("settings set herald.name Away", f"settings set shop/key {secret('shop')}", "user modify tom --name Tóm",

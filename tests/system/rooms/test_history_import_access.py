@@ -10,7 +10,7 @@ import uuid
 import pytest
 from herald_harness.command import DONE, REFUSED, herald_run
 from herald_harness.dice import new_dice
-from herald_harness.mattermost import Export, Move
+from herald_harness.mattermost import Export, Move, omissions
 
 TEAMS = ["school", "staff", "board"]
 # The account that has a user's login in Herald: whether it belongs to the same person, and how it differs from the export.
@@ -18,7 +18,8 @@ ACTIVE = {
     "member": (True, {}),
     "respelled": (True, {"name": "RENE MUELLER"}),
     "nameless": (True, {"name": ""}),
-    "guest": (True, {"disabled": True}),
+    "guest": (True, {"guest": True}),
+    "suspended": (True, {"disabled": True}),
     "address": (False, {"email": "other@example.net"}),
     "unverified": (False, {"verified": False}),
     "name": (False, {"name": "Mia Weber"}),
@@ -146,19 +147,44 @@ def test_no_user_reads_what_the_same_person_could_not_read(start, tmp_path, repe
         for room in rooms:
             move.request(login, "PUT", f"/v1/rooms/{room}/members/{move[login].uuid}")
         after = read_everything(move, login, files)
-        assert set.union(*after) <= own | story.public, f"{login} can join a room of others"
-        seen[login] = before[0], after, own - story.dropped
+        public = set() if login == "guest" else story.public
+        assert set.union(*after) <= own | public, f"{login} can join a room of others"
+        seen[login] = before[0], after, own - story.dropped, public
     assert sorted(refused) == ["address", "name", "unverified"]
-    for login, (before, (history, found, downloads), own) in seen.items():
-        assert before == own and history == found == own | story.public, login
+    for login, (before, (history, found, downloads), own, public) in seen.items():
+        assert before == own and history == found == own | public, login
         assert downloads == history & set(files.values()), login
 
 
 def test_the_preview_lists_the_users_whom_an_open_team_newly_admits(start, home):
     export = Export().add("team", name="acme").add("team", name="beta").channel("plans").channel("news", "beta")
     export.user("ann", "plans").user("bob", "beta/news").user("quentin", teams=None).user("gone", teams=None, delete_at=1)
-    move = Move(start, home, export)
+    move = Move(start, home, export.user("gus", "beta/news", roles="system_guest"))
     move.account("root", "Rita Root", "root@example.org")
     section = move.run("--open", "acme").stdout.partition("whom --open admits")[2].partition("\n\n")[0]
     assert [line.split()[:2] for line in section.splitlines()[2:]] == [["acme", "bob"], ["acme", "quentin"], ["acme", "root"]]
     assert "whom --open admits" not in move.run().stdout
+
+
+def test_a_guest_keeps_own_channels_and_conversations_and_moderates_nothing(start, home):
+    export = Export().channel("town-square").channel("atlas", type="P").user("ann", "town-square", "atlas").user("bob")
+    export.user("gus", "atlas", moderates=("atlas",), roles="system_guest")
+    export.post("town-square", "gus", "before leaving").post("town-square", "ann", "for staff")
+    export.post("atlas", "gus", "plan", is_pinned=True).direct(["ann", "gus"], "gus", "direct")
+    move = Move(start, home, export.direct(["ann", "bob", "gus"], "bob", "three"))
+    report = move.run("--yes", "--open", "acme").stdout
+    assert omissions(report) == {"moderator roles of guests": 1} and "accounts are full users" not in report
+    assert move.serve().texts("gus") == ["plan", "direct", "three"]
+    assert move.texts("ann") == ["before leaving", "for staff", "plan", "direct", "three"]
+    rooms = move.get("gus", "/v1/rooms")["rooms"]
+    assert "@Atlas" in [room["to"] for room in rooms] and not any(room.get("moderator") for room in rooms)
+
+
+def test_the_advice_creates_a_missing_guest_as_a_guest_and_the_report_names_a_guest_with_a_full_account(start, home):
+    export = Export().channel("atlas").user("gus", "atlas", roles="system_guest").user("ida", "atlas", roles="system_guest")
+    move = Move(start, home, export, accounts=False)
+    move.account("ida", "Ida Lee", "ida@example.org")
+    advice = re.search("no account has this login: herald (.*)", move.refuses())[1]
+    assert herald_run(home, *shlex.split(advice), "--data", move.serve().data).returncode == DONE
+    assert move.ask("GET", "/v1/identities?login=gus")["guest"]
+    assert move.run().stdout.partition("accounts are full users")[2].partition("\n\n")[0].splitlines()[1:] == ["  ida"]

@@ -98,8 +98,8 @@ def test_the_import_names_who_is_disabled_and_the_export_has_the_dates(driver, s
     assert "2999-07-31" not in window.text()
     window.run("""const one = document.querySelectorAll('.picks select')[2];
                   one.value = 'account_expires_at'; one.dispatchEvent(new Event('change'))""")
-    notes = "lea stays disabled", "gus is a guest and is created disabled", "old has an expiry date in the past"
-    for text in "2999-07-31", *notes:
+    notes = "lea stays disabled", "old has an expiry date in the past"
+    for text in "2999-07-31", "Enabled guest", *notes:
         window.reads(text)
     look(window, "import-status")
     window.press("Import 2 users")
@@ -111,6 +111,7 @@ def test_the_import_names_who_is_disabled_and_the_export_has_the_dates(driver, s
     eventually(lambda: saved.exists() and saved.stat().st_size > 0, "the file is saved")
     dates = {row["login"]: row["account_expires_at"] for row in csv.DictReader(saved.read_text("utf-8-sig").splitlines())}
     assert [dates[login] for login in ("lea", "gus", "old")] == ["", "2999-07-31", "2020-07-31"]
+    assert [row["login"] for row in csv.DictReader(saved.read_text("utf-8-sig").splitlines()) if row["guest"]] == ["gus"]
     assert {row["disabled"] for row in csv.DictReader(saved.read_text("utf-8-sig").splitlines())} == {"", "yes"}
     ask(server, "DELETE", f"/v1/identities/{user(server, 'lea')['uuid']}")
     refused, = ask(server, "POST", "/v1/import?update=true&preview=true", saved.read_bytes())["lines"]

@@ -38,10 +38,10 @@ def create_invitations(admin):
     admin.reads("All 6 users")
     admin.click("thead input")
     admin.press("Invitation links…")
-    admin.reads("Create 3 invitation links")
+    admin.reads("Create 4 invitation links")
     look(admin, "mattermost-invitations")
-    admin.press("Create 3 invitation links")
-    admin.reads("3 invitation links created.")
+    admin.press("Create 4 invitation links")
+    admin.reads("4 invitation links created.")
     return dict(admin.run("""return Array.from(document.querySelectorAll('.slip'),
         (slip) => Array.from(slip.querySelectorAll('dd'), (one) => one.textContent))"""))
 
@@ -58,7 +58,7 @@ def test_invited_members_find_their_history_and_continue_it(start, driver, tmp_p
     move = move_without_passwords(start, tmp_path)
     ann, other = (FileChat(driver.open("about:blank"), move, tmp_path) for _ in range(2))
     links = create_invitations(other.visit("root"))
-    assert set(links) == {"ann", "bob", "mara"}, "the leaver and the guest get no link"
+    assert set(links) == {"ann", "bob", "mara", "gus"}, "the leaver gets no link"
     other.ask("DELETE", "/cookie")
     other.go("about:blank")
 

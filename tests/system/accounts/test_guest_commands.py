@@ -1,0 +1,99 @@
+"""`herald` creates, converts and shows guests, and its chat commands work for them. All names are invented."""
+
+import contextlib
+import json
+
+import pytest
+from herald_harness.command import DONE, REFUSED, USAGE, Command, herald_run, terminal_lines, url
+
+PASSWORD = "a long password"
+
+
+class Company:
+    """ann is a full user, and carl is a guest. Both are in the private room atlas."""
+
+    def __init__(self, server, home):
+        self.server, self.home = server, home
+        self.admin("user", "add", "ann", "--new-password", PASSWORD)
+        self.admin("user", "add", "carl", "Carl Ostrow", "--guest", "--expires", "90d", "--new-password", PASSWORD)
+        self.as_user("ann", "room", "create", "atlas", "--private")
+        self.admin("room", "add", "atlas", "carl")
+
+    def run(self, *words, status=DONE, **more):
+        done = herald_run(self.home, *words, **more)
+        assert done.returncode == status, done
+        return done
+
+    def admin(self, *words, **more):
+        return self.run(*words, "--data", self.server.directory, **more)
+
+    def as_user(self, login, *words, **more):
+        return self.run(*words, "--server", url(self.server), "--user", login, "--password", PASSWORD, **more)
+
+
+@pytest.fixture
+def company(start, home):
+    return Company(start(), home)
+
+
+def test_lists_and_details_mark_a_guest(company):
+    assert "\nguest     yes\n" in (details := company.admin("user", "show", "carl").stdout) and "rooms     @atlas" in details
+    assert "guest" not in company.admin("user", "show", "ann").stdout
+    assert [json.loads(line)["login"] for line in company.admin("user", "list", "--guest", "--json").stdout.splitlines()] == ["carl"]
+    table = terminal_lines(company.home, "user", "list", "--data", company.server.directory)
+    assert [line.split()[0] for line in table if "guest" in line] == ["carl"]
+    assert "carl (guest)" in company.as_user("ann", "room", "members", "atlas").stdout
+
+
+def test_a_conversion_lists_what_the_guest_keeps(company):
+    company.admin("group", "add", "staff", "ann")
+    said = company.admin("user", "modify", "ann", "--guest", "yes").stderr
+    assert "keeps these rooms: @atlas;" in said and "with their rooms and applications: staff;" in said
+    company.admin("room", "remove", "atlas", "carl")
+    assert "is in no room" in company.admin("user", "modify", "carl", "--guest", "yes").stderr
+    company.as_user("ann", "user", "modify", "ann", "--guest", "no", status=REFUSED)
+    assert company.admin("user", "modify", "ann", "--guest", "no").stderr == ""
+    assert "guest" not in company.admin("user", "show", "ann").stdout
+
+
+def test_adding_a_guest_to_a_group_names_what_the_group_gives(company):
+    company.admin("room", "create", "lunch")
+    assert "guest" not in company.admin("group", "add", "devs", "ann").stderr
+    company.admin("group", "options", "devs", "--room", "lunch")
+    company.admin("app", "add", "gitea", "--directory", "--group", "devs")
+    company.admin("app", "add", "wiki", "--directory", "--everyone")
+    for words in ("group", "add", "devs", "carl"), ("user", "add", "dora", "--guest", "--group", "devs"):
+        said = company.admin(*words).stderr
+        assert "sees the room and the members of devs" in said and "also its guests: gitea\n" in said and "lunch" in said, said
+
+
+@pytest.mark.parametrize("words", [("add", "dora", "--guest", "no"), ("list", "--guest", "no"), ("modify", "dora", "--guest"),
+                                   ("modify", "dora", "--guest", "maybe")])
+def test_a_misplaced_or_missing_value_is_refused(home, words):
+    done = herald_run(home, "user", *words, "--data", home)
+    assert done.returncode == USAGE and "herald: --guest: " in done.stderr and "unknown" not in done.stderr, done
+
+
+def test_the_chat_commands_work_for_a_guest(company):
+    company.as_user("ann", "post", "--to", "@general", "door code")
+    company.as_user("ann", "post", "--to", "@atlas", "wiring plan")
+    expected = {("post", "--to", "@atlas", "thanks"): "", ("post", "--with", "ann", "a question"): "", ("history",): "wiring plan",
+                ("history", "--search", "plan from:ann"): "wiring plan", ("history", "--with", "ann"): "a question",
+                ("history", "--unread", "--mark-read", "--to", "@atlas"): "", ("rooms",): "@atlas", ("room", "list"): "@atlas",
+                ("room", "members", "atlas"): "ann", ("room", "joins", "atlas"): "carl", ("user", "show", "ann"): "@atlas",
+                ("user", "show", "carl"): "guest", ("group", "list"): "", ("room", "leave", "atlas"): "left"}
+    for words, text in expected.items():
+        done = company.as_user("carl", *words)
+        assert text in done.stdout and "door code" not in done.stdout and done.stderr == "", done
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("room", [(), ("--to", "@atlas")])
+def test_a_guest_chats_in_the_terminal(company, room):
+    words = "chat", *room, "--server", url(company.server), "--user", "carl", "--password", PASSWORD
+    with contextlib.closing(Command(company.home, *words)) as chat:
+        chat.ready()
+        company.as_user("ann", "post", "--to", "@atlas", "wiring plan")
+        chat.wait_out("wiring plan")
+        chat.end_input()
+        chat.expect_exit(DONE)

@@ -1,0 +1,31 @@
+"""A list creates no guest, neither as a guest nor as a full user, while a node has the previous release."""
+
+import pytest
+from herald_harness import binary, eventually
+from herald_harness.cluster import Cluster, needs_etcd
+from herald_harness.cluster_admin import upgrade
+from herald_harness.earlier import PREVIOUS, earlier
+from herald_harness.importer import Importer
+from herald_harness.site_files import Site
+
+pytestmark = [pytest.mark.long, needs_etcd]
+
+
+def test_guests_wait_for_the_last_upgrade_and_the_other_lines_do_not(start, home, tmp_path, monkeypatch):
+    current = binary()
+    monkeypatch.setenv("HERALDD", str(earlier(PREVIOUS)))
+    cluster = Cluster.of_three(start, tmp_path)
+    monkeypatch.setenv("HERALDD", str(current))
+    node = upgrade(cluster, 0)
+    importers = [Importer(way, node, home, tmp_path) for way in ("command", "http")]
+    importers[0].add(login="former", disabled=True)
+    for importer in importers:
+        report = importer.report(f"login,guest\ncarl,yes\nformer,yes\n{importer.way},\n")
+        assert [line for line in (2, 3, 4) if f"line {line}: " in report] == [2, 3] and "upgrade" in report, report
+        assert importer.user("carl") is None and "guest" not in importer.user("former") and importer.user(importer.way)
+    assert "upgrade" in Site(node, home).refusal({"users": {"carl": {"guest": True}}})
+
+    for number in 1, 2:
+        upgrade(cluster, number)
+    eventually(lambda: "upgrade" not in importers[0].report("login,guest\ncarl,yes\nformer,yes\n"), "every node supports guests")
+    assert importers[0].user("carl")["guest"] and importers[0].user("former")["guest"]
