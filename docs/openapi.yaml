@@ -8245,7 +8245,7 @@ components:
         changed: {type: integer, format: int32, description: "Like `updated`, without the accounts that only leave a group."}
         left: {type: integer, format: int32, description: The number of memberships that end.}
         new_groups: {type: array, maxItems: 1000, items: {type: string}, description: The groups that are created.}
-        missing: {type: integer, format: int32, description: "With `moves`, the number of enabled users who are not in the file, without admins, bots and applications' accounts. Absent if a line is unreadable."}
+        missing: {type: integer, format: int32, description: "With `moves`, the number of enabled users who are not in the file, without admins, bots and applications' accounts. Guests count only if the file has a guest. Absent if a line is unreadable."}
         first_missing: {type: array, maxItems: 20, items: {type: string}, description: The logins of the first of these users.}
         without_password:
           type: array
@@ -8283,6 +8283,7 @@ components:
         groups: {type: array, items: {type: string}}
         password: {type: boolean, description: "Whether the file has a password for the user."}
         disabled: {type: boolean, description: Present if the file marks the user as disabled.}
+        guest: {type: boolean, description: Present if the file marks the user as a guest.}
         expires_at: {type: string, format: date-time, description: Present if the file has a date.}
     PasswordHash:
       type: string

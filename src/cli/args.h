@@ -58,7 +58,7 @@ struct args {
     struct args_password password, new_password, code;
     const char
         *new_password_option; // "--new-password", or "--password" if that sets a new account's password
-    const char *login, *name, *email;                 // the new values for `modify`
+    const char *login, *name, *email;                            // the new values for `modify`
     const char *disabled, *is_admin, *is_guest, *email_verified; // "true" or "false", or NULL if not given
     const char *token_file, *ca, *data, *exec, *passwords;
     const char *to, *with, *since, *cursor_file; // NULL if not given

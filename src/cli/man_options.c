@@ -46,9 +46,11 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
     [CLI_OPTION_last_name] = "Applications receive it, and only an admin can change it.",
     [CLI_OPTION_email_verified] = "In an import, `yes` marks the addresses as verified unless their line "
                                   "says otherwise. Applications receive only verified addresses.",
-    [CLI_OPTION_is_guest] = "A change signs the user out. A new guest keeps all rooms and groups, which the command "
-                            "lists, and loses any moderator role.",
-    [CLI_OPTION_guest] = "A guest has only the rooms and groups that others give, and knows only their members.",
+    [CLI_OPTION_is_guest] =
+        "A change signs the user out. A new guest keeps all rooms and groups, which the command "
+        "lists, and loses any moderator role.",
+    [CLI_OPTION_guest] =
+        "A guest has only the rooms and groups that others give, and knows only their members.",
     [CLI_OPTION_disabled] = "A disabled user cannot log in, and the login stays taken.",
     [CLI_OPTION_expires] = "The account is then disabled, or the token refused. A date means the end of that "
                            "day in UTC. A time, "
@@ -118,10 +120,10 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "This accepts lines that give a self-registered account access to "
         "an application, or make it a moderator. `apply` needs it in each run "
         "that gives such an account any more access.",
-    [CLI_OPTION_disable_missing] =
-        "No user is deleted. Admins, bots and applications' accounts are not disabled, and guests only if the file has "
-        "a guest. If a line is "
-        "unreadable, or is refused and matches no account, no user is disabled.",
+    [CLI_OPTION_disable_missing] = "No user is deleted. Admins, bots and applications' accounts are not "
+                                   "disabled, and guests only if the file has "
+                                   "a guest. If a line is "
+                                   "unreadable, or is refused and matches no account, no user is disabled.",
     [CLI_OPTION_passwords] = "Only accounts that have no password in the imported file get one. The list has "
                              "the logins, names and passwords, and only its owner can read it. Moodle's "
                              "placeholder `changeme` counts as no password.",

@@ -79,8 +79,8 @@ struct column_places {
         size_t at;
     } roles[COLUMN_ROLES]; // Columns such as "is_bot" and "is_restricted".
     size_t role_count;
-    size_t slack_id;   // The column that would hold Slackbot's ID.
-    size_t role_names; // The column that would hold Mattermost's roles.
+    size_t slack_id;    // The column that would hold Slackbot's ID.
+    size_t role_names;  // The column that would hold Mattermost's roles.
     size_t role_status; // The column that would hold Slack's status, even if --columns ignores it.
     struct {
         size_t has_password, uuid, created;
@@ -110,7 +110,7 @@ struct columns_choice {
 };
 // Parses a value such as "login=Email,name=Full name". Returns -1 and sets `err` if it is invalid.
 int columns_choose(const char *text, struct columns_choice *args, struct err *err);
-bool columns_chosen(const struct columns_choice *args); // true if any column was chosen
+bool columns_chosen(const struct columns_choice *args);                      // true if any column was chosen
 bool columns_ignores(const struct columns_choice *args, enum column column); // Its heading is empty.
 // Returns a bit for each chosen column that exports usually omit in some JSON objects or LDIF entries: the
 // clear-text password, the groups, the expiry date, "guest", "disabled" and "deleted".

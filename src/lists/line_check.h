@@ -13,7 +13,8 @@ enum importer { IMPORTER_ANONYMOUS, IMPORTER_TOKEN, IMPORTER_ADMIN };
 int line_check(const struct list_record *record, enum importer importer, struct err *err);
 #define LINE_ADMIN_EXPIRY                                                                                    \
     "an admin's account cannot expire; remove the date from this line, or remove the admin role first"
-#define LINE_GUEST_ROLE "a guest cannot be an admin or a bot; correct the line, or remove the admin role first"
+#define LINE_GUEST_ROLE                                                                                      \
+    "a guest cannot be an admin or a bot; correct the line, or remove the admin role first"
 
 // Returns true, with the parsed name, if a room may have this group's name. Only the server can tell whether one has.
 bool line_group_may_be_taken(struct str group, struct login *name);

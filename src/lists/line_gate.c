@@ -14,7 +14,7 @@ enum effect {
     REPLACES_OWNER = 1 << 23,  // It also loses the name or the address that it has.
     SHARES_ADDRESS = 1 << 24,
     REVIVES = 1 << 25, // The account is enabled, or has expired and gets a later date. No rule permits that.
-    RESTRICTS = 1 << 26, // An enabled full user becomes a guest.
+    RESTRICTS = 1 << 26,   // An enabled full user becomes a guest.
     MARKS_GUEST = 1 << 27, // A disabled full user becomes a guest.
     UNRESTRICTS = 1 << 28, // A guest becomes a full user.
 };
@@ -112,7 +112,8 @@ static unsigned find_effects(const struct line_plan *plan, const struct line_use
     if (plan->action == LINE_CREATE) return effects | CREATES;
     bool revives =
         (plan->sets & CHANGE_SETS_DISABLED && account->disabled) || (plan->extends && account->expired);
-    if (plan->sets_guest) effects |= account->guest ? UNRESTRICTS : account->disabled ? MARKS_GUEST : RESTRICTS;
+    if (plan->sets_guest)
+        effects |= account->guest ? UNRESTRICTS : account->disabled ? MARKS_GUEST : RESTRICTS;
     return effects | USES_ACCOUNT | plan->sets | flag_if(plan->sets_expiry, CHANGE_SETS_EXPIRY) |
            flag_if(plan->renames || plan->replaces_part || plan->changes_address, DESCRIBES_OWNER) |
            flag_if(replaces_owner(plan, user, account), REPLACES_OWNER) | flag_if(revives, REVIVES);

@@ -12,15 +12,25 @@
 #define ATTRIBUTE_WORD(field, ...)   ", " #field
 #define EXPIRY_COLUMN                "account_expires_at"
 
-static const char *const all[ROW_COLUMNS_MOST] = {"login",         "name",
-                                                  "uuid",          "created_at",
-                                                  "modified_at",   "created_from",
-                                                  "password_hash", "last_active",
-                                                  "has_password",  "second_factors",
-                                                  "email",         "email_verified",
-                                                  "disabled",      "admin",
-                                                  "groups", "bot", "guest",
-                                                  EXPIRY_COLUMN,   USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
+static const char *const all[ROW_COLUMNS_MOST] = {"login",
+                                                  "name",
+                                                  "uuid",
+                                                  "created_at",
+                                                  "modified_at",
+                                                  "created_from",
+                                                  "password_hash",
+                                                  "last_active",
+                                                  "has_password",
+                                                  "second_factors",
+                                                  "email",
+                                                  "email_verified",
+                                                  "disabled",
+                                                  "admin",
+                                                  "groups",
+                                                  "bot",
+                                                  "guest",
+                                                  EXPIRY_COLUMN,
+                                                  USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
 #define USUAL     6  // the number of default columns
 #define READ_ONLY 7  // the first column that an import cannot set
 #define OPTIONAL  10 // the first optional column
@@ -82,11 +92,12 @@ int row_choose(const char *list, struct row_columns *columns, struct err *err) {
         struct str name = {at, strcspn(at, ", ")};
         const char *column = find(name);
         if (!column || columns->count == ROW_COLUMNS_MOST)
-            return err_set(err, ERR_INVALID,
-                           "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
-                           "created_from, email, email_verified, disabled, admin, groups, bot, guest, " EXPIRY_COLUMN
-                               USER_ATTRIBUTES(ATTRIBUTE_WORD) ", last_active, has_password, second_factors",
-                           (int)name.len, name.ptr);
+            return err_set(
+                err, ERR_INVALID,
+                "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
+                "created_from, email, email_verified, disabled, admin, groups, bot, guest, " EXPIRY_COLUMN
+                    USER_ATTRIBUTES(ATTRIBUTE_WORD) ", last_active, has_password, second_factors",
+                (int)name.len, name.ptr);
         columns->names[columns->count++] = column;
         for (size_t i = READ_ONLY; i < OPTIONAL; i++) columns->read_only |= column == all[i];
         at += name.len;

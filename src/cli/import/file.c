@@ -153,7 +153,8 @@ static enum exits check_server(struct import *import) {
         api_wait(api, &ask) && !api->servers.unsupported ? EXIT_DONE : refusal_say(api, &ask);
     struct err err;
     const struct value *about = outcome == EXIT_DONE && ask.end == ASK_ANSWERED && ask.status == 200
-                                    ? value_read(api->parser, buf_str(&ask.answer), &err) : NULL;
+                                    ? value_read(api->parser, buf_str(&ask.answer), &err)
+                                    : NULL;
     if (about != NULL)
         import->privacy = value_is_true(value_member(about, "private")) ? PRIVACY_PRIVATE : PRIVACY_OPEN;
     ask_fini(&ask);

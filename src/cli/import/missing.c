@@ -14,7 +14,7 @@ struct missing {
     struct seen of_apps;  // the logins of applications' accounts
     struct seen matched;  // the case-folded logins of refused lines that have an account
     struct noted refused; // enabled users whose lines were refused
-    struct noted guests; // the missing guests, if the file has none
+    struct noted guests;  // the missing guests, if the file has none
     struct buf people;    // UUID and login of each user, NUL-terminated
     struct buf shown;     // the users as the command prints them
     uint64_t count, all;

@@ -57,7 +57,8 @@ static int add_apps(struct buf *names, const struct value *response, const char 
     for (const struct value *app; (app = value_next(&apps)) != NULL;) {
         struct value_walk groups = value_walk(value_member(app, "groups"));
         for (const struct value *each; (each = value_next(&groups)) != NULL;)
-            if (str_equal_text(value_text(each), group) && add_name(names, value_member_text(app, "name")) != 0)
+            if (str_equal_text(value_text(each), group) &&
+                add_name(names, value_member_text(app, "name")) != 0)
                 return -1;
     }
     return 0;
@@ -74,7 +75,8 @@ void guest_say_group(struct api *api, const char *group_uuid, const char *login)
         say("the members of %s also join these rooms: %.*s", name, (int)rooms.len, rooms.data);
     if (exchange_try(api, "/v1/apps", "", &response) == EXIT_DONE && add_apps(&apps, response, name) == 0 &&
         apps.len > 0)
-        say("these applications admit the members of %s, also its guests: %.*s", name, (int)apps.len, apps.data);
+        say("these applications admit the members of %s, also its guests: %.*s", name, (int)apps.len,
+            apps.data);
     buf_free(&rooms);
     buf_free(&apps);
 }

@@ -35,13 +35,15 @@ static const struct cli_row subcommands[] = {
              "--new-password sets the new user's password. Without --user, --password does the same. With "
              "--user, --password is the admin's password.\n"
              "If the new user gets no password, the command shows how to create a link for choosing one.",
-     .manual = "The full name defaults to the first and last name, or is empty. Only an admin can change or "
-               "delete an account that has no password. The command fails if the login is taken, whereas "
-               "`user import` skips existing users. --group, --guest, --bot and --job-title need an admin, and the "
-               "group must exist.",
+     .manual =
+         "The full name defaults to the first and last name, or is empty. Only an admin can change or "
+         "delete an account that has no password. The command fails if the login is taken, whereas "
+         "`user import` skips existing users. --group, --guest, --bot and --job-title need an admin, and the "
+         "group must exist.",
      .example = "carol 'Carol Reed' --email carol@example.org --group staff"},
     {"list", "[WORD...]", 0, -1, "list users, or find who has access or is inactive",
-     .needs_with = needs_of_list, .run = user_list_run, .options = "--app --status --guest --inactive --without",
+     .needs_with = needs_of_list, .run = user_list_run,
+     .options = "--app --status --guest --inactive --without",
      .more = "On a terminal, an admin gets a table with the last activity, passwords and second factors. "
              "Otherwise, each line has the UUID, the time of creation, the login and the full name, oldest "
              "first.\n"
@@ -144,7 +146,8 @@ static const struct cli_row subcommands[] = {
          "admin token recreates the same users. Password hashes are included only with --with-secrets.",
      .manual =
          "The imported users keep their UUIDs, timestamps and order. CSV has the columns `email, "
-         "email_verified, disabled, groups, guest, account_expires_at, first_name, last_name` and `job_title` if an "
+         "email_verified, disabled, groups, guest, account_expires_at, first_name, last_name` and "
+         "`job_title` if an "
          "account "
          "has a value for them. "
          "For admins, --columns can also name `last_active`, `has_password` and `second_factors`, which an "

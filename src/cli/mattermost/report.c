@@ -73,7 +73,8 @@ static struct str bytes_of(const struct uuid *uuid) {
 
 static bool add_outsider(const struct account *account, void *context) {
     struct outsiders *found = context;
-    if (!account_is_everybody(account) || account->bot || seen_has(&found->members, bytes_of(&account->uuid))) return true;
+    if (!account_is_everybody(account) || account->bot || seen_has(&found->members, bytes_of(&account->uuid)))
+        return true;
     add_name(found->report, "  ", found->team->name);
     add_name(found->report, "\t", str_of(account->login));
     add_name(found->report, "\t", str_of(account->name));
@@ -112,9 +113,11 @@ static void print_unrestricted_guests(struct report *report) {
         add_text(report, "\n");
     }
     add_text(report, report->rows.len > 0 ? "\n" : "");
-    print_section(report,
-                  "Guests whose accounts are full users (herald user modify LOGIN --guest yes limits them to their "
-                  "rooms):", "");
+    print_section(
+        report,
+        "Guests whose accounts are full users (herald user modify LOGIN --guest yes limits them to their "
+        "rooms):",
+        "");
 }
 
 static void print_authors(struct report *report) {

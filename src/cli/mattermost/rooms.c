@@ -107,8 +107,8 @@ static int add_room(struct history_job *job, struct chat_place *place) {
 static int add_member(struct history_job *job, struct chat_place *place, const struct place_member *member) {
     const struct author *user = member->author;
     bool moderates = member->is_moderator && !user->is_guest;
-    const struct user_room_change fields = {.sets = USER_ROOM_JOINS | (moderates ? USER_ROOM_SETS_MODERATOR : 0u),
-                                            .moderator = moderates};
+    const struct user_room_change fields = {
+        .sets = USER_ROOM_JOINS | (moderates ? USER_ROOM_SETS_MODERATOR : 0u), .moderator = moderates};
     job->catalog.omitted[OMITTED_MODERATOR] += moderates != member->is_moderator;
     if (!user->has_account) {
         job->catalog.omitted[OMITTED_MEMBER_ACCOUNT]++;

@@ -121,7 +121,8 @@ static bool read_guest(struct site_entry *entry, struct user *user) {
     after->guest = user->before.guest || flag_or(entry, "guest", false);
     user->change.extension.sets_guest = user->change.extension.guest = after->guest != user->before.guest;
     if (user->before.guest && after->admin)
-        return SITE_REFUSE(entry, "admin", "a guest cannot be an admin; first use herald user modify LOGIN --guest no");
+        return SITE_REFUSE(entry, "admin",
+                           "a guest cannot be an admin; first use herald user modify LOGIN --guest no");
     if (after->guest && after->admin)
         return SITE_REFUSE(entry, "guest", "an admin cannot be a guest; write admin: no, or remove this key");
     if (!user->before.guest && after->guest && (after->bot || entry->posts))
@@ -221,8 +222,9 @@ static void warn_of_account(struct site_entry *entry, const struct account *befo
     if (after->admin && value_member(entry->body, "admin") == NULL && !entry->only_disables)
         site_warn(entry, "stays an admin although the entry does not say so; write admin: yes or admin: no");
     if (before->guest && !entry->only_disables && !flag_or(entry, "guest", false))
-        site_warn(entry, "stays a guest although the entry does not say so; write guest: yes, or use herald user "
-                         "modify LOGIN --guest no");
+        site_warn(entry,
+                  "stays a guest although the entry does not say so; write guest: yes, or use herald user "
+                  "modify LOGIN --guest no");
     if (after->guest && !before->guest)
         site_warn(entry, "the guest keeps the rooms that herald user show LOGIN lists");
     if (!before->has_secret && value_member(entry->body, "password") != NULL)
@@ -274,8 +276,8 @@ bool site_plan_user(struct site_entry *entry) {
     }
     user.change.kind = user.exists ? CHANGE_MODIFY : CHANGE_CREATE;
     user.change.uuid = user.after.uuid;
-    bool planned = read_names(entry, &user) && read_email(entry, &user) && read_rights(entry, &user) && read_guest(entry, &user) &&
-                   pass_gate(entry, &user) && keep_an_admin(entry, &user) &&
+    bool planned = read_names(entry, &user) && read_email(entry, &user) && read_rights(entry, &user) &&
+                   read_guest(entry, &user) && pass_gate(entry, &user) && keep_an_admin(entry, &user) &&
                    (user.exists ? modify(entry, &user) : create(entry, &user));
     // A refused user is known too, so that the entries that name it report only their own mistakes.
     if (!planned && !user.exists) user.after.bot = true;
