@@ -7184,7 +7184,7 @@ paths:
       tags: [identities]
       summary: Approve a sign-up request
       description: >-
-        Creates the account in its groups, and tells its user by e-mail. If the login has been taken, the request keeps waiting.
+        Creates the account in its groups and rooms, and tells its user by e-mail. If the login has been taken, the request keeps waiting.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: id
@@ -9736,6 +9736,12 @@ components:
       additionalProperties: false
       properties:
         groups: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Uuid'}}
+        guest: {type: boolean, description: The accounts are guests. The default is false.}
+        rooms:
+          description: The names or UUIDs of the open or private user rooms that the guests join.
+          type: array
+          maxItems: 20
+          items: {type: string}
         uses: {type: integer, minimum: 1, maximum: 10000, description: The default is 1.}
         expires: {type: string, description: A duration of at most 365d. The default is 7d.}
         approve:
@@ -9750,6 +9756,19 @@ components:
         properties:
           uuid: {$ref: '#/components/schemas/Uuid'}
           name: {type: string}
+    SignupGuest: {const: true, description: The account is a guest. Other sign-ups lack this field.}
+    SignupRooms:
+      description: >-
+        The user rooms that the guest joins. Rooms that were deleted, archived or made private since the
+        link was created are omitted. Other sign-ups lack this field.
+      type: array
+      items:
+        type: object
+        required: [uuid, name, private]
+        properties:
+          uuid: {$ref: '#/components/schemas/Uuid'}
+          name: {type: string}
+          private: {type: boolean}
     Signup:
       type: object
       required: [id, state, groups, uses, used, approve, needs_approval, created_at, expires_at]
@@ -9757,6 +9776,8 @@ components:
         id: {$ref: '#/components/schemas/Uuid'}
         state: {type: string, x-extensible-enum: [active, used_up, expired, ended]}
         groups: {$ref: '#/components/schemas/SignupGroups'}
+        guest: {$ref: '#/components/schemas/SignupGuest'}
+        rooms: {$ref: '#/components/schemas/SignupRooms'}
         uses: {type: integer, format: int32}
         used: {type: integer, format: int32}
         approve: {type: [boolean, 'null']}
@@ -9786,6 +9807,7 @@ components:
       properties:
         needs_approval: {type: boolean}
         groups: {$ref: '#/components/schemas/SignupGroups'}
+        guest: {$ref: '#/components/schemas/SignupGuest'}
         password_min: {type: integer, format: int32, description: The minimum length of a password.}
     SignupReceipt:
       description: The sign-up awaits approval, and no account exists yet.
@@ -9819,6 +9841,8 @@ components:
         name: {type: string}
         email: {type: string, description: The address is not verified. It may be empty.}
         groups: {$ref: '#/components/schemas/SignupGroups'}
+        guest: {$ref: '#/components/schemas/SignupGuest'}
+        rooms: {$ref: '#/components/schemas/SignupRooms'}
         signup: {$ref: '#/components/schemas/Uuid'}
         created_from: {type: string}
         created_at: {$ref: '#/components/schemas/Time'}

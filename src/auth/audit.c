@@ -123,7 +123,8 @@ static void audit_account(enum audit_event event, const struct change *change, c
         add_detail(&what, flag_field("disabled", change->disabled));
     if (change->verified) add_detail(&what, flag_field("email_verified", true));
     if (change->is_bot) add_detail(&what, flag_field("bot", true));
-    if (change->extension.sets_guest) add_detail(&what, flag_field("guest", account->guest));
+    if (change->extension.sets_guest || (event == AUDIT_account_made && account->guest))
+        add_detail(&what, flag_field("guest", account->guest));
     if (change->signin.removes_ssh_keys) add_detail(&what, flag_field("remove_ssh_keys", true));
     if (change->extension.sets_expiry || change->extension.expired || sets & CHANGE_SETS_EXPIRY)
         add_detail(&what, L_STR("expires_at", expiry_format(account->expires_ms, date)));
@@ -133,15 +134,18 @@ static void audit_account(enum audit_event event, const struct change *change, c
 static void audit_signup_link(const struct change *change, struct audit what) {
     static const char *const approvals[] = {
         [APPROVAL_NEVER] = "no", [APPROVAL_ALWAYS] = "yes", [APPROVAL_WITH_APPS] = "default"};
-    char link[UUID_TEXT_SIZE], groups[SIGNUP_GROUPS_MAX * UUID_TEXT_SIZE];
+    char link[UUID_TEXT_SIZE], groups[SIGNUP_LIST_MAX * UUID_TEXT_SIZE], rooms[sizeof groups];
     struct signup_terms terms;
-    bool adds = change->kind == CHANGE_SIGNUP_ADD && signup_terms_decode(change->value, &terms);
+    bool adds = change->kind == CHANGE_SIGNUP_ADD && signup_terms_decode(change, &terms);
     add_detail(&what, uuid_field("signup", &change->uuid, link));
     if (adds) {
-        const struct str uuids = {(const char *)terms.groups.uuids, terms.groups.count * sizeof(struct uuid)};
         add_detail(&what, L_INT("uses", terms.uses));
         add_detail(&what, L_STR("approve", approvals[terms.approval]));
-        add_detail(&what, uuid_list_field("groups", uuids, groups));
+        add_detail(&what, uuid_list_field("groups", signup_list_bytes(&terms.groups), groups));
+    }
+    if (adds && terms.guest) {
+        add_detail(&what, flag_field("guest", true));
+        add_detail(&what, uuid_list_field("rooms", signup_list_bytes(&terms.rooms), rooms));
     }
     audit(adds ? AUDIT_signup_made : AUDIT_signup_deleted, &what);
 }

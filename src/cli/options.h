@@ -232,6 +232,9 @@
       "send account events instead of a room's messages")                                                    \
     X(signup_group, "--group", NULL, "NAME", ONE, CLI_IN(signup),                                            \
       "new accounts join this group; repeatable")                                                            \
+    X(signup_guest, "--guest", NULL, NULL, NONE, CLI_IN(signup), "new accounts are guests")                  \
+    X(signup_room, "--room", NULL, "ROOM", ONE, CLI_IN(signup),                                              \
+      "the guests join this user room; repeatable")                                                          \
     X(signup_uses, "--uses", NULL, "N", ONE, CLI_IN(signup), "how many users can sign up (1)")               \
     X(signup_expires, "--expires", NULL, "TIME", ONE, CLI_IN(signup),                                        \
       "a duration, a date or a time, at most 365d ahead (7d)")                                               \

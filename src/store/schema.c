@@ -409,6 +409,7 @@ static const struct {
     {38, GROUP_ROOMS_MIGRATION},
     // The state behind batch level 34.
     {39, GUESTS_MIGRATION},
+    {39, SIGNUP_GUESTS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

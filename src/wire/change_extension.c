@@ -4,6 +4,7 @@
 #include "wire/coder.h"
 #include "wire/group_mentions.h"
 #include "wire/missed_change.h"
+#include "wire/signup_change.h"
 
 enum {
 #define EXTENSION_BIT(flag, level) BIT_##flag,
@@ -138,8 +139,9 @@ static void code_room_kind(struct coder *coder, struct change *change) {
     change->extension.room_kind = (enum room_kind)kind;
 }
 
-static void code_group_rooms(struct coder *coder, struct change *change) {
-    coder_require(coder, change->kind == CHANGE_GROUP_ADD || change->kind == CHANGE_GROUP_MODIFY);
+static void code_rooms(struct coder *coder, struct change *change) {
+    coder_require(coder, change->kind == CHANGE_GROUP_ADD || change->kind == CHANGE_GROUP_MODIFY ||
+                             change->kind == CHANGE_SIGNUP_ADD);
     code_value(coder, &change->extension.rooms, GROUP_ROOMS_MAX * sizeof(struct uuid));
     coder_require(coder, change->extension.rooms.len % sizeof(struct uuid) == 0);
 }
@@ -178,10 +180,13 @@ void change_extension_code(struct coder *coder, struct change *change) {
         coder_require(coder, posts(change->kind) || change->kind == CHANGE_EDIT);
         group_mentions_code(coder, &extension->groups);
     }
-    if (extension->sets_rooms) code_group_rooms(coder, change);
+    if (extension->sets_rooms) code_rooms(coder, change);
     coder_require(coder, !extension->stays_out || change->kind == CHANGE_ROOM_MEMBER_LEAVE);
     if (extension->sets_guest) {
-        coder_require(coder, change->kind == CHANGE_CREATE || change->kind == CHANGE_MODIFY);
+        coder_require(coder, change->kind == CHANGE_CREATE || change->kind == CHANGE_MODIFY ||
+                                 change->kind == CHANGE_SIGNUP_ADD);
         extension->guest = code_flag(coder, extension->guest);
     }
+    if (change->kind == CHANGE_SIGNUP_ADD)
+        coder_require(coder, coder->status != 0 || signup_terms_decode(change, &(struct signup_terms){0}));
 }

@@ -49,7 +49,7 @@
 //             Such a GROUP_MODIFY needs no bit in `sets`.
 //   stays_out  A ROOM_MEMBER_LEAVE keeps groups from adding the user to the room, even if the user is no member now.
 //   sets_guest  A CREATE or MODIFY gives the account the flag `guest` (store/directory/guests.h). Such a MODIFY needs no
-//             bit in `sets`.
+//             bit in `sets`. A SIGNUP_ADD for guests has this flag and `sets_rooms` (signup_change.h).
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \

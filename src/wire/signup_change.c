@@ -18,24 +18,42 @@ static void code_terms(struct coder *coder, struct signup_terms *terms) {
     terms->approval = (enum signup_approval)code_natural(coder, terms->approval, 1);
     terms->groups.count = (unsigned)code_natural(coder, terms->groups.count, 1);
     coder_require(coder, terms->uses > 0 && terms->uses <= SIGNUP_USES_MAX &&
-                             terms->approval <= APPROVAL_WITH_APPS &&
-                             terms->groups.count <= SIGNUP_GROUPS_MAX);
+                             terms->approval <= APPROVAL_WITH_APPS && terms->groups.count <= SIGNUP_LIST_MAX);
     for (unsigned i = 0; coder->status == 0 && i < terms->groups.count; i++)
         code_uuid(coder, &terms->groups.uuids[i]);
 }
 
-int signup_terms_encode(const struct signup_terms *terms, struct buf *out) {
-    struct coder coder = {.out = out};
+int signup_terms_encode(const struct signup_terms *terms, struct change *add, struct buf *storage) {
+    struct coder coder = {.out = storage};
     struct signup_terms copy = *terms;
+    assert(storage->len == 0 && (terms->guest || terms->rooms.count == 0));
     code_terms(&coder, &copy);
-    return coder.status;
+    size_t len = storage->len;
+    if (coder.status != 0 || buf_append_str(storage, signup_list_bytes(&terms->rooms)) != 0) return -1;
+    add->value = (struct str){storage->data, len};
+    add->extension.sets_guest = add->extension.guest = add->extension.sets_rooms = terms->guest;
+    add->extension.rooms = (struct str){storage->data + len, storage->len - len};
+    return 0;
 }
 
-bool signup_terms_decode(struct str value, struct signup_terms *terms) {
+static bool decode_value(struct str value, struct signup_terms *terms) {
     struct coder coder = {.left = value};
     memset(terms, 0, sizeof *terms);
     code_terms(&coder, terms);
     return coder.status == 0 && coder.left.len == 0;
+}
+
+bool signup_terms_decode(const struct change *add, struct signup_terms *terms) {
+    const struct change_extension *extension = &add->extension;
+    if (!decode_value(add->value, terms)) return false;
+    if (!extension->sets_guest && !extension->sets_rooms) return true;
+    if (!extension->sets_guest || !extension->guest || !extension->sets_rooms ||
+        extension->rooms.len > sizeof terms->rooms.uuids)
+        return false;
+    terms->guest = true;
+    terms->rooms.count = (unsigned)(extension->rooms.len / sizeof *terms->rooms.uuids);
+    if (terms->rooms.count > 0) memcpy(terms->rooms.uuids, extension->rooms.ptr, extension->rooms.len);
+    return true;
 }
 
 struct uuid signup_used_link(const struct change *use) {
@@ -64,5 +82,5 @@ void signup_change_code(struct coder *coder, struct change *change) {
     if (change->kind == CHANGE_SIGNUP_USE) code_use(coder, change);
     if (change->kind != CHANGE_SIGNUP_ADD) return;
     code_value(coder, &change->value, CHANGE_VALUE_MAX);
-    coder_require(coder, coder->status != 0 || signup_terms_decode(change->value, &terms));
+    coder_require(coder, coder->status != 0 || decode_value(change->value, &terms));
 }

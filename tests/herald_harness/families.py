@@ -29,7 +29,7 @@ from .receiver import Receiver
 from .replicas import reports, tables_of
 from .room_requests import path_of
 from .server import Server
-from .signups import write_signups
+from .signups import write_guest_signups, write_signups
 from .site_files import Site as SiteFiles
 from .site_files import secret
 from .ssh_keys import encode_key
@@ -466,6 +466,16 @@ def write_group_mentions(site: WritingSite) -> None:
         assert (refusal.code, as_user(site, author, "GET", "/v1/group-names")["names"]) == ("upgrade_pending", [])
 
 
+def write_guest_links(site: WritingSite) -> None:
+    """Before level 34, a link for guests is refused, because an older node would create a full user."""
+    if site.level >= 34:
+        write_guest_signups(site)
+        return
+    is_new = "favorites" in site.manage("GET", "/v1/features")["features"]
+    refusal = site.request("POST", "/v1/signups", {"guest": True}, token=site.admin)
+    assert refusal.code == "upgrade_pending" if is_new else refusal.status == 422, refusal
+
+
 def write_follows(site: WritingSite) -> None:
     author, follower = site.add_user(), site.add_user()
     thread = f"to=@general&thread={post(site, author, 'to=@general', 'root')['id']}"
@@ -541,7 +551,7 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     18: [write_site_passwords, write_signups, write_unix_accounts, write_session_ends],
     23: [write_logouts, write_ends_of_access, write_notification_choices, write_thread],
     27: [write_follows, write_program_rooms],
-    29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions],
+    29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions, write_guest_links],
     31: [write_job_title],
     33: [write_group_rooms, write_favorites],
 }

@@ -44,6 +44,16 @@ def members(site: Provider, group: dict[str, Any]) -> list[str]:
     return sorted(member["login"] for member in site.manage("GET", f"/v1/groups/{group['uuid']}/members")["members"])
 
 
+def add_room(site: Provider, **fields: object) -> dict[str, Any]:
+    """Returns a new user room in the form in which a link lists it."""
+    room = site.manage("POST", "/v1/rooms", {"name": new_name()} | fields)
+    return {field: room[field] for field in ("uuid", "name", "private")}
+
+
+def rooms_of(site: Provider, account: dict[str, Any]) -> list[str]:
+    return [room["name"] for room in site.manage("GET", f"/v1/rooms?user={account['uuid']}")["rooms"]]
+
+
 def write_signups(site: Provider) -> None:
     """Makes every write that the API offers, and leaves a link and a request."""
     groups = [site.add_group()["uuid"]]
@@ -53,3 +63,12 @@ def write_signups(site: Provider) -> None:
         site.manage(method, f"{REQUESTS}/{guarded.use().json['id']}")
     assert guarded.use().status == 202
     site.manage("DELETE", f"/v1/signups/{direct.id}")
+
+
+def write_guest_signups(site: Provider) -> None:
+    """Creates a guest at once and another by approval, and leaves a link and a request."""
+    rooms = [add_room(site, private=private)["name"] for private in (False, True)]
+    direct, guarded = (Link(site, guest=True, rooms=rooms, approve=approve, uses=3) for approve in (False, True))
+    for account in direct.use().json, site.manage("POST", f"{REQUESTS}/{guarded.use().json['id']}"):
+        assert account["guest"] and rooms_of(site, account) == rooms
+    assert guarded.use().status == 202

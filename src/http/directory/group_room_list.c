@@ -34,15 +34,18 @@ static const char *obstacle_of(const struct user_room *room, bool must_last) {
     return must_last && room->temporary ? "this room is temporary; choose a permanent room" : NULL;
 }
 
+bool group_room_list_parse_name(struct str text, struct login *name) {
+    if (text.len > LOGIN_MAX_BYTES) return false;
+    (void)str_take_prefix(&text, "#"); // The chat shows @NAME as #NAME.
+    return user_room_name_parse(text, name);
+}
+
 static int add_room(struct store *store, struct str text, struct group_rooms *rooms, group_room_warner *warn,
                     void *context, struct err *err) {
-    struct str bare = text;
     struct user_room room;
     struct uuid uuid;
     struct login name;
-    (void)str_take_prefix(&bare, "#"); // The chat shows @NAME as #NAME.
-    if (text.len > LOGIN_MAX_BYTES || !user_room_name_parse(bare, &name))
-        return refuse(err, USER_ROOM_NAME_RULE);
+    if (!group_room_list_parse_name(text, &name)) return refuse(err, USER_ROOM_NAME_RULE);
     int found = uuid_parse(text, &uuid) ? store_user_room(store, &uuid, &room, err)
                 : warn != NULL          ? find_by_any_name(store, name.fold, &room, err)
                                         : store_user_room_named(store, name.fold, &room, err);

@@ -9,6 +9,8 @@
 
 typedef void group_room_warner(const char *warning, void *context);
 
+// Parses an entry of a list of rooms as NAME, @NAME or #NAME. A UUID passes too.
+bool group_room_list_parse_name(struct str text, struct login *name);
 // Reads an array of the names or UUIDs of user rooms, or null for none. Returns 1, 0 with the reason for a refusal in
 // `err`, or -1. A refusal reveals private rooms, so the client must be an admin.
 // Unless `warn` is NULL, former names count too, and unsuitable rooms are skipped instead of refused. So are temporary

@@ -20,6 +20,8 @@ struct wording {
     const char *fragment; // the part of {link} before the token; empty if there is no token
 };
 
+#define GUEST_NOTE TRANSLATABLE("You join as a guest, and will see only the rooms to which you are added.")
+
 static const struct wording test = {
     TRANSLATABLE("Test e-mail from {site}"),
     TRANSLATABLE(
@@ -92,6 +94,10 @@ static const struct wording *wording_of(enum email_kind kind, const struct accou
     }
 }
 
+static bool announces_account(const struct wording *wording) {
+    return wording == &welcome || wording == &approval || wording == &invitation;
+}
+
 int email_write(struct mailer *mailer, struct outgoing_email *email, const char *site,
                 const struct language *language, struct str subject, struct str body) {
     char from[SMTP_ADDRESS_SIZE], to[SMTP_ADDRESS_SIZE];
@@ -131,6 +137,11 @@ static int write_message(struct http_worker *worker, const struct wording *wordi
     };
     rc |= language_format(&subject, language, wording->subject, values, mime_append_line);
     rc |= language_format(&body, language, wording->body, values, mime_append_line);
+    if (account->guest && announces_account(wording)) {
+        rc |= buf_append_text(&body, "\n");
+        rc |= language_format(&body, language, GUEST_NOTE, values, mime_append_line);
+        rc |= buf_append_text(&body, "\n");
+    }
     rc |= buf_reserve(&email->message, HEADERS_RESERVE + ENCODING_GROWTH * body.len);
     if (rc == 0)
         rc = email_write(worker->server->mailer, email, site, language, buf_str(&subject), buf_str(&body));

@@ -33,7 +33,7 @@ bool signup_corrects_address(const struct call *call);
 bool signup_permit_address(struct call *call);
 const char *signup_state_name(enum signup_state state);
 // Writes the field `groups` with the groups that still exist.
-void signup_put_groups(struct store *store, struct json_writer *json, const struct signup_groups *groups);
+void signup_put_groups(struct store *store, struct json_writer *json, const struct signup_list *groups);
 
 // --- signup_admin.c: managing links and requests -----------------------------------------------------------
 extern const struct step signup_admin_steps[];

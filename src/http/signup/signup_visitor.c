@@ -40,7 +40,7 @@ const char *signup_state_name(enum signup_state state) {
     return states[state].name;
 }
 
-void signup_put_groups(struct store *store, struct json_writer *json, const struct signup_groups *groups) {
+void signup_put_groups(struct store *store, struct json_writer *json, const struct signup_list *groups) {
     json_begin_array(json, "groups");
     for (unsigned i = 0; i < groups->count; i++) {
         struct group group;
@@ -122,6 +122,7 @@ static enum step_result step_describe_link(struct call *call) {
     struct json_writer json = call_begin_json(call);
     json_put_bool(&json, "needs_approval", approval == 1);
     signup_put_groups(store, &json, &link.terms.groups);
+    if (link.terms.guest) json_put_bool(&json, "guest", true); // Only members learn the rooms.
     json_put_int(&json, "password_min", (int64_t)call->worker->settings.password_min);
     call_send_json(call, 200, &json);
     return STEP_OVER;

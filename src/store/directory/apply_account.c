@@ -96,8 +96,9 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
     check(change);
     assert(change->login.name[0] && change->login.fold[0]);
     fill(&account, change, store->meta.clock + 1);
+    bool chooses_guest = account.guest && change->creator != CREATOR_LINK; // An admin has chosen for a link.
     if ((account.admin && !person_allows(change)) ||
-        ((account.disabled || account.verified || account.bot || account.guest || account.expires_ms != 0) &&
+        ((account.disabled || account.verified || account.bot || chooses_guest || account.expires_ms != 0) &&
          !admin_allows(change)))
         return OUTCOME_FORBIDDEN;
     if (account.admin && account.expires_ms != 0)

@@ -1,12 +1,12 @@
 // Reads, adds and ends sign-up links. See signups.h.
+#include "store/messages/messages_private.h"
 #include "store/signin/apps.h"
 #include "store/signin/signups_private.h"
 
-bool row_groups(struct row *row, int column, struct signup_groups *groups) {
-    groups->count = (unsigned)((size_t)sqlite3_column_bytes(row->statement, column) / sizeof *groups->uuids);
-    return groups->count == 0 ||
-           (groups->count <= SIGNUP_GROUPS_MAX &&
-            row_bytes(row, column, groups->uuids, groups->count * sizeof *groups->uuids));
+bool row_signup_list(struct row *row, int column, struct signup_list *list) {
+    list->count = (unsigned)((size_t)sqlite3_column_bytes(row->statement, column) / sizeof *list->uuids);
+    return list->count == 0 || (list->count <= SIGNUP_LIST_MAX &&
+                                row_bytes(row, column, list->uuids, signup_list_bytes(list).len));
 }
 
 int signup_count_at(struct store *store, enum statement which, int64_t now_ms, struct err *err) {
@@ -32,12 +32,14 @@ static int next_link(struct row *row, struct signup_link *link, struct err *err)
                                  .created_ms = row_number(row, 3),
                                  .terms = {.expires_ms = row_number(row, 4),
                                            .uses = (unsigned)row_natural(row, 5),
-                                           .approval = (enum signup_approval)row_natural(row, 6)},
+                                           .approval = (enum signup_approval)row_natural(row, 6),
+                                           .guest = row_number(row, 10) != 0},
                                  .used = (unsigned)row_natural(row, 8),
                                  .ended = (enum signup_state)row_natural(row, 9)};
     bool whole = row_id(row, 1, &link->id) &&
                  row_bytes(row, 2, link->terms.secret.bytes, sizeof link->terms.secret.bytes) &&
-                 row_groups(row, 7, &link->terms.groups);
+                 row_signup_list(row, 7, &link->terms.groups) &&
+                 row_signup_list(row, 11, &link->terms.rooms) && row_uuid(row, 12, &link->issuer);
     return whole ? 1 : row_damaged(row, err);
 }
 
@@ -79,12 +81,18 @@ int store_signup_needs_approval(struct store *store, const struct signup_link *l
                                                       : link->terms.approval != APPROVAL_NEVER;
 }
 
+int store_signup_room(struct store *store, const struct uuid *uuid, uint64_t created, struct user_room *room,
+                      struct err *err) {
+    int found = store_user_room(store, uuid, room, err);
+    return found == 1 ? !room->archived && room->private_since < created : found;
+}
+
 // --- changes -----------------------------------------------------------------------------------------------
 
 enum outcome apply_signup_add(struct store *store, const struct change *change, struct answer *answer,
                               struct err *err) {
     struct signup_terms terms;
-    if (!admin_allows(change) || !signup_terms_decode(change->value, &terms)) return OUTCOME_FORBIDDEN;
+    if (!admin_allows(change) || !signup_terms_decode(change, &terms)) return OUTCOME_FORBIDDEN;
     int active = store_count_active_signups(store, change->at_ms, err);
     if (active < 0) return OUTCOME_FAILED;
     if (active >= SIGNUP_LINKS_MAX)
@@ -92,8 +100,9 @@ enum outcome apply_signup_add(struct store *store, const struct change *change, 
                              "the limit is 1000 active sign-up links; delete a link first");
     if (STORE_RUN(store, STATEMENT_SIGNUP_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_ID(&change->uuid),
                   AS_DIGEST(&terms.secret), AS_NUMBER(change->at_ms), AS_NUMBER(terms.expires_ms),
-                  AS_NATURAL(terms.uses), AS_NATURAL(terms.approval), AS_GROUPS(&terms.groups),
-                  AS_ID_OR_NULL(uuid_is_nil(&change->person) ? &change->admin : &change->person)) != 0)
+                  AS_NATURAL(terms.uses), AS_NATURAL(terms.approval), AS_SIGNUP_LIST(&terms.groups),
+                  AS_ID_OR_NULL(uuid_is_nil(&change->person) ? &change->admin : &change->person),
+                  AS_NUMBER(terms.guest), AS_SIGNUP_LIST(&terms.rooms)) != 0)
         return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     return STORE_RUN(store, STATEMENT_SIGNUPS_TRIM, err, AS_NUMBER(change->at_ms),

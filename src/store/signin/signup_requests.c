@@ -5,6 +5,7 @@
 #include "store/signin/signups_private.h"
 
 #include "base/translatable.h"
+#include "wire/user_room_change.h"
 
 #include <string.h>
 
@@ -13,15 +14,17 @@
 static int next_request(struct row *row, struct signup_request *request, struct err *err) {
     int found = row_next(row, err);
     if (found != 1) return found;
-    *request = (struct signup_request){.created = row_natural(row, 0), .created_ms = row_number(row, 3)};
+    *request = (struct signup_request){
+        .created = row_natural(row, 0), .created_ms = row_number(row, 3), .guest = row_number(row, 13) != 0};
     bool whole = row_id(row, 1, &request->id) && row_id(row, 2, &request->link) &&
-                 row_groups(row, 4, &request->groups) &&
+                 row_signup_list(row, 4, &request->groups) &&
                  row_text(row, 5, request->login.name, sizeof request->login.name) &&
                  row_text(row, 6, request->login.fold, sizeof request->login.fold) &&
                  row_text(row, 7, request->name, sizeof request->name) &&
                  row_text(row, 8, request->email.text, sizeof request->email.text) &&
                  row_text(row, 9, request->email.fold, sizeof request->email.fold) &&
-                 row_text(row, 10, request->created_from, sizeof request->created_from);
+                 row_text(row, 10, request->created_from, sizeof request->created_from) &&
+                 row_signup_list(row, 14, &request->rooms);
     return whole ? 1 : row_damaged(row, err);
 }
 
@@ -107,7 +110,7 @@ int signup_requests_age(struct store *store, int64_t elapsed_ms, struct err *err
 
 // --- creating the account ----------------------------------------------------------------------------------
 
-// The change has no admin behind it, also after an approval, so it can create only an ordinary account.
+// The change has no admin behind it, also after an approval, so it can create only an ordinary account or a guest.
 static struct change creation_of(const struct signup_request *request, int64_t at_ms) {
     struct change create = {.kind = CHANGE_CREATE,
                             .at_ms = at_ms,
@@ -115,14 +118,15 @@ static struct change creation_of(const struct signup_request *request, int64_t a
                             .uuid = request->id,
                             .login = request->login,
                             .email = request->email,
-                            .creator = CREATOR_LINK};
+                            .creator = CREATOR_LINK,
+                            .extension = {.sets_guest = request->guest, .guest = request->guest}};
     memcpy(create.name, request->name, sizeof create.name);
     memcpy(create.created_from, request->created_from, sizeof create.created_from);
     return create;
 }
 
-static enum outcome check_groups(struct store *store, const struct signup_groups *groups,
-                                 struct answer *answer, struct err *err) {
+static enum outcome check_groups(struct store *store, const struct signup_list *groups, struct answer *answer,
+                                 struct err *err) {
     for (unsigned i = 0; i < groups->count; i++) {
         struct group group;
         int found = store_group(store, &groups->uuids[i], &group, err);
@@ -135,9 +139,54 @@ static enum outcome check_groups(struct store *store, const struct signup_groups
     return OUTCOME_DONE;
 }
 
+// Removes the rooms that the link or request of revision `created` no longer offers.
+static enum outcome settle_rooms(struct store *store, struct signup_list *rooms, uint64_t created,
+                                 struct answer *answer, struct err *err) {
+    unsigned kept = 0;
+    for (unsigned i = 0; i < rooms->count; i++) {
+        struct user_room room;
+        int found = store_signup_room(store, &rooms->uuids[i], created, &room, err);
+        if (found < 0) return OUTCOME_FAILED;
+        if (found == 0) continue;
+        if (room.members >= ROOM_MEMBERS_MAX)
+            return answer_refuse(
+                answer, OUTCOME_FULL,
+                TRANSLATABLE("a room of this sign-up link is full; an admin must remove members first"));
+        rooms->uuids[kept++] = room.uuid;
+    }
+    rooms->count = kept;
+    return OUTCOME_DONE;
+}
+
+// `admin` is the account or token that has allowed the sign-up. Returns 0 or -1.
+static int join_rooms(struct store *store, const struct signup_request *request, const struct uuid *admin,
+                      int64_t at_ms, struct err *err) {
+    struct buf value = {0};
+    struct answer step;
+    if (request->rooms.count == 0) return 0;
+    int is_account = store_find_uuid(store, admin, &(struct account){0}, NULL, err);
+    if (is_account < 0) return -1;
+    int rc = user_room_change_encode(&(struct user_room_change){.sets = USER_ROOM_JOINS}, &value);
+    if (rc != 0) (void)err_set(err, ERR_MEMORY, "out of memory");
+    struct change join = {.kind = CHANGE_ROOM_MEMBER_SET,
+                          .at_ms = at_ms,
+                          .machine = true,
+                          .member = request->id,
+                          .value = buf_str(&value),
+                          .moderation = {.enforced = true, .join = JOIN_BY_ADMIN}};
+    if (is_account == 1) join.moderation.added_by = *admin;
+    for (unsigned i = 0; rc == 0 && i < request->rooms.count; i++) {
+        join.uuid = request->rooms.uuids[i];
+        if (store_apply(store, &join, &step, err) == OUTCOME_FAILED) rc = -1;
+    }
+    buf_free(&value);
+    return rc;
+}
+
 static enum outcome create_account(struct store *store, const struct signup_request *request,
                                    const struct secret_key *key, const char hash[SECRET_HASH_SIZE],
-                                   const struct change *cause, struct answer *answer, struct err *err) {
+                                   const struct change *cause, const struct uuid *admin,
+                                   struct answer *answer, struct err *err) {
     struct answer step;
     struct change create = creation_of(request, cause->at_ms);
     create.secret_key = *key;
@@ -149,6 +198,9 @@ static enum outcome create_account(struct store *store, const struct signup_requ
     answer->reserved = step.reserved;
     // The steps have no actor, so the history records their cause instead.
     if (outcome == OUTCOME_DONE && account_history_compare(store, cause, NULL, &answer->account, err) != 0)
+        return OUTCOME_FAILED;
+    // A group's default rooms come later, because they record no joining and could use up JOINED_ROOMS_MAX.
+    if (outcome == OUTCOME_DONE && join_rooms(store, request, admin, cause->at_ms, err) != 0)
         return OUTCOME_FAILED;
     for (unsigned i = 0; outcome == OUTCOME_DONE && i < request->groups.count; i++) {
         const struct change join = {.kind = CHANGE_MEMBER_ADD,
@@ -179,9 +231,9 @@ static enum outcome check_login(struct store *store, const struct signup_request
     return outcome_of(taken < 0 ? -1 : !taken, OUTCOME_TAKEN);
 }
 
-static enum outcome check_use(struct store *store, const struct change *use, struct signup_request *request,
-                              bool *waits, struct answer *answer, struct err *err) {
-    struct signup_link link;
+static enum outcome check_use(struct store *store, const struct change *use, struct signup_link *link,
+                              struct signup_request *request, bool *waits, struct answer *answer,
+                              struct err *err) {
     *request = (struct signup_request){.id = use->uuid,
                                        .link = signup_used_link(use),
                                        .created_ms = use->at_ms,
@@ -189,11 +241,13 @@ static enum outcome check_use(struct store *store, const struct change *use, str
                                        .email = use->email};
     memcpy(request->name, use->name, sizeof request->name);
     memcpy(request->created_from, use->created_from, sizeof request->created_from);
-    int found = store_signup(store, &request->link, &link, err);
+    int found = store_signup(store, &request->link, link, err);
     if (found < 0) return OUTCOME_FAILED;
-    if (found == 0 || signup_state_at(&link, use->at_ms) != SIGNUP_ACTIVE) return OUTCOME_CREDENTIAL;
-    request->groups = link.terms.groups;
-    int approval = store_signup_needs_approval(store, &link, err);
+    if (found == 0 || signup_state_at(link, use->at_ms) != SIGNUP_ACTIVE) return OUTCOME_CREDENTIAL;
+    request->groups = link->terms.groups;
+    request->guest = link->terms.guest;
+    request->rooms = link->terms.rooms;
+    int approval = store_signup_needs_approval(store, link, err);
     int waiting = approval == 1 ? store_count_signup_requests(store, use->at_ms, err) : 0;
     if (approval < 0 || waiting < 0) return OUTCOME_FAILED;
     if (waiting >= SIGNUP_REQUESTS_MAX)
@@ -202,27 +256,30 @@ static enum outcome check_use(struct store *store, const struct change *use, str
             TRANSLATABLE("too many sign-ups await approval; ask an admin to approve or reject them"));
     *waits = approval == 1;
     enum outcome outcome = check_login(store, request, answer, err);
-    return outcome == OUTCOME_DONE ? check_groups(store, &request->groups, answer, err) : outcome;
+    if (outcome == OUTCOME_DONE) outcome = check_groups(store, &request->groups, answer, err);
+    return outcome == OUTCOME_DONE ? settle_rooms(store, &request->rooms, link->created, answer, err)
+                                   : outcome;
 }
 
 enum outcome store_check_signup(struct store *store, const struct change *use, struct answer *answer,
                                 struct err *err) {
+    struct signup_link link;
     struct signup_request request;
     bool waits;
     *answer = (struct answer){.kind = use->kind};
-    return answer->outcome = check_use(store, use, &request, &waits, answer, err);
+    return answer->outcome = check_use(store, use, &link, &request, &waits, answer, err);
 }
 
 static enum outcome add_request(struct store *store, const struct signup_request *request,
                                 const struct change *use, struct err *err) {
     if (signup_requests_expire(store, use->at_ms, err) != 0) return OUTCOME_FAILED;
-    int rc = STORE_RUN(store, STATEMENT_SIGNUP_REQUEST_ADD, err, AS_NATURAL(store->meta.clock + 1),
-                       AS_ID(&request->id), AS_ID(&request->link), AS_NUMBER(request->created_ms),
-                       AS_GROUPS(&request->groups), AS_TEXT(request->login.name),
-                       AS_TEXT(request->login.fold), AS_TEXT(request->name), AS_TEXT(request->email.text),
-                       AS_TEXT(request->email.fold), AS_TEXT(request->created_from),
-                       AS_BYTES(use->secret_key.bytes, sizeof use->secret_key.bytes),
-                       AS_TEXT(use->secret_hash), AS_NUMBER(store->ages_signups));
+    int rc = STORE_RUN(
+        store, STATEMENT_SIGNUP_REQUEST_ADD, err, AS_NATURAL(store->meta.clock + 1), AS_ID(&request->id),
+        AS_ID(&request->link), AS_NUMBER(request->created_ms), AS_SIGNUP_LIST(&request->groups),
+        AS_TEXT(request->login.name), AS_TEXT(request->login.fold), AS_TEXT(request->name),
+        AS_TEXT(request->email.text), AS_TEXT(request->email.fold), AS_TEXT(request->created_from),
+        AS_BYTES(use->secret_key.bytes, sizeof use->secret_key.bytes), AS_TEXT(use->secret_hash),
+        AS_NUMBER(store->ages_signups), AS_NUMBER(request->guest), AS_SIGNUP_LIST(&request->rooms));
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
@@ -233,14 +290,15 @@ static void name_request(const struct signup_request *request, struct answer *an
 
 enum outcome apply_signup_use(struct store *store, const struct change *change, struct answer *answer,
                               struct err *err) {
+    struct signup_link link;
     struct signup_request request;
     bool waits = false;
-    enum outcome outcome = check_use(store, change, &request, &waits, answer, err);
+    enum outcome outcome = check_use(store, change, &link, &request, &waits, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     name_request(&request, answer);
     outcome = waits ? add_request(store, &request, change, err)
                     : create_account(store, &request, &change->secret_key, change->secret_hash, change,
-                                     answer, err);
+                                     &link.issuer, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     int rc = STORE_RUN(store, STATEMENT_SIGNUP_SPEND, err, AS_ID(&request.link));
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
@@ -259,7 +317,10 @@ enum outcome apply_signup_decision(struct store *store, const struct change *cha
     if (outcome == OUTCOME_DONE) name_request(&request, answer);
     if (outcome == OUTCOME_DONE && approves) outcome = check_groups(store, &request.groups, answer, err);
     if (outcome == OUTCOME_DONE && approves)
-        outcome = create_account(store, &request, &password.key, password.hash, change, answer, err);
+        outcome = settle_rooms(store, &request.rooms, request.created, answer, err);
+    if (outcome == OUTCOME_DONE && approves)
+        outcome = create_account(store, &request, &password.key, password.hash, change, &change->person,
+                                 answer, err);
     secret_wipe(&password, sizeof password);
     if (outcome != OUTCOME_DONE) return outcome;
     int rc = STORE_RUN(store, STATEMENT_SIGNUP_REQUEST_DELETE, err, AS_ID(&change->uuid));

@@ -4,14 +4,18 @@
 // that expired 30 days ago, and the oldest inactive row if there are too many.
 //
 // A request is not an account, and reserves its login only against other sign-ups. It has its own copy of the link's
-// groups, and outlives the link. It expires by elapsed time (store_tick), which no wrong clock can move. Before batch
-// level 19, it expires by the wall clock: it is hidden at once, and the next sign-in or request deletes it.
+// groups, rooms and flag `guest`, and outlives the link. It expires by elapsed time (store_tick), which no wrong clock
+// can move. Before batch level 19, it expires by the wall clock: it is hidden at once, and the next sign-in or request
+// deletes it.
+//
+// A guest joins the rooms as if an admin had added the guest: the admin who approves the request, or else the link's
+// issuer. The rooms record that (room_joins.h), so a link is no hidden way into a private room.
 //
 // Times are wall-clock milliseconds. Lookups return 1, 0 if nothing was found, or -1. Lists work as in store.h, and
 // their cursor is `created`.
 #pragma once
 
-#include "store/store.h"
+#include "store/messages/user_rooms.h"
 #include "wire/signup_change.h"
 
 #define SIGNUP_LINKS_MAX    1000
@@ -28,8 +32,8 @@ enum signup_state {
 };
 
 struct signup_link {
-    uint64_t created; // revision
-    struct uuid id;
+    uint64_t created;       // revision
+    struct uuid id, issuer; // The issuer is an admin's account, an admin token, or nil.
     int64_t created_ms;
     struct signup_terms terms;
     unsigned used;
@@ -47,6 +51,10 @@ int store_signups(struct store *store, uint64_t after, unsigned limit,
 int store_count_active_signups(struct store *store, int64_t now_ms, struct err *err); // Returns -1 on error.
 // Returns 1 if a user of the link would now have to wait for approval, 0 if not, or -1.
 int store_signup_needs_approval(struct store *store, const struct signup_link *link, struct err *err);
+// Finds a room of the link or request that was created at revision `created`. It finds no room that is deleted or
+// archived, or that has become private since, because the admin chose that room while everybody could read it.
+int store_signup_room(struct store *store, const struct uuid *uuid, uint64_t created, struct user_room *room,
+                      struct err *err);
 // Returns the outcome that a SIGNUP_USE would have, and changes nothing. The password need not be hashed yet.
 enum outcome store_check_signup(struct store *store, const struct change *use, struct answer *answer,
                                 struct err *err);
@@ -55,7 +63,8 @@ struct signup_request {
     uint64_t created; // revision
     struct uuid id, link;
     int64_t created_ms;
-    struct signup_groups groups;
+    struct signup_list groups, rooms;
+    bool guest;
     struct login login;
     char name[CHANGE_NAME_MAX + 1];
     struct email email;

@@ -6,8 +6,8 @@
 
 // --- signup_links.c ----------------------------------------------------------------------------------------
 apply_function apply_signup_add, apply_signup_delete, apply_signups_end;
-#define AS_GROUPS(groups) AS_BYTES((groups)->uuids, (groups)->count * sizeof *(groups)->uuids)
-bool row_groups(struct row *row, int column, struct signup_groups *groups);
+#define AS_SIGNUP_LIST(list) AS_BYTES((list)->uuids, signup_list_bytes(list).len)
+bool row_signup_list(struct row *row, int column, struct signup_list *list);
 // Runs a statement that counts rows at a time. Returns the count, or -1.
 int signup_count_at(struct store *store, enum statement which, int64_t now_ms, struct err *err);
 

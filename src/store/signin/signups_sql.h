@@ -40,11 +40,20 @@
     "ALTER TABLE signup_requests ADD COLUMN until_ms INTEGER;"                                               \
     "CREATE INDEX signup_requests_until ON signup_requests (until_ms);"
 
+// `rooms` holds the bytes of UUIDs.
+#define SIGNUP_GUESTS_MIGRATION                                                                              \
+    "ALTER TABLE signups ADD COLUMN guest INTEGER NOT NULL DEFAULT 0;"                                       \
+    "ALTER TABLE signups ADD COLUMN rooms BLOB NOT NULL DEFAULT x'';"                                        \
+    "ALTER TABLE signup_requests ADD COLUMN guest INTEGER NOT NULL DEFAULT 0;"                               \
+    "ALTER TABLE signup_requests ADD COLUMN rooms BLOB NOT NULL DEFAULT x'';"
+
 #define SIGNUP_DIGEST_QUERIES                                                                                \
     "SELECT * FROM signups ORDER BY created", "SELECT * FROM signup_requests ORDER BY created"
 
 #define SIGNUP_ROW                                                                                           \
-    "SELECT created, id, secret, created_ms, expires_ms, uses, approval, groups, used, ended FROM signups "
+    "SELECT created, id, secret, created_ms, expires_ms, uses, approval, groups, used, ended, guest, "       \
+    "rooms, "                                                                                                \
+    "issuer FROM signups "
 
 // In these two, ?1 is the current time. A request expires after SIGNUP_REQUEST_MS.
 #define SIGNUP_IS_ACTIVE "(ended = 0 AND used < uses AND expires_ms > ?1)"
@@ -54,7 +63,7 @@
     "FROM signup_requests WHERE (until_ms IS NOT NULL OR created_ms > " SIGNUP_CUTOFF ") "
 #define SIGNUP_REQUEST_ROW                                                                                   \
     "SELECT created, id, signup, created_ms, groups, login, fold, name, email, email_fold, created_from, "   \
-    "secret_key, secret_hash " SIGNUP_REQUESTS_WAITING
+    "secret_key, secret_hash, guest, rooms " SIGNUP_REQUESTS_WAITING
 
 #define SIGNUP_STATEMENTS(X)                                                                                 \
     X(SIGNUP, true, SIGNUP_ROW "WHERE id = ?1")                                                              \
@@ -62,7 +71,8 @@
     X(SIGNUPS, true, SIGNUP_ROW "WHERE created > ?1 AND ended <> 2 ORDER BY created LIMIT ?2")               \
     X(SIGNUPS_ACTIVE, true, "SELECT count(*) FROM signups WHERE " SIGNUP_IS_ACTIVE)                          \
     X(SIGNUP_ADD, false,                                                                                     \
-      "INSERT INTO signups VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, 0, 0) ON CONFLICT DO NOTHING")        \
+      "INSERT INTO signups VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, 0, 0, ?10, ?11) ON CONFLICT DO "      \
+      "NOTHING")                                                                                             \
     X(SIGNUP_SPEND, false, "UPDATE signups SET used = used + 1 WHERE id = ?1")                               \
     X(SIGNUP_DELETE, false, "UPDATE signups SET ended = 2 WHERE id = ?1 AND ended <> 2")                     \
     X(SIGNUPS_END, false, "UPDATE signups SET ended = 1 WHERE ended = 0")                                    \
@@ -77,7 +87,7 @@
     X(SIGNUP_REQUESTS_COUNT, true, "SELECT count(*) " SIGNUP_REQUESTS_WAITING)                               \
     X(SIGNUP_REQUEST_ADD, false,                                                                             \
       "INSERT OR REPLACE INTO signup_requests VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, "   \
-      "?13, iif(?14, 0, NULL))")                                                                             \
+      "?13, iif(?14, 0, NULL), ?15, ?16)")                                                                   \
     X(SIGNUP_REQUEST_DELETE, false, "DELETE FROM signup_requests WHERE id = ?1")                             \
     X(SIGNUP_REQUESTS_EXPIRE, false,                                                                         \
       "DELETE FROM signup_requests WHERE until_ms IS NULL AND created_ms <= " SIGNUP_CUTOFF)                 \

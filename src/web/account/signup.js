@@ -23,7 +23,7 @@ const EMAIL = {
   inputMode: "email",
 };
 
-/** @typedef {{needs_approval: boolean, groups: {uuid: string, name: string}[], password_min: number}} Offer */
+/** @typedef {{needs_approval: boolean, groups: {uuid: string, name: string}[], guest?: true, password_min: number}} Offer */
 /**
  * @typedef {{unanswered?: string, waiting?: string, email?: string}} Progress The username of a request that got no response,
  * or the username and address of a request that awaits approval.
@@ -146,7 +146,7 @@ class Visit {
       form(
         [
           { ...login, value: progress().unanswered },
-          about.private ? { ...fullName, hint: t("Optional. Only an admin can change it later.") } : fullName,
+          about.private || offer.guest ? { ...fullName, hint: t("Optional. Only an admin can change it later.") } : fullName,
           about.mail ? { ...EMAIL, hint: t("Optional. You need it to reset a forgotten password.") } : EMAIL,
           password,
           ...(offer.needs_approval ? [] : [keepField(true)]),
@@ -155,6 +155,7 @@ class Visit {
         (values) => this.#submit(offer, values),
         link(t("Already have an account? Sign in"), () => this.done(loginInput().value.trim())),
       ),
+      offer.guest && make("p", "soft", t("You join as a guest, and will see only the rooms to which you are added.")),
       groups &&
         make(
           "p",

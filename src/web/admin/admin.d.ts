@@ -106,6 +106,8 @@ interface SignupLink {
   id: string;
   state: "active" | "used_up" | "expired" | "ended";
   groups: { uuid: string; name: string }[];
+  guest?: true;
+  rooms?: { uuid: string; name: string; private: boolean }[];
   uses: number;
   used: number;
   approve: boolean | null;
@@ -116,6 +118,7 @@ interface SignupLink {
 interface SignupRequest extends Omit<Person, "uuid" | "groups"> {
   id: string;
   groups: SignupLink["groups"];
+  rooms?: SignupLink["rooms"];
 }
 
 // The name and ID of a Unix account or group, and an account's home and shell.

@@ -1,6 +1,7 @@
 // The dialogs that create a sign-up link, and show it for copying and printing.
+import { cleanName } from "../chat/chat_room_dialogs.js";
 import { box, closer, form, inRow, make, name, siteName } from "../dom.js";
-import { people } from "../list.js";
+import { list, people, search } from "../list.js";
 import { checkbox, lockDialog } from "../panel.js";
 import { qrCode } from "../qr_code.js";
 import { createGroup } from "./groups.js";
@@ -26,8 +27,9 @@ const APPROVALS = [
   ["false", "Never"],
 ];
 
-/** @param {{groups: {name: string}[]}} item */
-export const groupNames = ({ groups }) => groups.map((group) => group.name).join(", ");
+/** @param {{groups: {name: string}[], rooms?: {name: string}[]}} item */
+export const roomsAndGroups = ({ groups, rooms = [] }) =>
+  [...rooms.map((room) => `#${room.name}`), ...groups.map((group) => group.name)].join(", ");
 
 /** @param {SignupLink} link @param {string} [locale] */
 export const expiry = (link, locale) =>
@@ -36,14 +38,15 @@ export const expiry = (link, locale) =>
 /** @param {Page} page @param {SignupLink & {url: string, qr_code: string[]}} link @param {import("./handout.js").Translator} site */
 function showLink({ about }, link, { t, language, locale }) {
   const address = () => make("p", "names", make("code", { translate: false }, link.url));
+  const account = link.guest ? "a guest account" : "an account";
   const dialog = box(
     "Sign-up link",
     make(
       "p",
       {},
       link.needs_approval
-        ? "Anyone who has this link can request an account, which an admin must approve."
-        : "Anyone who has this link can create an account.",
+        ? `Anyone who has this link can request ${account}, which an admin must approve.`
+        : `Anyone who has this link can create ${account}.`,
       ` The link works for ${link.uses > 1 ? "up to" : "only"} ${people(link.uses)}, and expires on ${expiry(link)}.`,
     ),
     qrCode(link.qr_code),
@@ -61,7 +64,7 @@ function showLink({ about }, link, { t, language, locale }) {
       "section",
       { className: "poster", lang: language },
       make("h1", {}, t("Join {site}", { site: siteName(about) })),
-      make("p", {}, name(groupNames(link))),
+      make("p", {}, name(roomsAndGroups({ groups: link.groups }))),
       qrCode(link.qr_code),
       make("p", {}, t("To create your account, scan the code with your phone's camera, or open this address:")),
       address(),
@@ -93,10 +96,59 @@ function groupChoice(herald, groups) {
   };
 }
 
+// Returns the fields `guest` and `rooms` of a new link.
+/** @param {Herald} herald */
+function guestChoice(herald) {
+  /** @type {Map<string, UserRoom>} */
+  const chosen = new Map();
+  /** @param {UserRoom} room */
+  const row = (room) => {
+    const { input, whole } = checkbox(name(room.name), room.private ? "Private" : "", {
+      name: "rooms",
+      checked: chosen.has(room.uuid),
+      onchange: () => (input.checked ? chosen.set(room.uuid, room) : chosen.delete(room.uuid)),
+    });
+    return whole;
+  };
+  // The chosen rooms stay at the top of every search.
+  /** @param {string} after */
+  const ask = async (after) => {
+    const query = `all=true&limit=100&q=${encodeURIComponent(cleanName(finder.input.value))}${after}`;
+    /** @type {{rooms: UserRoom[], next: string | null}} */
+    const { rooms, next } = await herald.request("GET", `/v1/rooms?${query}`);
+    const others = rooms.filter((room) => !room.archived && !chosen.has(room.uuid));
+    return { rows: after ? others : [...chosen.values(), ...others], next };
+  };
+  const rows = make("div");
+  const { foot, load } = list(rows, ask, row, (count) => [
+    !count && (finder.input.value ? "No matching rooms." : "There are no user rooms. Create one in the chat."),
+  ]);
+  const finder = search("Find a room", "Find a room…", rows, load);
+  // Enter would create the link before a room is ticked.
+  finder.input.addEventListener("keydown", (event) => event.key === "Enter" && event.preventDefault());
+  const rooms = make(
+    "fieldset",
+    { className: "guest-rooms", hidden: true },
+    make("legend", {}, "Add them to these rooms"),
+    finder.whole,
+    make("div", "picklist", rows, foot),
+    make("small", "soft", "Guests read the whole past of these rooms. A group also gives them its rooms and applications."),
+  );
+  const guest = checkbox("Create guests", "Guests see only their own rooms, and only the users in those rooms.", {
+    name: "guest",
+    onchange: () => {
+      rooms.hidden = !guest.input.checked;
+      if (!rooms.hidden) load();
+    },
+  });
+  return { parts: [guest.whole, rooms], fields: () => (guest.input.checked ? { guest: true, rooms: [...chosen.keys()] } : {}) };
+}
+
 /** @param {Page} page @param {() => void} changed Also called after a failure, because only the response may have been lost. */
 export async function createLink(page, changed) {
   const { herald } = page;
   const groups = groupChoice(herald, await allGroups(herald)),
+    guests = guestChoice(herald),
     expires = dropDown("expires", "Expires after", LIFETIMES, "7d"),
     approve = dropDown(
       "approve",
@@ -108,6 +160,7 @@ export async function createLink(page, changed) {
   /** @param {Record<string, any>} values */
   const send = async ({ uses }) => {
     const wanted = {
+      ...guests.fields(),
       groups: groups.chosen(),
       uses: Number(uses),
       expires: expires.input.value,
@@ -137,6 +190,7 @@ export async function createLink(page, changed) {
           max: 10_000,
           value: TEAM_SIZE,
         },
+        ...guests.parts,
         groups.whole,
         expires.whole,
         approve.whole,

@@ -6,13 +6,16 @@ import { confirmAction } from "../panel.js";
 import { nameList } from "./batch.js";
 import { Selection } from "./selection.js";
 import { perhaps } from "./server_status.js";
-import { createLink, expiry, groupNames } from "./signup_link.js";
+import { createLink, expiry, roomsAndGroups } from "./signup_link.js";
 
 const STATES = { active: "", used_up: "used up", expired: "expired", ended: "ended" };
 const HOW_TO_DECIDE = "Tick the requests that you want to approve or reject.";
 
 /** @param {Content} parts */
 const details = (...parts) => make("span", "soft small line", name(parts.filter(Boolean).join(" · ")));
+
+/** @param {{guest?: boolean}} item */
+const guestMark = ({ guest }) => guest && make("span", "mark", "Guest");
 
 class RequestSelection extends Selection {
   /** @param {Herald} herald @param {HTMLElement} body @param {() => void} changed */
@@ -39,7 +42,7 @@ class RequestSelection extends Selection {
       : "The users are not notified.";
     const dialog = box(
       approves ? `Approve ${people(requests.length)}?` : `Reject ${people(requests.length)}?`,
-      nameList(requests),
+      nameList(requests, (index) => (requests[index].guest ? ", as a guest" : "")),
       make(
         "p",
         "soft",
@@ -73,7 +76,8 @@ function requestSection({ herald }, reload) {
         make("b", {}, called(request.login)),
         " ",
         name(request.name),
-        details(groupNames(request), request.email, date(request.created_at), request.created_from),
+        guestMark(request),
+        details(roomsAndGroups(request), request.email, date(request.created_at), request.created_from),
       ),
     );
   const { foot, load } = list(body, ask, row, (count) => [count ? HOW_TO_DECIDE : "No requests are waiting."], Infinity);
@@ -106,7 +110,7 @@ function linkSection({ herald }) {
   };
   /** @param {SignupLink} link */
   const row = (link) => {
-    const title = groupNames(link) || "No group",
+    const title = roomsAndGroups(link) || (link.guest ? "No room" : "No group"),
       isActive = link.state === "active";
     return make(
       "li",
@@ -115,6 +119,7 @@ function linkSection({ herald }) {
         "div",
         "grow",
         make("b", {}, name(title)),
+        guestMark(link),
         !isActive && make("span", "mark", STATES[link.state]),
         details(
           `${link.used.toLocaleString()} of ${link.uses.toLocaleString()} used`,

@@ -8,7 +8,7 @@ from herald_harness.cluster_admin import goes_on, recover
 from herald_harness.network import network
 from herald_harness.openid import Provider
 from herald_harness.replicas import await_equal_tables
-from herald_harness.signups import REQUESTS, Link, members, waiting
+from herald_harness.signups import REQUESTS, Link, add_room, members, rooms_of, waiting
 from herald_harness.survival import Surviving
 
 pytestmark = [needs_etcd, pytest.mark.long]
@@ -60,3 +60,24 @@ def test_a_merge_ends_all_links_and_keeps_the_accounts_of_both_sides_on_a_privat
         assert (link.refusal(), lost.refusal()) == ("ended", "unknown")
         assert (members(site, group), waiting(site)) == (["approved", "direct"], ["undecided"])
         assert site.manage("GET", "/v1/privacy")["self_registered"]["count"] == 2
+
+
+def test_a_merge_keeps_the_guests_of_a_link_and_their_rooms_unless_a_room_has_become_private(start, tmp_path):
+    with network(3) as machines:
+        cluster = Surviving.founded(start, tmp_path, machines)
+        site = Provider(cluster.members[1])
+        kept, hidden = add_room(site, private=True), add_room(site)
+        terms = {"guest": True, "rooms": [kept["uuid"], hidden["uuid"]], "uses": 2}
+        link = Link(site, approve=True, **terms)
+        early, late = (f"{REQUESTS}/{link.use().json['id']}" for _ in range(2))
+        await_equal_tables(cluster)
+        cluster.cut_off(0)
+        alone = site.at(cluster.goes_on(0))
+        guests = [alone.manage("POST", early), Link(alone, **terms).use().json]
+        site.manage("PATCH", f"/v1/rooms/{hidden['uuid']}", {"private": True})
+        cluster.status = lambda node: ask(node, "GET", "/v1/cluster", headers={"Authorization": f"Bearer {site.admin}"})[1]
+        cluster.come_together()
+        await_equal_tables(cluster)
+        for guest in [*guests, site.manage("POST", late)]:
+            assert site.manage("GET", f"/v1/identities/{guest['uuid']}")["guest"] and rooms_of(site, guest) == [kept["name"]]
+        assert len(site.manage("GET", f"/v1/rooms/{kept['uuid']}/joins")["joins"]) == 3

@@ -338,3 +338,43 @@ def test_a_wait_outlasts_reloads_such_as_that_of_a_sign_up_link(server, window):
     window.run("sessionStorage.reloads = 0")
     window.wait("""sessionStorage.reloads > 8
         || void (window.timer ??= setTimeout(() => (sessionStorage.reloads++, location.reload()), 50))""")
+
+
+@pytest.mark.long
+def test_an_admin_creates_a_link_for_guests_and_approves_its_request(server, window):
+    def offered(*names):
+        window.wait("String([...document.querySelectorAll('[name=rooms]')].map((one) => one.nextSibling.firstChild.textContent)) === a[0]",
+                    ",".join(names))
+    rooms = [ask(server, "POST", "/v1/rooms", {"name": name, "private": name == "atlas"}) for name in ("atlas", "help", "lunch", "old")]
+    ask(server, "PATCH", f"/v1/rooms/{rooms[3]['uuid']}", {"archived": True})
+    as_admin(window, server, "signups?new")
+    tick(window, "Create guests")
+    offered("atlas", "help", "lunch")
+    tick(window, "atlas")
+    window.type("dialog [type=search]", "#hel")
+    window.keys("Enter")
+    offered("atlas", "help")
+    tick(window, "help")
+    window.run("document.querySelector('[name=approve]').value = 'true'")
+    check_screen(window, "signup-guests")
+    window.press("Create link")
+    window.reads("can request a guest account")
+    link = shown_link(window)
+    window.wait("document.querySelector('.choices li').innerText.replace(/\\s+/g, '').startsWith('#atlas,#helpGuest')")
+
+    visit(window, link)
+    window.reads("You join as a guest")
+    assert "atlas" not in window.run("return document.documentElement.outerHTML")
+    check_screen(window, "signup-guest-form")
+    submit(window, "carl")
+    window.reads("Your request awaits approval")
+
+    as_admin(window, server, "signups")
+    window.wait("/carl\\s*Guest\\s*#atlas, #help/.test(document.querySelector('tbody').innerText)")
+    check_screen(window, "signup-guest-request")
+    window.click("tbody [type=checkbox]")
+    window.press("Approve…")
+    window.reads("carl, as a guest")
+    window.press("Approve")
+    window.reads("No requests are waiting.")
+    assert user(server, "carl")["guest"]

@@ -17,6 +17,8 @@ static inline void undo_migrations_after_38(struct store *store) {
     const char *sql =
         "DROP INDEX accounts_guest; ALTER TABLE accounts DROP COLUMN guest;"
         "ALTER TABLE requests DROP COLUMN guest;"
+        "ALTER TABLE signups DROP COLUMN guest; ALTER TABLE signup_requests DROP COLUMN guest;"
+        "ALTER TABLE signups DROP COLUMN rooms; ALTER TABLE signup_requests DROP COLUMN rooms;"
         "DROP INDEX membership_guests; ALTER TABLE membership DROP COLUMN of_guest;"
         "DROP INDEX user_room_members_guests; ALTER TABLE user_room_members DROP COLUMN of_guest";
     assert_int_equal(store_exec(store, sql, NULL), 0);
