@@ -379,9 +379,9 @@ void store_rollback(struct store *store) {
 bool store_room(const char *path, struct store_room *room) {
     struct statvfs disk;
     if (statvfs(path, &disk) != 0 || disk.f_blocks == 0) return false;
+    // Like df, this leaves out the reserved blocks. Even root may be unable to use them.
     *room = (struct store_room){.all = disk.f_blocks * disk.f_frsize,
-                                .free = (geteuid() == 0 ? disk.f_bfree : disk.f_bavail) *
-                                        disk.f_frsize, // some may be root's alone
+                                .free = disk.f_bavail * disk.f_frsize,
                                 .read_only = (disk.f_flag & ST_RDONLY) != 0};
     return true;
 }

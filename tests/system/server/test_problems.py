@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import re
 import resource
 import shutil
@@ -686,3 +687,12 @@ def test_a_new_cluster_and_a_rolling_restart_cause_no_e_mail(site, start, tmp_pa
     site.fill_history(85)
     site.mail.wait(ADMIN)
     assert site.mailed() == [[HISTORY]]
+
+
+def test_reserved_blocks_do_not_count_as_free(start):
+    school = School(start(), {})
+    with Http(school.server) as http:
+        text = http.request("GET", "/metrics", token=school.token).body.decode()
+    disk, free = os.statvfs(school.server.directory), float(re.search(r"(?m)^herald_disk_free_bytes (.+)", text)[1])
+    # Other tests write to the same disk.
+    assert free == pytest.approx(disk.f_bavail * disk.f_frsize, abs=1 << 30)
