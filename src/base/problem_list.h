@@ -30,11 +30,11 @@
     X(EVICTION, "eviction", "old messages are being deleted because the history is full")                    \
     X(QUOTA, "quota", "an account is at or near its quota of stored messages")                               \
     X(HISTORY, "history", "the message history is near its size limit")                                      \
-    X(FILE_SPACE, "file_space", "the space for uploaded files is nearly used up")                            \
+    X(FILE_SPACE, "file_space", "little or no space is left for uploaded files")                             \
     X(MAIL, "mail", "the server cannot send e-mail")                                                         \
     X(MAIL_DEFERRED, "mail_deferred", "the mail server keeps deferring e-mails")                             \
     X(LOGOUT, "logout", "an application does not accept logouts")                                            \
-    X(WEBHOOK_FAILING, "webhook_failing", "an outgoing webhook does not deliver its events")                 \
+    X(WEBHOOK_FAILING, "webhook_failing", "a webhook does not deliver its events or posts")                  \
     X(WEBHOOK_PAUSED, "webhook_paused", "an outgoing webhook was paused")                                    \
     X(PUSH, "push", "a push service does not accept notifications")                                          \
     X(CLOCK, "clock", "the system clock seems to be wrong")                                                  \

@@ -15,7 +15,8 @@ struct survey {
     bool failed;
 };
 
-static void describe(struct webhook_health *health, const char *name, const char *state, const char *cause) {
+void webhook_health_describe(struct webhook_health *health, const char *name, const char *state,
+                             const char *cause) {
     size_t len = strlen(health->cause), space = sizeof health->cause - len;
     int needed = snprintf(health->cause + len, space, "%sthe webhook %s %s because %s", len > 0 ? "; " : "",
                           name, state, cause);
@@ -33,9 +34,10 @@ static bool take_webhook(const struct webhook *webhook, void *context) {
     } else if (cursor.failing_ms != 0 && cursor.failing_ms <= survey->now_ms - WEBHOOK_FAILING_MS) {
         health->failing++;
         cursor.error[refusal_without_reason(cursor.error).len] = '\0'; // Problems are logged.
-        describe(health, webhook->name, "is failing", cursor.error);
+        webhook_health_describe(health, webhook->name, "is failing", cursor.error);
     } else if (cursor.skipped_ms > survey->now_ms - WEBHOOK_SKIPPED_MS) {
-        describe(health, webhook->name, "has skipped an event", "the receiver rejected it three times");
+        webhook_health_describe(health, webhook->name, "has skipped an event",
+                                "the receiver rejected it three times");
     }
     return !survey->failed;
 }

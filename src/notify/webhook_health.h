@@ -14,5 +14,8 @@ struct webhook_health {
     char cause[LISTED_TEXT_SIZE];
 };
 
+// Appends "the webhook NAME STATE because CAUSE" to health->cause if it fits.
+void webhook_health_describe(struct webhook_health *health, const char *name, const char *state,
+                             const char *cause);
 // `now_ms` is the Unix time. Returns 0 or -1.
 int webhook_health_read(struct store *store, int64_t now_ms, struct webhook_health *health, struct err *err);

@@ -238,8 +238,9 @@ static void check_file_space(const struct problem_checks *checks) {
         return;
     double percent = limits.files.size > 0 ? 100 * (double)history.file_bytes / (double)limits.files.size : 0;
     bool near = percent >= (problem_list_has(LISTED_FILE_SPACE) ? 88 : 90);
-    (void)snprintf(cause, sizeof cause, "files use %s of %s (%.0f%%), and uploads beyond that are refused",
-                   size_text(history.file_bytes, used), size_text(limits.files.size, limit), percent);
+    (void)snprintf(cause, sizeof cause, "files use %s of %s (%.0f%%), %s are refused",
+                   size_text(history.file_bytes, used), size_text(limits.files.size, limit), percent,
+                   percent >= 100 ? "so all uploads" : "and uploads beyond that");
     report(LISTED_FILE_SPACE, near && !is_ignored(checks, LISTED_FILE_SPACE), cause,
            "delete files, or raise their size limit or set an age limit in Settings, or run herald settings "
            "set herald.files.size SIZE" LISTED_AS_ADMIN

@@ -27,6 +27,9 @@ struct webhook_room {
 // Describes a room regardless of its members. Returns 1, 0 if it does not exist, or -1.
 int webhook_find_room(struct store *store, const struct uuid *uuid, struct webhook_room *room,
                       struct err *err);
+// Sets *obstacle to the reason why the webhook's room or bot lets no message through, or to NULL. Returns 0 or -1.
+int webhook_find_obstacle(struct store *store, const struct webhook *webhook, const char **obstacle,
+                          struct err *err);
 
 void webhook_respond_absent(struct call *call);
 void webhook_respond_taken(struct call *call);

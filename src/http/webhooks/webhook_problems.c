@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/problem_list.h"
+#include "http/webhooks/webhook_admin.h"
 #include "notify/webhook_health.h"
 #include "store/messages/webhooks.h"
 
@@ -42,15 +43,44 @@ static void check_paused(struct store *store) {
     problem_list_set(LISTED_WEBHOOK_PAUSED, cause, remedy);
 }
 
+struct incoming_survey {
+    struct store *store;
+    struct webhook_health *health;
+    bool found, failed;
+};
+
+static bool check_incoming(const struct webhook *webhook, void *context) {
+    struct incoming_survey *survey = context;
+    const char *obstacle = NULL;
+    if (webhook->settings.outgoing || webhook->settings.pause != WEBHOOK_ACTIVE) return true;
+    survey->failed = webhook_find_obstacle(survey->store, webhook, &obstacle, NULL) != 0;
+    if (obstacle != NULL) {
+        survey->found = true;
+        webhook_health_describe(survey->health, webhook->name, "cannot post", obstacle);
+    }
+    return !survey->failed;
+}
+
+#define OUTGOING_REMEDY                                                                                      \
+    "check the receiver and its log; to retry at once, or to dismiss a skipped event, "                      \
+    "run herald webhook resume NAME" LISTED_AS_ADMIN
+#define INCOMING_REMEDY                                                                                      \
+    "repair the room or the bot of the incoming webhook, or else pause or delete the webhook; "              \
+    "see herald webhook list" LISTED_AS_ADMIN
+
 static void check_failing(struct store *store) {
     struct webhook_health health;
+    struct incoming_survey incoming = {.store = store, .health = &health};
     if (webhook_health_read(store, clock_wall_ms(), &health, NULL) != 0) return;
-    if (health.cause[0] == '\0')
-        problem_list_clear(LISTED_WEBHOOK_FAILING);
-    else
+    bool has_outgoing = health.cause[0] != '\0';
+    if (store_webhooks(store, check_incoming, &incoming, NULL) < 0 || incoming.failed) return;
+    if (has_outgoing)
         problem_list_set(LISTED_WEBHOOK_FAILING, health.cause,
-                         "check the receiver and its log; to retry at once, or to dismiss a skipped event, "
-                         "run herald webhook resume NAME" LISTED_AS_ADMIN);
+                         incoming.found ? OUTGOING_REMEDY "; " INCOMING_REMEDY : OUTGOING_REMEDY);
+    else if (incoming.found)
+        problem_list_set(LISTED_WEBHOOK_FAILING, health.cause, INCOMING_REMEDY);
+    else
+        problem_list_clear(LISTED_WEBHOOK_FAILING);
 }
 
 void webhook_problems_check(struct store *store) {

@@ -1,5 +1,5 @@
 // Reports the outgoing webhooks that were paused without an admin asking for it, as the problem `webhook_paused`,
-// and those that fail or skip events, as `webhook_failing`.
+// and the webhooks that fail, skip events or cannot post, as `webhook_failing`.
 #pragma once
 
 #include "store/store.h"

@@ -1,6 +1,7 @@
 // Describes webhooks to admins. See webhook_admin.h.
 #include "http/webhooks/webhook_admin.h"
 
+#include "auth/blocked.h"
 #include "http/call_answer.h"
 #include "http/server.h"
 #include "store/messages/rooms.h"
@@ -35,6 +36,37 @@ int webhook_find_room(struct store *store, const struct uuid *uuid, struct webho
     return str_copy(str_of(user_room.name), room->to, sizeof room->to);
 }
 
+static int find_bot_obstacle(struct store *store, const struct webhook_settings *settings,
+                             const char **obstacle, struct err *err) {
+    struct account bot;
+    struct room_view view;
+    int found = store_find_uuid(store, &settings->bot, &bot, NULL, err);
+    if (found < 0) return -1;
+    if (found == 0 || !webhook_may_post_as(&bot) || account_is_blocked(&bot)) {
+        *obstacle = "its bot is disabled, was deleted or has become an admin";
+        return 0;
+    }
+    if (*obstacle != NULL) return 0;
+    const struct change post = {.kind = CHANGE_WEBHOOK_POST,
+                                .message = {.room.uuid = settings->room, .author = bot.uuid}};
+    enum outcome outcome = store_may_post(store, &post, &view, err);
+    if (outcome == OUTCOME_MUTED)
+        *obstacle = view.muted ? "its bot is muted in its room"
+                               : "its bot may not post in its room; add the bot to the room and make it a "
+                                 "moderator, or change who can post there";
+    return outcome == OUTCOME_FAILED ? -1 : 0;
+}
+
+int webhook_find_obstacle(struct store *store, const struct webhook *webhook, const char **obstacle,
+                          struct err *err) {
+    const struct webhook_settings *settings = &webhook->settings;
+    struct webhook_room room = {0};
+    int found = uuid_is_nil(&settings->room) ? 1 : webhook_find_room(store, &settings->room, &room, err);
+    if (found < 0) return -1;
+    *obstacle = found == 0 ? "its room was deleted" : room.obstacle;
+    return found == 0 || settings->outgoing ? 0 : find_bot_obstacle(store, settings, obstacle, err);
+}
+
 // --- one webhook -------------------------------------------------------------------------------------------
 
 struct listing {
@@ -44,9 +76,10 @@ struct listing {
     struct err err;
 };
 
-static int put_room(struct listing *listing, const struct uuid *uuid, struct webhook_room *room) {
-    int found = webhook_find_room(worker_store(listing->call->worker), uuid, room, &listing->err);
-    json_put_text(&listing->json, "to", found == 1 ? room->to : NULL);
+static int put_room(struct listing *listing, const struct uuid *uuid) {
+    struct webhook_room room;
+    int found = webhook_find_room(worker_store(listing->call->worker), uuid, &room, &listing->err);
+    json_put_text(&listing->json, "to", found == 1 ? room.to : NULL);
     json_put_uuid(&listing->json, "group", uuid);
     return found;
 }
@@ -55,7 +88,7 @@ static int put_bot(struct listing *listing, const struct uuid *uuid) {
     struct account bot;
     int found = store_find_uuid(worker_store(listing->call->worker), uuid, &bot, NULL, &listing->err);
     json_put_text(&listing->json, "as", found == 1 ? bot.login : NULL);
-    return found == 1 ? webhook_may_post_as(&bot) : found;
+    return found;
 }
 
 // Reads the status that the coordinator has replicated, and writes all of it except the error.
@@ -69,14 +102,13 @@ static int put_delivery(struct listing *listing, const struct uuid *uuid, struct
 static void put_fields(struct listing *listing, const struct webhook *webhook) {
     const struct webhook_settings *settings = &webhook->settings;
     struct json_writer *json = &listing->json;
-    struct webhook_room room = {0};
     int has_room = 1, has_bot = 1;
     json_put_text(json, "name", webhook->name);
     json_put_text(json, "direction", settings->outgoing ? "outgoing" : "incoming");
     if (uuid_is_nil(&settings->room))
         json_put_bool(json, "accounts", true);
     else
-        has_room = put_room(listing, &settings->room, &room);
+        has_room = put_room(listing, &settings->room);
     if (settings->outgoing)
         json_put_text(json, "url", settings->url);
     else
@@ -87,12 +119,14 @@ static void put_fields(struct listing *listing, const struct webhook *webhook) {
         json_put_text(json, "paused_reason", webhook_pause_name(settings->pause));
     struct send_cursor cursor;
     int has_cursor = put_delivery(listing, &webhook->uuid, &cursor);
-    const char *error = cursor.error[0] != '\0' ? cursor.error : room.obstacle;
-    if (settings->pause > WEBHOOK_PAUSED_BY_ADMIN) error = webhook_pause_cause(settings->pause);
-    if (has_bot == 0) error = "its bot is disabled, was deleted or has become an admin";
-    if (has_room == 0) error = "its room was deleted";
+    const char *error = NULL;
+    int rc = webhook_find_obstacle(worker_store(listing->call->worker), webhook, &error, &listing->err);
+    if (has_room == 1 && has_bot == 1) {
+        if (cursor.error[0] != '\0') error = cursor.error;
+        if (settings->pause > WEBHOOK_PAUSED_BY_ADMIN) error = webhook_pause_cause(settings->pause);
+    }
     json_put_text(json, "error", error);
-    listing->failed = has_room < 0 || has_bot < 0 || has_cursor < 0;
+    listing->failed = rc < 0 || has_room < 0 || has_bot < 0 || has_cursor < 0;
 }
 
 // The URL of an outgoing webhook may contain a secret too, so no response may be cached.

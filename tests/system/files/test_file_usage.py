@@ -64,5 +64,8 @@ def test_a_nearly_full_total_is_a_problem_until_files_are_deleted(school):
     school.set("herald.files.size", "100KiB")
     file = x.begin(90 * 1024)
     assert "(90%)" in eventually(causes, "the problem is listed")[0]
+    school.set("herald.files.size", "60KiB")
+    eventually(lambda: "(150%), so all uploads are refused" in causes()[0], "the cause follows the limit")
+    assert "nearly" not in str(control(school.server, command="status")["status"]["problems"])
     assert x.delete(file).status == 204
     eventually(lambda: not causes(), "the problem is cleared")

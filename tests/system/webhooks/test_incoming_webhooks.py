@@ -274,6 +274,7 @@ def test_the_room_is_checked_at_every_post(site, hook):
     path, speakers = f"/v1/groups/{hook.group['uuid']}", site.add_group()
     site.manage("PATCH", path, {"speakers": speakers["uuid"]})
     assert refusal(hook.post(b"no speaker")) == (403, "not_a_speaker")
+    assert listed(site, hook.name)["error"].startswith("its bot may not post in its room")
     site.manage("PUT", f"/v1/groups/{speakers['uuid']}/members/{hook.bot['uuid']}", {})
     site.manage("PATCH", path, {"name": new_name("renamed")})
     assert is_ok(hook.post(b"renamed"))
@@ -284,6 +285,22 @@ def test_the_room_is_checked_at_every_post(site, hook):
     site.manage("DELETE", path)
     assert refusal(hook.post(b"deleted")) == (404, "group_absent")
     assert (listed(site, hook.name)["to"], listed(site, hook.name)["error"]) == (None, "its room was deleted")
+
+
+@pytest.mark.long
+def test_a_webhook_that_cannot_post_is_a_problem_until_it_is_repaired_or_paused(start):
+    site = Provider(start())
+    hook = add_incoming(site)
+    member = f"/v1/groups/{hook.group['uuid']}/members/{hook.bot['uuid']}"
+
+    def causes():
+        return [one["cause"] for one in site.manage("GET", "/v1/status")["problems"] if one["name"] == "webhook_failing"]
+    for method, path, body in ("PUT", member, {"muted": False}), ("PATCH", f"/v1/webhooks/{hook.name}", {"paused": True}):
+        site.manage("PUT", member, {"muted": True})
+        assert refusal(hook.post(b"muted")) == (403, "not_a_speaker")
+        assert f"{hook.name} cannot post because its bot is muted" in eventually(causes, "the problem is listed")[0]
+        site.manage(method, path, body)
+        eventually(lambda: not causes(), "the problem is cleared")
 
 
 def test_the_list_shows_that_general_is_turned_off(site):
