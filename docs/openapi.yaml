@@ -5595,7 +5595,7 @@ paths:
       tags: [settings]
       summary: Review the server's privacy
       description: >-
-        Reports whether the server is private, and lists the accounts that no admin is known to have created, and the federated servers. To end the notice `closed`, put `on` into `/v1/settings/herald.private`.
+        Reports whether the server is private, and lists the accounts that no admin is known to have created or invited, and the federated servers. To end the notice `closed`, put `on` into `/v1/settings/herald.private`.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: Herald-Clock
@@ -6824,7 +6824,7 @@ paths:
         - name: details
           in: query
           schema: {type: boolean, default: false}
-          description: "Add the fields `received_messages`, `received_files`, `room_names` and `room_names_omitted`."
+          description: "Add the fields `received_messages`, `received_files`, `hidden_replies`, `room_names` and `room_names_omitted`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -6872,7 +6872,7 @@ paths:
         - name: details
           in: query
           schema: {type: boolean, default: false}
-          description: "Add the fields `received_messages`, `received_files`, `room_names` and `room_names_omitted`."
+          description: "Add the fields `received_messages`, `received_files`, `hidden_replies`, `room_names` and `room_names_omitted`."
         - name: Herald-Clock
           in: header
           schema: {type: string}
@@ -9549,7 +9549,7 @@ components:
           items: {type: string}
     Logins:
       description: >-
-        Accounts that no admin is known to have created. Those in `unknown_origin` are
+        Accounts that no admin is known to have created or invited. Those in `unknown_origin` are
         older than the record of who creates accounts, so visitors may have registered them.
       type: object
       required: [count, logins]
@@ -9719,6 +9719,10 @@ components:
           description: The accounts LOGIN.formerN, from which an import took this login. They stay.
         received_messages: {type: integer, format: int64, description: Direct messages to the user.}
         received_files: {type: integer, format: int64, description: The files of those messages.}
+        hidden_replies:
+          type: integer
+          format: int64
+          description: Other users' replies in the user's threads. They stay, but no timeline leads to them.
         room_names:
           type: array
           maxItems: 100

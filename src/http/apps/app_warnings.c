@@ -160,20 +160,22 @@ static bool count_visitor(const struct account *stored, void *context) {
 }
 
 // An import that ran before the application existed had no reason to refuse these accounts.
-static void warn_of_self_registered(struct warnings *out, const struct app *app) {
+static void warn_of_chosen_logins(struct warnings *out, const struct app *app, enum creator creator) {
     struct admitted_visitors found = {.out = out, .app = app};
-    char warning[LOGIN_MAX_BYTES + 160];
+    char warning[LOGIN_MAX_BYTES + 200];
     uint64_t all;
     if (app->settings.flags & APP_EVERYONE || app->settings.group_count == 0) return;
     out->failed |=
-        store_created_by(out->store, CREATOR_SELF, &all, VISITORS_EXAMINED, count_visitor, &found, NULL) < 0;
+        store_created_by(out->store, creator, &all, VISITORS_EXAMINED, count_visitor, &found, NULL) < 0;
     if (out->failed || found.count == 0) return;
-    (void)snprintf(
-        warning, sizeof warning,
-        "%s%u self-registered account%s %s, can sign in; check that each such account belongs to the right "
-        "person",
-        all > VISITORS_EXAMINED ? "at least " : "", found.count, found.count == 1 ? "," : "s, such as",
-        found.first);
+    bool by_link = creator == CREATOR_LINK;
+    (void)snprintf(warning, sizeof warning, "%s%u %s%s %s, can sign in; %s",
+                   all > VISITORS_EXAMINED ? "at least " : "", found.count,
+                   by_link ? "invited user" : "self-registered account",
+                   found.count == 1 ? "," : "s, such as", found.first,
+                   by_link ? "users of sign-up links choose their logins, so check that none matches another "
+                             "person's account in the application"
+                           : "check that each such account belongs to the right person");
     warn_if(out, true, warning);
 }
 
@@ -273,7 +275,8 @@ int app_append_warnings(struct buf *lines, const struct app_server *server, cons
     if (is_detailed) {
         warn_of_same_site(&out, app);
         warn_of_addresses(&out, app);
-        warn_of_self_registered(&out, app);
+        warn_of_chosen_logins(&out, app, CREATOR_SELF);
+        warn_of_chosen_logins(&out, app, CREATOR_LINK);
     }
     return out.failed ? -1 : 0;
 }

@@ -91,7 +91,7 @@ static const struct route routes[] = {
     {METHOD_GET, "/v1/privacy", WHO_ADMIN, TAKES_NOTHING, JSON_MAX, .handle = privacy_get,
      .operation = "getPrivacy", .tag = "settings", .summary = "Review the server's privacy",
      .about = "Reports whether the server is private, and lists the accounts that no admin is known to have "
-              "created, "
+              "created or invited, "
               "and the federated servers. To end the notice `closed`, put `on` into "
               "`/v1/settings/herald.private`.",
      .gives = "200 Privacy"},
@@ -113,7 +113,7 @@ static const char *const schemas[] = {
     "          items: {type: string}",
     "    Logins:",
     "      description: >-",
-    "        Accounts that no admin is known to have created. Those in `unknown_origin` are",
+    "        Accounts that no admin is known to have created or invited. Those in `unknown_origin` are",
     "        older than the record of who creates accounts, so visitors may have registered them.",
     "      type: object",
     "      required: [count, logins]",

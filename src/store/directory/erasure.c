@@ -37,6 +37,15 @@ int store_erasure_received(struct store *store, const struct uuid *user, struct 
     return found < 0 ? -1 : 0;
 }
 
+int store_erasure_hidden_replies(struct store *store, const struct uuid *user, int64_t *count,
+                                 struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_ERASURE_HIDDEN_REPLIES, AS_ID(user));
+    int found = row_next(&row, err);
+    if (found == 1) *count = row_number(&row, 0);
+    row_end(&row);
+    return found < 0 ? -1 : 0;
+}
+
 // Only the end of the account's connections passes into the answer, which must not carry the user's names.
 static enum outcome delete_account(struct store *store, const struct change *erasure, struct answer *answer,
                                    struct err *err) {

@@ -35,3 +35,7 @@ struct erasure_received {
 // Returns 0 or -1. The call reads all messages of these conversations.
 int store_erasure_received(struct store *store, const struct uuid *user, struct erasure_received *received,
                            struct err *err);
+
+// Counts the other users' replies that only the user's messages lead to in a room's timeline. Returns 0 or -1.
+int store_erasure_hidden_replies(struct store *store, const struct uuid *user, int64_t *count,
+                                 struct err *err);

@@ -32,6 +32,10 @@
     X(ERASURE_RECEIVED, true,                                                                                \
       "SELECT count(*), sum((SELECT count(*) FROM files WHERE message = m.id)) FROM " VISIBLE_MESSAGES       \
       "AND m.room IN (SELECT id FROM rooms WHERE a = ?1 OR b = ?1) AND u.uuid <> ?1")                        \
+    X(ERASURE_HIDDEN_REPLIES, true,                                                                          \
+      "SELECT count(*) FROM " VISIBLE_MESSAGES "AND u.uuid <> ?1 AND m.thread IS NOT NULL "                  \
+      "AND NOT ifnull(m.in_room, 0) AND (m.room, m.thread) IN "                                              \
+      "(SELECT m.room, m.id FROM " VISIBLE_MESSAGES "AND u.uuid = ?1)")                                      \
     X(ERASURE_LOGINS, true,                                                                                  \
       "SELECT login FROM (SELECT login, version AS clock FROM accounts WHERE uuid = ?1 UNION ALL "           \
       "SELECT login, clock FROM changes WHERE " EVENT_IS_OF_ACCOUNT " AND login NOT NULL) "                  \

@@ -20,8 +20,7 @@ int store_creator(struct store *store, const struct uuid *account, enum creator 
 // Counts the accounts with CREATOR_SELF or CREATOR_UNKNOWN that were created after herald.private was last set to on.
 // Returns -1 on error.
 int store_count_unreviewed(struct store *store, uint64_t *count, struct err *err);
-// Counts the accounts with CREATOR_SELF (including CREATOR_LINK) or with CREATOR_UNKNOWN, and lists the oldest
-// `limit` of them. Returns -1 on error.
+// Counts the accounts with any one creator but CREATOR_ADMIN, and lists the oldest `limit` of them. Returns -1 on error.
 int store_created_by(struct store *store, enum creator creator, uint64_t *count, unsigned limit,
                      bool (*each)(const struct account *account, void *context), void *context,
                      struct err *err);

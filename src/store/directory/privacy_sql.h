@@ -2,8 +2,7 @@
 // the partial index accounts_creator.
 #pragma once
 
-// CREATOR_SELF includes CREATOR_LINK.
-#define OF_CREATOR "WHERE creator IN (?1, iif(?1 = 2, 3, ?1)) AND creator <> 1 "
+#define OF_CREATOR "WHERE creator = ?1 AND creator <> 1 "
 
 #define PRIVACY_STATEMENTS(X)                                                                                \
     X(CREATOR, true, "SELECT creator FROM accounts WHERE uuid = ?1")                                         \

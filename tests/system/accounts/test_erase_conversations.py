@@ -7,8 +7,9 @@ from urllib.parse import quote
 
 import pytest
 from herald_harness import eventually
+from herald_harness.chat_page import Team
 from herald_harness.cluster import Cluster, needs_etcd
-from herald_harness.command import REFUSED
+from herald_harness.command import REFUSED, herald_run, url
 from herald_harness.files import Files, bytes_on_disk
 from herald_harness.http import Http, encode_request
 from herald_harness.leaver import LEAVER, SchoolWithLeaver
@@ -41,6 +42,19 @@ def count_rows(server, source):
 
 def details(school, uuid):
     return school.ask("GET", f"/v1/identities/{uuid}/erasure?details=true")
+
+
+def test_the_preview_counts_the_replies_that_leave_the_timeline(start, home):
+    team = Team(start())
+    question, other = team.post("bob", "7b", "a question")["id"], team.post("ann", "7b", "another question")["id"]
+    team.post("ann", "7b", "hidden", "also hidden", thread=question)
+    team.post("ann", "7b", "stays in the room", thread=question, in_room=True)
+    team.post("bob", "7b", "erased", thread=question)
+    team.post("mara", "7b", "in another thread", thread=other)
+    assert details(team, team["bob"].uuid)["hidden_replies"] == 2
+    said = herald_run(home, "user", "erase", "bob", "--yes", "--server", url(team.server), HERALD_TOKEN=team.token)
+    assert "no longer appear in their rooms: 2" in said.stderr
+    assert details(team, team["bob"].uuid)["hidden_replies"] == 0
 
 
 def test_received_messages_are_erased_only_on_request_and_again_after_a_restore(start, home, tmp_path):
@@ -82,7 +96,7 @@ def test_an_admin_learns_only_totals_and_a_refused_request_erases_nothing(start,
         assert ask_as(school, login, "POST", f"{path}?conversations=true").status == 403
     assert ask_as(school, None, "POST", f"{path}?conversations=perhaps").status == 400
     plain = school.ask("GET", path)
-    added = {"received_messages": 2, "received_files": 1, "room_names": [], "room_names_omitted": 0}
+    added = {"received_messages": 2, "received_files": 1, "hidden_replies": 0, "room_names": [], "room_names_omitted": 0}
     assert plain["account"] and not set(added) & set(plain)
     assert details(school, school.uuid) == plain | added
     assert school.ask("POST", f"{path}?conversations=false") == plain

@@ -251,7 +251,9 @@ def test_a_waiting_request_opens_nothing_and_only_admins_see_it(start, home, tmp
 
     imported = site.manage("POST", "/v1/import?file=users.csv&update=true", b"login,groups\napplicant,staff\n")
     assert imported["updated"] == 0 and "rename or delete it" in str(imported)
-    assert user.login in str(site.manage("GET", "/v1/privacy")["self_registered"])
+    assert user.login not in str(site.manage("GET", "/v1/privacy")["self_registered"])
+    added = site.control("app_add", body={"name": new_name("wiki"), "directory": True, "groups": [group["name"]]})
+    assert "1 invited user, applicant," in str(added["warnings"]) and "self-registered" not in str(added["warnings"])
     site.manage("POST", f"/v1/identities/{request['id']}/erasure")
     assert "reserved" in link.use(user.login).json["detail"] and link.use("a@example.org").code == "forbidden"
 

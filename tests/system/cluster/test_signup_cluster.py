@@ -8,7 +8,7 @@ from herald_harness.cluster_admin import goes_on, recover
 from herald_harness.network import network
 from herald_harness.openid import Provider
 from herald_harness.replicas import await_equal_tables
-from herald_harness.signups import REQUESTS, Link, add_room, members, rooms_of, waiting
+from herald_harness.signups import PASSWORD, REQUESTS, Link, add_room, members, rooms_of, waiting
 from herald_harness.survival import Surviving
 
 pytestmark = [needs_etcd, pytest.mark.long]
@@ -59,7 +59,9 @@ def test_a_merge_ends_all_links_and_keeps_the_accounts_of_both_sides_on_a_privat
         await_equal_tables(cluster)
         assert (link.refusal(), lost.refusal()) == ("ended", "unknown")
         assert (members(site, group), waiting(site)) == (["approved", "direct"], ["undecided"])
-        assert site.manage("GET", "/v1/privacy")["self_registered"]["count"] == 2
+        for login in "approved", "direct":
+            assert site.request("POST", "/v1/sessions", {"login": login, "password": PASSWORD},
+                                headers={"Prefer": "session-details, signup-details"}).json["from_signup"]
 
 
 def test_a_merge_keeps_the_guests_of_a_link_and_their_rooms_unless_a_room_has_become_private(start, tmp_path):
