@@ -60,6 +60,25 @@ export function rowButton(text, subject, act) {
   return one;
 }
 
+/**
+ * Lets Enter in a search field press the "Add" button of the only or the exact match. With several matches, it focuses the first.
+ * @param {HTMLInputElement} input @param {HTMLElement} rows @param {() => Promise<void>} load Resolves when the rows are current.
+ */
+export function addOnEnter(input, rows, load) {
+  input.addEventListener("keydown", async (event) => {
+    if (event.key !== "Enter" || event.repeat || isComposing(event)) return;
+    const { value } = input;
+    // After a failed request, the rows belong to an earlier search.
+    fill(rows);
+    await load();
+    if (input.value !== value || document.activeElement !== input) return;
+    const buttons = Array.from(rows.querySelectorAll("button")),
+      exact = buttons.find((one) => one.getAttribute("aria-label")?.toLowerCase().endsWith(`: ${value.trim().toLowerCase()}`));
+    if (exact || rows.children.length === 1) (exact ?? buttons[0])?.click();
+    else buttons[0]?.focus();
+  });
+}
+
 /** @param {HTMLAnchorElement | null} link */
 const opens = (link) => link?.hash.match(/open=[^&]*/)?.[0];
 

@@ -63,8 +63,28 @@ export function lockDialog(dialog) {
 }
 
 /**
+ * Gives a form the class `unsaved` while it has edits, so that its panel asks before it is replaced.
+ * @param {HTMLFormElement} whole @param {() => boolean} isEdited
+ */
+export function guardEdits(whole, isEdited) {
+  // A button can add or remove a row of the form.
+  for (const type of ["input", "click"]) whole.addEventListener(type, () => whole.classList.toggle("unsaved", isEdited()));
+  return whole;
+}
+
+// Lets the visible panel go without a question, for example because its record was deleted.
+export function discardEdits() {
+  for (const one of document.querySelectorAll("#page > :not([hidden]) .unsaved")) one.classList.remove("unsaved");
+}
+
+addEventListener("beforeunload", (event) => document.querySelector(".unsaved") && event.preventDefault());
+
+/** @param {string} hash */
+const openRecord = (hash) => hash.match(/open=[^&]*/)?.[0];
+
+/**
  * Lays out a list and a detail panel side by side, or one at a time on a phone. Returns a function that shows a
- * panel or, given null, closes it and returns the focus to the list.
+ * panel or, given null, closes it and returns the focus to the list. It asks before it discards unsaved edits.
  * @param {HTMLElement} root @param {string} title @param {string} about @param {Node[]} tools Shown beside the title.
  * @param {Node[]} above Shown above the list. @param {Node[]} content The list. @param {() => void} close Closes the panel.
  */
@@ -86,7 +106,20 @@ export function columns(root, title, about, tools, above, content, close) {
   );
   /** @type {unknown} */
   let last;
+  // The address of the panel that is shown.
+  let shownAt = "";
+  /** @type {Promise<boolean> | null} */
+  let question = null;
+  const mayReplace = async () => {
+    if (root.hidden || openRecord(location.hash) === openRecord(shownAt)) return false;
+    question ??= confirmAction("Discard unsaved changes?", ["Your edits in this panel have not been saved."], "Discard");
+    const discards = await question;
+    question = null;
+    if (!discards && !root.hidden) location.replace(shownAt);
+    return discards;
+  };
   return async (/** @type {Promise<HTMLElement> | null} */ made, /** @type {HTMLElement} */ back) => {
+    const { hash } = location;
     last = made;
     const content = await made?.catch((why) => {
       if (why instanceof Refused && why.status < 500) return panel(close, make("span", "wrong", why.message));
@@ -96,6 +129,8 @@ export function columns(root, title, about, tools, above, content, close) {
     });
     // Another panel was requested while this one was loading.
     if (last !== made) return;
+    if (side.querySelector(".unsaved") && !((await mayReplace()) && last === made)) return;
+    shownAt = hash;
     fill(side, content);
     const heading = /** @type {HTMLElement | null} */ (side.querySelector("h2[tabindex]"));
     // On a phone, do not focus the search field, which would open the keyboard.
@@ -156,6 +191,7 @@ export class Entry {
             async () => {
               await this.herald.request("DELETE", this.path);
               dialog.close();
+              discardEdits();
               done();
             },
             ...more,

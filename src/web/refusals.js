@@ -66,6 +66,9 @@ function wordRefusal(detail, { code, status }, isAdmin) {
   return reworded ?? withoutTerms(exact ?? (status >= 500 ? unavailable() : quoted));
 }
 
+// admin/remedies.js replaces this function, so that only admins load its texts.
+export const adminWording = { of: (/** @type {string} */ detail) => detail };
+
 // Throws an error again with a translated `message`. Its `detail` keeps the English text.
 /** @param {any} why @param {boolean} isAdmin @returns {never} */
 function explain(why, isAdmin) {
@@ -74,7 +77,7 @@ function explain(why, isAdmin) {
   const refused = why instanceof Refused,
     // If a proxy has responded in place of the server, users get the cause instead of a status code.
     detail = refused && why.status >= 502 && !why.code ? "The server cannot be reached." : why.message;
-  Object.assign(why, { detail, message: detail });
+  Object.assign(why, { detail, message: adminWording.of(detail) });
   if (!isAdminView()) why.message = refused ? wordRefusal(detail, why, isAdmin) : (translation(detail) ?? detail);
   throw why;
 }

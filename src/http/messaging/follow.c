@@ -173,6 +173,12 @@ static bool has_lost_room(const struct follow *follow) {
            store_whole_room(worker_store(follow->conn->worker), &follow->limited_room, &view, NULL) == 0;
 }
 
+// An open page learns of new admin rights when its subscription reconnects.
+static bool is_promoted(const struct follow *follow, const struct account *account) {
+    return follow->principal.method == PRINCIPAL_SESSION && !follow->conn->talks && !follow->admin &&
+           account->admin;
+}
+
 // Polls the database for credentials that end without a notification. A database error does not end them.
 static bool is_revoked(struct follow *follow, uint64_t now) {
     struct account account;
@@ -181,7 +187,8 @@ static bool is_revoked(struct follow *follow, uint64_t now) {
     follow->looked_ms = now;
     int valid = credentials_check(follow->conn->worker, &follow->principal, &account, NULL);
     if (valid == 1) extension_note_stream(follow->conn, &follow->principal, &follow->extends_ms);
-    return valid == 0 || (valid == 1 && follow->admin && !account.admin) || has_lost_room(follow);
+    return valid == 0 || (valid == 1 && follow->admin && !account.admin) ||
+           (valid == 1 && is_promoted(follow, &account)) || has_lost_room(follow);
 }
 
 static uint64_t least(uint64_t one_ms, uint64_t other_ms) {

@@ -137,6 +137,10 @@ interface Webhook {
   // The room and the bot are null once they are deleted.
   to?: string | null;
   as?: string | null;
+  // The room's UUID.
+  group?: string;
+  failing_since?: string;
+  skipped?: number;
   accounts?: true;
   url?: string;
   secret?: string;

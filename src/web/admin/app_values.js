@@ -2,6 +2,7 @@
 import { typeOf } from "./app_form.js";
 import { box, closer, fill, inRow, loadFailure, make } from "../dom.js";
 import { checkbox, lockDialog } from "../panel.js";
+import { withoutCommands } from "./remedies.js";
 
 /** @typedef {[string, string | false | undefined][]} Values Labelled values. A row without a value is left out. */
 
@@ -163,7 +164,11 @@ function proxyConfiguration(herald, path) {
 /** @param {App} app */
 const warningsOf = ({ warnings }) =>
   warnings.length &&
-  make("ul", "note small form", ...warnings.map((text) => make("li", {}, `${text[0].toUpperCase()}${text.slice(1)}.`)));
+  make(
+    "ul",
+    "note small form",
+    ...warnings.map(withoutCommands).map((text) => make("li", {}, `${text[0].toUpperCase()}${text.slice(1)}.`)),
+  );
 
 // Shows a client secret, which the server does not keep.
 /** @param {App} app */

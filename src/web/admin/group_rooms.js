@@ -2,7 +2,7 @@
 import { memberCount } from "../chat/chat_header.js";
 import { cleanName } from "../chat/chat_room_dialogs.js";
 import { make, name, toast } from "../dom.js";
-import { list, rowButton, search } from "../list.js";
+import { addOnEnter, list, rowButton, search } from "../list.js";
 import { Entry } from "../panel.js";
 import { fold } from "./fold.js";
 
@@ -78,6 +78,7 @@ export function groupRoomsSection(herald, path) {
     !count && cleanName(add.input.value) && "No matching rooms.",
   ]);
   const add = search("Add room", "Add room…", offeredRows, offered.load, "add");
+  addOnEnter(add.input, offeredRows, offered.load);
 
   chosen.load();
   return fold(

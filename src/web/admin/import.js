@@ -1,11 +1,13 @@
 // The Import admin page: previews a file of users, then imports it. The import continues while another tab of
 // the UI is open.
-import { button, fill, inRow, make, name, pause } from "../dom.js";
+import { button, fill, inRow, make, name, pause, toast } from "../dom.js";
 import { handOut } from "./handout.js";
 import { Refused } from "../herald.js";
-import { people, sheet } from "../list.js";
+import { people, rowButton, sheet } from "../list.js";
 import { checkbox } from "../panel.js";
 import { expiryCell } from "./user_export.js";
+import { withoutCommands } from "./remedies.js";
+import { offerRelease } from "./reserved_logins.js";
 
 // The server's upload limit, in bytes.
 const MOST = 1024 * 1024;
@@ -80,15 +82,19 @@ async function needsEncoding(file) {
 
 // A refusal may have several lines: a cause and advice that several users share, and last the details, which begin with the username.
 
-/** @param {Line[]} lines */
-function groupByAdvice(lines) {
+/** @param {Line[]} lines @param {(login: string) => Promise<unknown>} [release] */
+function groupByAdvice(lines, release) {
   /** @type {Map<string, HTMLElement[]>} */
   const groups = new Map([["", []]]);
-  for (const { line, login, why } of lines) {
+  for (const { line, login, why: original } of lines) {
+    const why = withoutCommands(original),
+      // The command quotes a username with special characters. Otherwise its argument can be a UUID or an earlier username.
+      [, isFormer, former = login] = /(: herald app release )(?:([\w.@-]+)$)?/.exec(original) ?? [];
     const end = why.lastIndexOf("\n");
     const [advice, details] = end < 0 ? ["", ""] : [why.slice(0, end), why.slice(end + 1)];
     const words = details ? [name(details)] : [make("b", {}, name(login)), " ", name(why)];
-    groups.set(advice, [...(groups.get(advice) ?? []), make("li", {}, `Line ${line}: `, ...words)]);
+    const remedy = isFormer && release ? [" ", rowButton("Release…", former, () => release(former))] : [];
+    groups.set(advice, [...(groups.get(advice) ?? []), make("li", {}, `Line ${line}: `, ...words, ...remedy)]);
   }
   return [...groups].flatMap(([advice, items]) => [
     ...(advice ? [make("p", {}, `Refused, because ${advice.replace(/\n(.)/g, (_, first) => `. ${first.toUpperCase()}`)}.`)] : []),
@@ -96,9 +102,9 @@ function groupByAdvice(lines) {
   ]);
 }
 
-/** @param {Line[]} lines */
-const listed = (lines, file = "refused.csv") => [
-  ...groupByAdvice(lines.slice(0, 20)),
+/** @param {Line[]} lines @param {string} file @param {Parameters<typeof groupByAdvice>[1]} [release] */
+const listed = (lines, file, release) => [
+  ...groupByAdvice(lines.slice(0, 20), release),
   sheet(file, [["line", "login", "reason"], ...lines.map(({ line, login, why }) => [`${line}`, login, why])], "Download as CSV"),
 ];
 
@@ -237,6 +243,11 @@ export const open = (root, page) => {
   const count = (title, count, ...more) =>
     count ? [make("dt", "number", count.toLocaleString()), make("dd", {}, title, ...more)] : [];
 
+  /** @param {string} login */
+  const release = async (login) => (await offerRelease(page.herald, login)) && toast(`${login} is available again.`);
+  /** @param {string} login @returns {Promise<unknown>} */
+  const releaseAndLook = async (login) => (await release(login)) && look();
+
   /** @param {string} title @param {Line[]} notes @param {string} fileName */
   const countNotes = (title, notes, fileName) => (notes.length ? count(title, notes.length, ...listed(notes, fileName)) : []);
 
@@ -342,7 +353,7 @@ export const open = (root, page) => {
         ...count(seen.left === 1 ? "membership to remove" : "memberships to remove", seen.left),
         ...countNames(seen.new_groups.length === 1 ? "new group: " : "new groups: ", seen.new_groups),
         ...countNames("not in the file, and not changed or disabled: ", seen.first_missing ?? [], seen.missing),
-        ...count("cannot be imported:", seen.refused, ...(seen.refused ? listed(seen.lines) : [])),
+        ...count("cannot be imported:", seen.refused, ...(seen.refused ? listed(seen.lines, "refused.csv", releaseAndLook) : [])),
         ...countNotes("to disable anyway:", disabled, "disabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
         ...countNotes("with a rare change of groups. Check that these are the same people:", moves, "moves.csv"),
@@ -542,7 +553,7 @@ export const open = (root, page) => {
         place,
         heading,
         wrong && make("p", "wrong", wrong),
-        ...(done.refused ? [make("p", {}, `${people(done.refused)} skipped:`), ...listed(lines)] : []),
+        ...(done.refused ? [make("p", {}, `${people(done.refused)} skipped:`), ...listed(lines, "refused.csv", release)] : []),
         changes.length > 0 && make("dl", "counts", ...changes),
         logins && make("p", {}, make("b", {}, "Next step: "), nextStep),
         inRow(logins, over ? make("a", { href: "#people" }, "View users") : button("Resume", go, { className: "main" })),

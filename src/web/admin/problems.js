@@ -4,6 +4,7 @@
 import { byId, day, fill, hour, make, name } from "../dom.js";
 import { Herald } from "../herald.js";
 import { seeManual } from "./manual.js";
+import "./remedies.js";
 
 // The words in this setting record the progress of the setup guide, so that every device offers an unfinished guide.
 export const SETUP = "herald.setup";
@@ -27,7 +28,8 @@ const REMEDIES = [
   ],
   ["cluster remove ", "Start the node. If it is lost for good, remove it.", "#servers", "Go to Servers"], // A name follows.
   ["room join", "Check the webhook’s URL. Then delete it, or join its room and resume it.", ...WEBHOOKS],
-  ["webhook resume", "Check the webhook’s URL and its receiver, and resume the webhook if it is paused.", ...WEBHOOKS],
+  ["webhook resume", "Check the webhook’s URL and its receiver. Then resume the webhook, or retry it.", ...WEBHOOKS],
+  ["webhook list", "Repair the webhook’s room or bot, or else pause or delete the webhook.", ...WEBHOOKS],
   [
     "app modify NAME --backchannel-logout",
     "Check the application, its log and its logout URL. Users may still be signed in there.",
@@ -44,11 +46,16 @@ export const moment = (time) => `${day(+new Date(time))}, ${hour(+new Date(time)
 export const sentence = (text) =>
   text.replace(/^(?!herald)[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()).replace(/[^.!?]$/, "$&.");
 
-// The Health page keeps the server's own words, which also name the commands.
+// The Health page adds the server's own words, which name the commands.
 /** @param {string} remedy @param {boolean} inFull @returns {Content} */
 function advice(remedy, inFull) {
   const [, text, href, label] = REMEDIES.find(([command]) => remedy.includes(`herald ${command}`)) ?? [];
-  return [inFull || !text ? sentence(remedy) : text, " ", href && !(inFull && href === "#health") && make("a", { href }, label)];
+  return [
+    text ?? sentence(remedy),
+    " ",
+    href && !(inFull && href === "#health") && make("a", { href }, label),
+    inFull && text && make("span", "soft small line", sentence(remedy)),
+  ];
 }
 
 /** @param {ListedProblem} problem @param {boolean} inFull @param {Content} more Follows the text. */

@@ -1,5 +1,6 @@
 // Shows which access ends when users are disabled or deleted, and which access remains. The server supplies the texts.
 import { make, name } from "../dom.js";
+import { withoutCommands } from "./remedies.js";
 
 export const DISABLE_WARNING =
   "Disabled users are signed out of Herald, and their unused invitation and reset links stop working for good. Their accounts are kept.";
@@ -32,7 +33,7 @@ const row = ({ title, names, advice, command }) =>
     {},
     title,
     ...(command ? [] : names.flatMap((one, index) => [index ? ", " : ": ", make("strong", {}, name(one))])),
-    advice && make("div", "small", advice),
+    advice && make("div", "small", withoutCommands(advice)),
     command && make("code", { className: "small", translate: false }, `${command} ${names.join(",")}`),
   );
 

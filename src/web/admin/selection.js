@@ -5,6 +5,7 @@ import { chosenExpiry, EXPIRY_FIELD, hasExpired } from "./expiry.js";
 import { handOut } from "./handout.js";
 import { byLogin, people } from "../list.js";
 import { accessSummary, DISABLE_WARNING, loadAccess } from "./remaining_access.js";
+import { usernameNote } from "./reserved_logins.js";
 import { removalWarning } from "./room_options.js";
 import { perhaps } from "./server_status.js";
 import { utcDay } from "./user_overview.js";
@@ -354,7 +355,9 @@ export class UserSelection extends Selection {
 
   #delete() {
     const [users, note] = this.#others(),
-      phrase = `delete ${users.length}`;
+      phrase = `delete ${users.length}`,
+      usernames = make("div");
+    usernameNote(this.page.herald, true).then((text) => usernames.replaceWith(text));
     const confirm = destructive(
       form(
         [{ name: "typed", label: `Type “${phrase}” to confirm` }],
@@ -371,6 +374,7 @@ export class UserSelection extends Selection {
       nameList(users),
       note,
       make("p", "soft", "This cannot be undone. The users' messages and files stay. To keep the accounts, disable them instead."),
+      usernames,
       when(confirm, (field) => users.length > 0 && field("typed").trim() === phrase),
     );
   }

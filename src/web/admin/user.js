@@ -5,11 +5,13 @@ import { signedIn } from "../account/session_list.js";
 import { box, button, closer, fill, focusedCloser, form, inRow, make, name, toast, when } from "../dom.js";
 import { avatarEditor } from "../image_editor.js";
 import { date } from "../list.js";
-import { confirmAction, Edits, Entry, lockDialog, panel } from "../panel.js";
+import { confirmAction, discardEdits, Edits, Entry, lockDialog, panel } from "../panel.js";
+import { webhookWarning } from "./dependents.js";
 import { confirmErasure } from "./erasure.js";
 import { expiryField, expiryText, hasExpired } from "./expiry.js";
 import { fold } from "./fold.js";
 import { accessSummary, DISABLE_WARNING, loadAccess } from "./remaining_access.js";
+import { usernameNote, withRelease } from "./reserved_logins.js";
 import { confirmRemoval } from "./room_options.js";
 import { unixSection } from "./unix.js";
 import { userOverview } from "./user_overview.js";
@@ -323,9 +325,12 @@ export async function person({ herald, about }, uuid, groups, on) {
   const fields = form([...texts, { ...VERIFIED, checked: preselected() }, expiry.whole], "Save", async () => {
     const hasNewDate = expiry.isEdited();
     expiry.check();
-    await edits.save();
+    await withRelease(herald, input("login").value, () => edits.save());
     // Reload after renaming the current user, because the old username appears throughout the UI.
-    if (self && entry.now.login !== herald.me?.login) location.reload();
+    if (self && entry.now.login !== herald.me?.login) {
+      discardEdits();
+      location.reload();
+    }
     await expiry.store().finally(changed);
     toast(hasNewDate && entry.now.disabled ? "Saved. The user is still disabled." : "Saved.");
   });
@@ -379,7 +384,11 @@ export async function person({ herald, about }, uuid, groups, on) {
   admin.input.disabled = disabled.input.disabled = self;
 
   const remove = async () => {
-    const access = await loadAccess(herald, uuid);
+    const [access, username, webhooks] = await Promise.all([
+      loadAccess(herald, uuid),
+      usernameNote(herald),
+      entry.now.bot && webhookWarning(herald, (one) => one.as === entry.now.login),
+    ]);
     if (document.querySelector("dialog[open]")) return; // A double click opens only one dialog.
     const { login, name: real } = entry.now;
     const mild = button(
@@ -391,6 +400,7 @@ export async function person({ herald, about }, uuid, groups, on) {
       { hidden: entry.now.disabled },
     );
     const removed = () => {
+      discardEdits();
       on.changed();
       on.close();
     };
@@ -406,12 +416,9 @@ export async function person({ herald, about }, uuid, groups, on) {
     entry.remove(
       login,
       [
-        make(
-          "p",
-          {},
-          name(real || login),
-          " will be signed out of Herald at once, and the username becomes available to others. This cannot be undone.",
-        ),
+        make("p", {}, name(real || login), " will be signed out of Herald at once. This cannot be undone."),
+        username,
+        webhooks,
         make("p", {}, "The user's messages and files stay. To remove them too, erase the user."),
         make("p", "soft", "A disabled user cannot sign in, but the account is kept and can be enabled again."),
         accessSummary([access], "before"),

@@ -4,7 +4,9 @@ import { box, button, closer, form, inRow, make, name, toast } from "../dom.js";
 import { Refused } from "../herald.js";
 import { address, byName, list, search } from "../list.js";
 import { SITE_FILE_RESTORES } from "./manual.js";
-import { checkbox, columns, Entry, lockDialog, panel } from "../panel.js";
+import { checkbox, columns, discardEdits, Entry, guardEdits, lockDialog, panel } from "../panel.js";
+import { withRelease } from "./reserved_logins.js";
+import { GENERAL } from "./room_options.js";
 
 // The label and the explanation of each type.
 const TYPES = {
@@ -16,8 +18,12 @@ const TYPES = {
 /** @param {Webhook} webhook */
 const typeOf = (webhook) => (webhook.direction === "incoming" ? "incoming" : webhook.accounts ? "accounts" : "messages");
 
+// An outgoing webhook loses nothing while its room has no new messages.
 /** @param {Webhook} webhook */
-const stateOf = (webhook) => (webhook.paused ? "Paused" : webhook.error ? "Failing" : "");
+function stateOf({ paused, error, direction, failing_since: since }) {
+  if (paused || !error) return paused ? "Paused" : "";
+  return direction === "incoming" || since ? "Failing" : "Idle";
+}
 
 /** @param {Herald} herald @returns {Promise<Webhook[]>} */
 const allWebhooks = async (herald) => (await herald.request("GET", "/v1/webhooks")).webhooks;
@@ -47,7 +53,8 @@ async function addWebhook(herald, fields) {
   } catch (why) {
     if (!(why instanceof Refused) || why.status !== 422 || why.field !== "as") throw why;
   }
-  await herald.request("POST", "/v1/identities", { login: fields.as, bot: true }).catch((why) => {
+  const login = `${fields.as}`;
+  await withRelease(herald, login, () => herald.request("POST", "/v1/identities", { login, bot: true })).catch((why) => {
     if (why instanceof Refused && why.field === "login") why.field = "as";
     throw why;
   });
@@ -114,12 +121,23 @@ function addDialog(herald, added) {
 
 // --- one webhook ----------------------------------------------------------------------------------------------
 
+// Links to the page that can repair a room. The API puts "@" before the names of General and of user rooms.
+/** @param {Webhook} webhook */
+function roomLink({ to, group = "" }) {
+  const tab = to?.startsWith("@") && group !== GENERAL ? "rooms" : "groups";
+  return to ? make("a", { href: address(tab, { open: group }) }, name(to)) : "Deleted";
+}
+
+/** @param {Webhook} webhook */
+const botLink = ({ as }) => (as ? make("a", { href: address("people", { begins: as }) }, name(as)) : "Deleted");
+
 /** @param {Webhook} webhook */
 function facts(webhook) {
   const rows = [
     ["Status", stateOf(webhook) || "Active"],
-    ["Room", !webhook.accounts && name(webhook.to ?? "Deleted")],
-    ["Posts as", webhook.direction === "incoming" && name(webhook.as ?? "Deleted")],
+    ["Room", !webhook.accounts && roomLink(webhook)],
+    ["Posts as", webhook.direction === "incoming" && botLink(webhook)],
+    ["Skipped events", webhook.skipped?.toLocaleString()],
     ["Created", new Date(webhook.created_at).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" })],
   ];
   return make("dl", "values", ...rows.flatMap(([title, value]) => (value ? [make("dt", {}, title), make("dd", {}, value)] : [])));
@@ -136,6 +154,7 @@ async function details(herald, id, on) {
   /** @param {{paused?: boolean, url?: string}} patch @param {string} news */
   const change = async (patch, news) => {
     await entry.change(patch);
+    discardEdits();
     await on.changed();
     toast(news);
   };
@@ -149,17 +168,21 @@ async function details(herald, id, on) {
   const whole = panel(on.close, name(webhook.name), make("span", "mark", TYPES[typeOf(webhook)][0]));
   if (error) whole.append(make("p", "note small", `${error[0].toUpperCase()}${error.slice(1)}.`));
   whole.append(facts(webhook));
-  if (webhook.direction === "outgoing")
-    whole.append(
-      form([{ name: "url", label: "URL", type: "url", value: webhook.url }], "Save", ({ url }) =>
-        change({ url: url.trim() }, "Saved."),
-      ),
+  if (webhook.direction === "outgoing") {
+    const fields = form([{ name: "url", label: "URL", type: "url", value: webhook.url }], "Save", ({ url }) =>
+      change({ url: url.trim() }, "Saved."),
     );
+    whole.append(guardEdits(fields, () => fields.querySelector("input")?.value !== webhook.url));
+  }
+  // Resuming an active webhook ends its wait for the next attempt, and the problem about its skipped events.
+  const resume = (/** @type {string} */ label, /** @type {string} */ news) =>
+    button(label, () => change({ paused: false }, news));
   whole.append(
     make(
       "section",
       "row",
       button(paused ? "Resume" : "Pause", () => change({ paused: !paused }, paused ? "Resumed." : "Paused.")),
+      !paused && (webhook.failing_since ? resume("Retry now", "Retrying.") : webhook.skipped && resume("Dismiss", "Dismissed.")),
       make("span", "grow"),
       make("button", { className: "alarm", onclick: remove }, "Delete…"),
     ),

@@ -44,7 +44,7 @@ def test_the_delete_dialog_offers_an_erasure_with_its_extent_and_its_limits(star
         window.click("[name=conversations]")
     window.keys("Enter")
     shows("remains", "can remain in backups", "backups keep it for 7 days", "a reset for 30",
-          f"herald user erase {school.uuid} --conversations", f"User room: {room}")
+          f"herald user erase {school.uuid}{' --conversations' * conversations}", f"User room: {room}")
     assert ("sent to this user remain" in window.text()) != conversations
     window.press("Close")
     window.wait("!document.querySelector('dialog, .admin aside') && !document.body.innerText.includes('Zelda')")
