@@ -79,9 +79,8 @@ static const char *const schemas[] = {
     "    SignupGuest: {const: true, description: The account is a guest. Other sign-ups lack this field.}",
     "    SignupRooms:",
     "      description: >-",
-    "        The user rooms that the guest joins. Rooms that were deleted, archived or made private since "
-    "the",
-    "        link was created are omitted. Other sign-ups lack this field.",
+    "        The user rooms that the guest joins. Rooms that were deleted, archived or made private since",
+    "        the link was created are omitted. Other sign-ups lack this field.",
     "      type: array",
     "      items:",
     "        type: object",

@@ -136,13 +136,14 @@ class Visit {
     const { about } = this.herald,
       [login, fullName, password] = newAccountFields(),
       groups = new Intl.ListFormat(language, { type: "unit" }).format(offer.groups.map((group) => group.name));
+    const steps = offer.needs_approval
+      ? t("Choose a username and a password. An admin must approve your account.")
+      : t("Choose a username and a password.");
     setPasswordMin(offer.password_min);
     showGate(
       about,
       t("Join {site}", { site: siteName(about) }),
-      offer.needs_approval
-        ? t("Choose a username and a password. An admin must approve your account.")
-        : t("Choose a username and a password."),
+      offer.guest ? `${t("You join as a guest, and will see only the rooms to which you are added.")} ${steps}` : steps,
       form(
         [
           { ...login, value: progress().unanswered },
@@ -155,7 +156,6 @@ class Visit {
         (values) => this.#submit(offer, values),
         link(t("Already have an account? Sign in"), () => this.done(loginInput().value.trim())),
       ),
-      offer.guest && make("p", "soft", t("You join as a guest, and will see only the rooms to which you are added.")),
       groups &&
         make(
           "p",

@@ -90,7 +90,8 @@ def test_a_room_that_was_deleted_archived_or_made_private_since_is_skipped(site)
     assert listed_request(site, request)["guest"] and listed_request(site, request)["rooms"] == rooms
     approved = site.request("POST", f"{REQUESTS}/{request['id']}", user=chief.basic).json
     assert approved["guest"] and rooms_of(site, approved) == [room["name"] for room in rooms]
-    assert joins(site, rooms[0]) == [("added_by_admin", approved["login"], chief.login), ("added_by_admin", account["login"], None)]
+    assert joins(site, rooms[0]) == [("added_by_admin", approved["login"], chief.login),
+                                     ("added_by_admin", account["login"], None)]
 
 
 def test_unsuitable_rooms_are_refused(site):
@@ -100,7 +101,8 @@ def test_unsuitable_rooms_are_refused(site):
         return response.json["detail"]
     room, archived, conversation = add_room(site), add_room(site), add_room(site, private=True, conversation=True)
     site.manage("PATCH", f"/v1/rooms/{archived['uuid']}", {"archived": True})
-    for entry, cause in [(archived["uuid"], f'"{archived["name"]}": this room is archived'), (conversation["name"], "conversation"),
+    for entry, cause in [(archived["uuid"], f'"{archived["name"]}": this room is archived'),
+                         (conversation["name"], "conversation"),
                          ("general", "no such user room"), (str(uuid4()), "no such user room"),
                          (site.add_group()["name"], "no such user room"), ("", "1 to 63"), (1, "array")]:
         assert cause in refusal(rooms=[room["uuid"], entry])
@@ -186,6 +188,7 @@ def test_the_e_mail_says_that_the_account_is_a_guest_and_its_link_works(start, t
             site.manage("POST", f"{REQUESTS}/{response['id']}")
         mail = smtp.wait(f"{login}@example.org")
         assert ("You join as a guest" in mail.text) == guest and room["name"] not in mail.text
+        receipt = response["verification"]["receipt"]
         verified = (site.request("POST", "/v1/verifications", {"link": mail.token}, user=(login, PASSWORD)) if approve else
-                    site.request("POST", "/v1/signups/verify", {"link": mail.token, "receipt": response["verification"]["receipt"]}))
+                    site.request("POST", "/v1/signups/verify", {"link": mail.token, "receipt": receipt}))
         assert verified.json["email_verified"], verified

@@ -343,9 +343,11 @@ def test_a_wait_outlasts_reloads_such_as_that_of_a_sign_up_link(server, window):
 @pytest.mark.long
 def test_an_admin_creates_a_link_for_guests_and_approves_its_request(server, window):
     def offered(*names):
-        window.wait("String([...document.querySelectorAll('[name=rooms]')].map((one) => one.nextSibling.firstChild.textContent)) === a[0]",
-                    ",".join(names))
-    rooms = [ask(server, "POST", "/v1/rooms", {"name": name, "private": name == "atlas"}) for name in ("atlas", "help", "lunch", "old")]
+        window.wait("""Array.from(document.querySelectorAll('[name=rooms]'), (one) => one.nextSibling.firstChild.textContent)
+            .join() === a[0]""", ",".join(names))
+    rooms = [ask(server, "POST", "/v1/rooms", {"name": name, "private": name == "atlas"})
+             for name in ("atlas", "help", "lunch", "old")]
+    ask(server, "POST", "/v1/groups", {"name": "acme"})
     ask(server, "PATCH", f"/v1/rooms/{rooms[3]['uuid']}", {"archived": True})
     as_admin(window, server, "signups?new")
     tick(window, "Create guests")
@@ -355,15 +357,17 @@ def test_an_admin_creates_a_link_for_guests_and_approves_its_request(server, win
     window.keys("Enter")
     offered("atlas", "help")
     tick(window, "help")
+    tick(window, "acme")
     window.run("document.querySelector('[name=approve]').value = 'true'")
     check_screen(window, "signup-guests")
     window.press("Create link")
     window.reads("can request a guest account")
     link = shown_link(window)
-    window.wait("document.querySelector('.choices li').innerText.replace(/\\s+/g, '').startsWith('#atlas,#helpGuest')")
+    window.wait("document.querySelector('.choices li').innerText.replace(/\\s+/g, '').startsWith('#atlas,#help,acmeGuest')")
 
     visit(window, link)
     window.reads("You join as a guest")
+    window.reads("Your group: acme")
     assert "atlas" not in window.run("return document.documentElement.outerHTML")
     check_screen(window, "signup-guest-form")
     submit(window, "carl")
