@@ -162,6 +162,12 @@ bool site_plan_member(struct site_entry *entry) {
     if (found < 0) return site_refuse_storage(entry);
     if (!site_mark(entry, "member", SITE_BYTES(key))) return false;
     if (found == 1 || site_is_marked(entry, SITE_ONLY_DISABLED, SITE_BYTES(account.uuid))) return true;
+    if (account.guest) {
+        char warning[LOGIN_MAX_BYTES + 80];
+        (void)snprintf(warning, sizeof warning, "%s is a guest, and gets this group's rooms and applications",
+                       account.login);
+        site_warn(entry, warning);
+    }
     return site_gate_gain(entry, &account) && change_membership(entry, &group, &account, true);
 }
 

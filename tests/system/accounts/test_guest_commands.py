@@ -1,9 +1,11 @@
 """`herald` creates, converts and shows guests, and its chat commands work for them. All names are invented."""
 
 import json
+import shlex
 
 import pytest
-from herald_harness.command import DONE, REFUSED, USAGE, herald_run, terminal_lines, url
+from herald_harness.command import DONE, REFUSED, USAGE, herald, herald_run, terminal_lines, url
+from herald_harness.window import Window
 
 PASSWORD = "a long password"
 
@@ -84,3 +86,27 @@ def test_the_chat_commands_work_for_a_guest(company):
     for words, text in expected.items():
         done = company.as_user("carl", *words)
         assert text in done.stdout and "door code" not in done.stdout and done.stderr == "", done
+
+
+def test_a_guests_post_without_a_room_names_the_remedy(company):
+    assert "--to GROUP" in company.as_user("carl", "post", "hello", status=REFUSED).stderr
+
+
+@pytest.mark.long
+def test_the_chat_leads_a_guest_to_a_room_and_says_that_guests_read_it(company, start):
+    def open_chat(login, *words):
+        command = [herald(), "chat", "--server", url(company.server), "--user", login, "--password", PASSWORD, *words]
+        return start.keep(Window(company.home, shlex.join(map(str, command))))
+
+    carl, ann = open_chat("carl"), open_chat("ann", "--to", "@atlas")
+    carl.wait("the public stream is off; /rooms")
+    carl.line("/rooms")
+    carl.wait("/to @atlas")
+    carl.line("/to @atlas")
+    ann.wait("guests read this room")
+    carl.wait("this is the room @atlas")
+    carl.line("wiring plan")
+    ann.wait("carl: wiring plan")
+    ann.line("/with carl")
+    ann.wait("this user is a guest")
+    assert not carl.seen("@general|failed|refused")
