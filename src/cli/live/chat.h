@@ -35,7 +35,7 @@ struct chat {
     // Whether the read marker may move. It may not if unread messages before first_id were not shown.
     enum { MARKER_UNCHECKED, MARKER_MOVES, MARKER_STAYS } marker;
     char room_uuid[UUID_TEXT_SIZE];
-    bool named_readers;         // chat_name_readers has printed a notice since the last change of the room.
+    bool named_guests;          // chat_name_guests has printed a notice since the last change of the room.
     bool wants_recent;          // The room's recent messages have yet to be loaded.
     uint64_t loaded_id;         // the newest of those messages, or 0
     struct chat_unread *unread; // NULL if the HTTP API cannot be used
@@ -59,8 +59,8 @@ void chat_show(struct chat *chat); // also draws the input line
 
 // --- chat_rooms.c -----------------------------------------------------------------------------------------
 
-// Says once that guests read the current room, or that the user has no public stream. `list` is from GET /v1/read.
-void chat_name_readers(struct chat *chat, const struct value *list);
+// Says once that guests read the current room or conversation. `list` is from GET /v1/read.
+void chat_name_guests(struct chat *chat, const struct value *list);
 // A session for a room that the user has changed to.
 struct chat_room {
     struct live_call call;

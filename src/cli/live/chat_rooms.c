@@ -180,25 +180,14 @@ static void print_room(struct chat *chat, const struct value *room) {
     chat_print_about(chat, direct ? "/with " : "/to ", name.ptr, count);
 }
 
-static const char *notice_of(const struct chat *chat, const struct value *list) {
-    const struct value *stream = value_member(list, "public_stream");
-    if (chat->args->to == NULL && chat->args->with == NULL)
-        return stream != NULL && !value_is_true(stream) ? "the public stream is off; /rooms lists your rooms"
-                                                        : NULL;
+void chat_name_guests(struct chat *chat, const struct value *list) {
     struct value_walk walk = value_walk(value_member(list, "rooms"));
-    for (const struct value *room; (room = value_next(&walk)) != NULL;) {
-        if (!chat_is_here(chat, room)) continue;
-        if (value_is_true(value_member(room, "guest"))) return "this user is a guest";
-        return value_member(room, "guests") != NULL ? "guests read this room" : NULL;
+    for (const struct value *room; !chat->named_guests && (room = value_next(&walk)) != NULL;) {
+        bool is_guest = value_is_true(value_member(room, "guest"));
+        if (!chat_is_here(chat, room) || (!is_guest && value_member(room, "guests") == NULL)) continue;
+        chat_print_own(chat, is_guest ? "this user is a guest" : "guests read this room");
+        chat->named_guests = true;
     }
-    return NULL;
-}
-
-void chat_name_readers(struct chat *chat, const struct value *list) {
-    const char *notice = chat->named_readers ? NULL : notice_of(chat, list);
-    if (notice == NULL) return;
-    chat_print_own(chat, notice);
-    chat->named_readers = true;
 }
 
 static bool has_user(struct chat *chat) {
@@ -293,7 +282,7 @@ void chat_room_begin(struct chat *chat) {
     chat_unread_reset(chat);
     memset(&chat->said, 0, sizeof chat->said);
     chat->owed = 0;
-    chat->named_readers = false;
+    chat->named_guests = false;
     chat->read_id = chat->first_id = chat->loaded_id = 0;
     chat->marker = MARKER_UNCHECKED;
     chat->wants_recent = (args->to != NULL || args->with != NULL) && !chat->call->replays;

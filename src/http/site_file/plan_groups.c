@@ -9,6 +9,8 @@
 #include "store/messages/room_preferences.h"
 #include "wire/group_name.h"
 
+#include <stdio.h>
+
 #define GENERAL_HAS_ONLY_NOTIFY                                                                              \
     "General has all users and follows the settings herald.history.*; give it only the key notify"
 

@@ -37,6 +37,7 @@ def company(start, home):
     return Company(start(), home)
 
 
+@pytest.mark.long
 def test_lists_and_details_mark_a_guest(company):
     assert "\nguest     yes\n" in (details := company.admin("user", "show", "carl").stdout) and "rooms     @atlas" in details
     assert "guest" not in company.admin("user", "show", "ann").stdout
@@ -57,6 +58,7 @@ def test_a_conversion_lists_what_the_guest_keeps(company):
     assert "guest" not in company.admin("user", "show", "ann").stdout
 
 
+@pytest.mark.long
 def test_adding_a_guest_to_a_group_names_what_the_group_gives(company):
     company.as_user("ann", "room", "create", "lunch")
     assert "guest" not in company.admin("group", "add", "devs", "ann").stderr
@@ -88,18 +90,26 @@ def test_the_chat_commands_work_for_a_guest(company):
         assert text in done.stdout and "door code" not in done.stdout and done.stderr == "", done
 
 
-def test_a_guests_post_without_a_room_names_the_remedy(company):
-    assert "--to GROUP" in company.as_user("carl", "post", "hello", status=REFUSED).stderr
+@pytest.mark.long
+def test_a_guest_saves_a_login_and_a_command_without_a_room_names_the_remedy(company):
+    words = "login", "carl", "--server", url(company.server), "--save", "--password"
+    company.run(*words, "a wrong password", status=REFUSED)
+    assert company.run(*words, PASSWORD).stdout == f"logged in as carl at {company.server.address}\n"
+    assert "@atlas" in company.run("rooms").stdout
+    for command in ("post", "hello"), ("follow",):
+        said = company.run(*command, status=REFUSED).stderr
+        assert "add --to GROUP" in said and "password" not in said
 
 
 @pytest.mark.long
-def test_the_chat_leads_a_guest_to_a_room_and_says_that_guests_read_it(company, start):
+def test_a_guest_chats_and_the_chat_says_that_guests_read_the_room(company, start):
     def open_chat(login, *words):
         command = [herald(), "chat", "--server", url(company.server), "--user", login, "--password", PASSWORD, *words]
         return start.keep(Window(company.home, shlex.join(map(str, command))))
 
-    carl, ann = open_chat("carl"), open_chat("ann", "--to", "@atlas")
-    carl.wait("the public stream is off; /rooms")
+    company.as_user("carl", "post", "--with", "ann", "a question")
+    carl, ann = open_chat("carl", "--with", "ann"), open_chat("ann", "--to", "@atlas")
+    carl.wait_last("^>")
     carl.line("/rooms")
     carl.wait("/to @atlas")
     carl.line("/to @atlas")

@@ -193,7 +193,7 @@ SAMPLES = {
     ("users", "user modify"): {
         "name": ({}, ("one", "One")),
         **dict.fromkeys(["first-name", "last-name", "job-title"], ({"name": "One"}, ("one", "One"))),
-        "disabled": ({}, FLAG), "admin": ({}, FLAG[::-1]),
+        "disabled": ({}, FLAG), "admin": ({}, FLAG[::-1]), "guest": ({}, FLAG),
         "email": ({}, ("", "a@a.example")), "email-verified": ({"email": "a@a.example"}, FLAG), "expires": ({}, DATES)},
     ("groups", "group options"): {
         "history": ({}, FLAG), "past": ({}, ("joined", "all")), "max-age": ({}, ("30d", "default")),

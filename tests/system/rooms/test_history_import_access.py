@@ -180,6 +180,7 @@ def test_a_guest_keeps_own_channels_and_conversations_and_moderates_nothing(star
     assert "@Atlas" in [room["to"] for room in rooms] and not any(room.get("moderator") for room in rooms)
 
 
+@pytest.mark.long
 def test_the_advice_creates_a_missing_guest_as_a_guest_and_the_report_names_a_guest_with_a_full_account(start, home):
     export = Export().channel("atlas").user("gus", "atlas", roles="system_guest").user("ida", "atlas", roles="system_guest")
     move = Move(start, home, export, accounts=False)
