@@ -41,7 +41,7 @@ def company(start, home):
 def test_lists_and_details_mark_a_guest(company):
     assert "\nguest     yes\n" in (details := company.admin("user", "show", "carl").stdout) and "rooms     @atlas" in details
     assert "guest" not in company.admin("user", "show", "ann").stdout
-    assert [json.loads(line)["login"] for line in company.admin("user", "list", "--guest", "--json").stdout.splitlines()] == ["carl"]
+    assert json.loads(company.admin("user", "list", "--guest", "--json").stdout)["login"] == "carl"
     table = terminal_lines(company.home, "user", "list", "--data", company.server.directory)
     assert [line.split()[0] for line in table if "guest" in line] == ["carl"]
     assert "carl (guest)" in company.as_user("ann", "room", "members", "atlas").stdout
@@ -80,8 +80,9 @@ def test_a_misplaced_or_missing_value_is_refused(home, words):
 def test_the_chat_commands_work_for_a_guest(company):
     company.as_user("ann", "post", "--to", "@general", "door code")
     company.as_user("ann", "post", "--to", "@atlas", "wiring plan")
-    expected = {("post", "--to", "@atlas", "thanks"): "", ("post", "--with", "ann", "a question"): "", ("history",): "wiring plan",
-                ("history", "--search", "plan from:ann"): "wiring plan", ("history", "--with", "ann"): "a question",
+    expected = {("post", "--to", "@atlas", "thanks"): "", ("post", "--with", "ann", "a question"): "",
+                ("history",): "wiring plan", ("history", "--search", "plan from:ann"): "wiring plan",
+                ("history", "--with", "ann"): "a question",
                 ("history", "--unread", "--mark-read", "--to", "@atlas"): "", ("rooms",): "@atlas", ("room", "list"): "@atlas",
                 ("room", "members", "atlas"): "ann", ("room", "joins", "atlas"): "carl", ("user", "show", "ann"): "ann",
                 ("user", "show", "carl"): "guest", ("group", "list"): "", ("room", "leave", "atlas"): "left"}

@@ -82,7 +82,7 @@ def test_an_open_server_gets_disabled_guests_and_keeps_those_that_an_admin_has_e
 
 @pytest.mark.open
 def test_only_an_admin_imports_a_guest(shared, home):
-    done = herald_run(home, "import", "-", "--format", "csv", input=f"login,guest\n{new_name()},yes\n", HERALD_SERVERS=url(shared))
+    done = herald_run(home, "import", "-", "--format", "csv", input="login,guest\ncarl,yes\n", HERALD_SERVERS=url(shared))
     assert done.returncode == REFUSED and "only an admin can import a guest" in done.stderr
 
 

@@ -29,7 +29,8 @@ OPTIONS = {"update": 0.7, "replace_groups": 0.2, "allow_self_registered": 0.3, "
 UPDATES = {"update", "replace_groups"}
 COLUMNS = {"name": 0.7, "email": 0.8, "groups": 0.7, "disabled": 0.4, "email_verified": 0.3, "password": 0.4, "status": 0.3,
            "account_expires_at": 0.6, "guest": 0.3}
-FIELDS = "login", "name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot", "guest", "has_password"
+FIELDS = ("login", "name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot",
+          "guest", "has_password")
 
 
 class Site:
