@@ -31,8 +31,9 @@ struct pass {
 struct announcement {
     enum subject subject;
     struct uuid room, user;
-    bool state;     // The user is online, or has joined.
-    uint64_t clock; // the revision of the change, or UINT64_MAX for presence
+    bool state;       // The user is online, or has joined.
+    uint64_t clock;   // the revision of the change, or UINT64_MAX for presence
+    bool hides_guest; // The change concerns a guest, and the directory is private.
     // announce() sets the following fields.
     struct str room_name;
     enum room_scope scope;
@@ -121,9 +122,15 @@ static bool create_delivery(struct pass *pass, struct announcement *announcement
 
 static void offer(struct pass *pass, struct announcement *announcement, struct room_subscription *watcher) {
     enum subject subject = announcement->subject;
-    if (pass->failed || !takes(watcher, subject) || announcement->clock <= watcher->watched_at ||
-        !sees(watcher, subject, &announcement->room, announcement->scope))
+    const struct uuid *room = &announcement->room;
+    if (pass->failed || !takes(watcher, subject) || announcement->clock <= watcher->watched_at) return;
+    if (!sees(watcher, subject, room, announcement->scope)) {
+        // A member who may not see the member list must still learn that guests read the room.
+        if (announcement->hides_guest && !room_is_general(room) &&
+            sees(watcher, DETAIL_TOPIC, room, announcement->scope))
+            subscription_notice(watcher, ROOM_EVENT_CHANGED);
         return;
+    }
     unsigned max =
         subject == DETAIL_PRESENCE || takes(watcher, PRESENCE) ? pass->presence_max : MEMBER_EVENTS_MAX;
     // During an import, the events up to the limit would be wasted, because the watcher must reload anyway.
@@ -156,10 +163,9 @@ static void announce(struct pass *pass, struct announcement announcement) {
     delivery_unref(announcement.delivery);
 }
 
-static bool is_guest_in_general(struct pass *pass, const struct announcement *announcement) {
+static bool is_guest(struct pass *pass, const struct uuid *user) {
     struct account account;
-    if (!room_is_general(&announcement->room)) return false;
-    int found = store_find_uuid(pass->store, &announcement->user, &account, NULL, &pass->err);
+    int found = store_find_uuid(pass->store, user, &account, NULL, &pass->err);
     pass->failed |= found < 0;
     return found == 1 && account.guest;
 }
@@ -168,7 +174,7 @@ static bool is_guest_in_general(struct pass *pass, const struct announcement *an
 static void announce_presence(struct pass *pass, struct announcement announcement, bool with_details) {
     if (user_presence_is_online(pass->feed->presence, &announcement.user, &announcement.room) !=
             announcement.state ||
-        is_guest_in_general(pass, &announcement))
+        (room_is_general(&announcement.room) && is_guest(pass, &announcement.user)))
         return;
     announcement.clock = UINT64_MAX;
     announcement.subject = PRESENCE;
@@ -306,10 +312,14 @@ static void add_detail(struct pass *pass, enum subject subject, const struct log
     struct announcement added = {
         .subject = subject, .room = logged->group, .user = user, .clock = logged->clock};
     struct announcement *all = (void *)pass->details.data;
+    added.hides_guest =
+        subject == DETAIL_MEMBER && pass->feed->settings->private_directory &&
+        ((logged->kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_GUEST) || is_guest(pass, &user));
     for (size_t i = 0; i < pass->details.len / sizeof *all; i++) {
         if (all[i].subject != subject || !uuid_equal(&all[i].user, &user) ||
             !uuid_equal(&all[i].room, &added.room))
             continue;
+        added.hides_guest |= all[i].hides_guest;
         all[i] = added;
         return;
     }

@@ -189,6 +189,9 @@ def test_a_private_directory_hides_the_names_of_guests_but_not_that_they_read(st
     assert rooms_of(firm, firm.ann)["atlas"]["guests"] == {"count": 1, "names": []}
     assert rooms_of(firm, firm.ann)["suppliers"]["guests"]["names"] == ["Carl Ostrow"]
     assert set(members(firm, firm.carl, f"/v1/rooms/{firm.atlas}/members")) == {"ann", "carl"}
+    watcher = subscribe(start, firm, firm.ann, "?rooms=all&events=details")
+    firm.add_member(firm.boss, firm.atlas, firm.add_person("dan", guest=True))
+    assert watcher.event()[0] == "changed" and rooms_of(firm, firm.ann)["atlas"]["guests"]["count"] == 2
 
 
 def test_a_push_shows_a_guest_the_names_of_known_users_only(start):
