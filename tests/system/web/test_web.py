@@ -212,6 +212,7 @@ def test_a_changed_file_gets_a_new_address_and_so_do_the_files_that_refer_to_it(
     ({"dom": 'import { gate } from "./account/signin.js";\n'}, "break the cycle"),
     ({"health": 'import { nothing } from "./dom.js";\n'}, "dom.js does not export nothing"),
     ({"health": 'import("./dom.js");\n'}, "health.js refers to dom.js"),
+    ({"health": "herald.pin();\n"}, "health.js calls pin()"),
     ({"passkey": 'import { make } from "./dom.js";\n'}, "would start the web UI"),
     ({"health": "const = 1;\n"}, "health.js:"),
     ({"herald": "class Other {\n  edit() {\n  }\n}\n"}, "herald.js has changed"),
