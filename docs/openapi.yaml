@@ -1177,6 +1177,10 @@ paths:
           in: query
           schema: {type: boolean, default: false}
           description: "Add the fields `online` and `position`. Only members of the room can request them."
+        - name: guests
+          in: query
+          schema: {type: boolean, default: false}
+          description: "In General, `begins` and `users` also find the enabled guests, who are not its members."
         - {name: status, in: query, deprecated: true, schema: {type: boolean}, description: It has no effect.}
         - name: Herald-Clock
           in: header

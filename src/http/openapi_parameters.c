@@ -47,6 +47,8 @@ const struct openapi_parameter core_parameters[] = {
      "Add the fields `online` and `position`. Only members of the room can request them."},
     {"users", "query", "{type: string}",
      "Return only these members, in one page: up to 100 logins or UUIDs, separated by spaces."},
+    {"guests", "query", "{type: boolean, default: false}",
+     "In General, `begins` and `users` also find the enabled guests, who are not its members."},
     {"has_password", "query", "{type: boolean, default: false}",
      "Include whether the user has a password. Admins only."},
     {"activity", "query", "{type: boolean, default: false}",

@@ -170,7 +170,7 @@ static const struct route routes[] = {
      .summary = "Delete a group", .about = "Deletes the group. The accounts of its members are not deleted.",
      .gives = "204,404,412"},
     {METHOD_GET, GROUP "/members", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = groups_members,
-     .limited = true, .room = ROOM_IN_PATH, .query = "limit after flagged online begins users details",
+     .limited = true, .room = ROOM_IN_PATH, .query = "limit after flagged online begins users details guests",
      .ignored = "status", .guests = true, .operation = "listMembers", .tag = "groups",
      .summary = "List group members",
      .about = "Returns a page of members in the order in which they joined. Only members and admins can read "

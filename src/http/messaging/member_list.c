@@ -15,6 +15,7 @@ struct member_page {
     struct list_page page;
     bool details;
     bool flagged, online, here, searches, names_users; // the parameters that select members
+    bool with_guests;                                  // `begins` and `users` also find guests in General.
     struct room_view room;                             // Only `begins` and `users` need it.
     unsigned count;
     bool failed;
@@ -47,12 +48,14 @@ static bool read_parameters(struct member_page *members) {
     if (!call_switch(call, "flagged", &members->flagged) ||
         !online_parse(call, &members->online, &members->here) ||
         !call_switch(call, "details", &members->details) ||
+        !call_switch(call, "guests", &members->with_guests) ||
         !call_parameter(call, "begins", &members->searches, &value) ||
         !call_search_parameter(call, "users", &members->names_users, &value))
         return false;
     if (members->flagged + members->searches + members->names_users > 1)
         return call_refuse(call, PROBLEM_PARAMETER, "send only one of flagged, begins and users",
                            members->searches ? "begins" : "users");
+    members->with_guests &= room_is_general(&call->target);
     return !members->names_users || check_users(call, value);
 }
 
@@ -82,6 +85,8 @@ static bool add_if_member(const struct account *account, void *context) {
     int found =
         store_member_of(members->call->worker->store, &members->room, account, &membership, &members->err);
     members->failed = found < 0;
+    if (found == 0 && members->with_guests) found = account->guest && !account->disabled;
+    if (members->searches) members->page.last = account->created;
     return found == 1 ? add_member(account, &membership, members) : found == 0;
 }
 
@@ -98,6 +103,18 @@ static void add_named(struct member_page *members, struct str users) {
     }
 }
 
+// Searches all accounts, a page at a time, because the disabled ones are left out. Returns like add_members.
+static int add_found_users(struct member_page *members, struct str text) {
+    const struct list_page *page = &members->page;
+    for (unsigned total = 0; total < ONLINE_SCAN_MAX && members->count < page->limit; total += page->limit) {
+        int scanned = store_search(members->call->worker->store, text, page->last, page->limit, add_if_member,
+                                   members, &members->err);
+        if (scanned < 0 || members->failed) return -1;
+        if ((unsigned)scanned < page->limit) return members->count == page->limit;
+    }
+    return 1;
+}
+
 // Writes the entries. `text` is the value of `begins` or `users`. Returns 1 if a page may follow, 0 if not, or -1.
 static int add_members(struct member_page *members, const struct member_source *source, struct str text) {
     struct store *store = members->call->worker->store;
@@ -112,6 +129,7 @@ static int add_members(struct member_page *members, const struct member_source *
         add_named(members, text);
         return members->failed ? -1 : 0;
     }
+    if (members->searches && members->with_guests) return add_found_users(members, text);
     member_lister *list = members->flagged ? source->flagged : source->all;
     int scanned = members->searches
                       ? store_search_members(store, &members->room, text, page->last, scan_max, add_if_member,
