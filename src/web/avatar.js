@@ -84,3 +84,6 @@ export function called(login) {
     );
   return whole;
 }
+
+/** @param {{guest?: true}} user */
+export const guestTag = ({ guest }) => guest && make("span", "role", t("Guest"));

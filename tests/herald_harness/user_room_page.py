@@ -9,6 +9,8 @@ import pytest
 from .admin_page import look
 from .browser import Driver
 from .chat_page import Chat, Team
+from .names import new_secret
+from .rooms import Person
 from .unreliable_proxy import UnreliableProxy
 
 SCREENS = ((360, 640), (1440, 900))
@@ -34,6 +36,13 @@ class RoomTeam(Team):
         for login in members:
             self.ask("PUT", self.member_path(name, login), {})
         return self.groups[name]
+
+    def add_guest(self, login: str, name: str, *rooms: str) -> None:
+        secret = new_secret()
+        created = self.ask("POST", "/v1/identities", {"login": login, "name": name, "password": secret, "guest": True})
+        self.people[login] = Person(login, secret, created["uuid"])
+        for room in rooms:
+            self.ask("PUT", self.member_path(room, login), {})
 
     def path(self, room: str) -> str:
         return f"/v1/rooms/{self.groups[room]}"

@@ -53,13 +53,16 @@ const titles = () => ({
   expired: t("Account expired"),
   admin_granted: t("Admin rights granted"),
   admin_revoked: t("Admin rights revoked"),
+  became_guest: t("Account limited to guest access"),
+  became_full_user: t("Guest limits removed"),
   group_joined: t("Added to a group"),
   group_left: t("Removed from a group"),
 });
 
 // An intruder may have used the account, so its own actions are not attributed to "you".
-/** @param {AccountEvent["by"]} by */
-function actorOf(by) {
+/** @param {AccountEvent["by"]} by @param {boolean} isGuest A guest does not learn the names of admins and tokens. */
+function actorOf(by, isGuest) {
+  if (isGuest && ["admin", "token"].includes(by.kind)) return t("by an admin");
   const text = {
     user: t("by this account"),
     admin: by.name ? t("by the admin {name}") : t("by a deleted admin"),
@@ -75,8 +78,8 @@ function actorOf(by) {
 const separated = (...parts) => parts.filter(Boolean).flatMap((part, index) => (index ? [" · ", part] : [part]));
 
 // An event of a newer release appears by its name.
-/** @param {AccountEvent} entry */
-function row({ at, event, by, address, detail, count, first_at: firstAt }) {
+/** @param {AccountEvent} entry @param {boolean} isGuest */
+function row({ at, event, by, address, detail, count, first_at: firstAt }, isGuest) {
   const { method, kind, from, to, ...subjects } = detail,
     key = [event, method, kind].filter(Boolean).join(" ");
   return make(
@@ -98,7 +101,7 @@ function row({ at, event, by, address, detail, count, first_at: firstAt }) {
       "soft small",
       ...separated(
         make("time", { dateTime: at }, moment.format(Date.parse(at))),
-        !(by.kind === "user" && ["signed_in", "grant_made"].includes(event)) && event !== "expired" && actorOf(by),
+        !(by.kind === "user" && ["signed_in", "grant_made"].includes(event)) && event !== "expired" && actorOf(by, isGuest),
         address && name(address),
         count > 1 &&
           tn("{count} time since {time}", "{count} times since {time}", count, { time: moment.format(Date.parse(firstAt)) }),
@@ -117,7 +120,8 @@ export function accountHistory(herald, uuid) {
     const { events, next } = await herald.request("GET", `/v1/identities/${uuid}/history?limit=${limit}${after}`);
     return { rows: events, next };
   };
-  const { foot, load } = list(rows, page, row, (count) => [!count && t("No events are recorded.")], Infinity);
+  const show = (/** @type {AccountEvent} */ entry) => row(entry, Boolean(herald.me?.guest));
+  const { foot, load } = list(rows, page, show, (count) => [!count && t("No events are recorded.")], Infinity);
   // The history scrolls, so that the controls below it stay within reach.
   const region = { className: "account-history names", tabIndex: 0, role: "group", "aria-label": t("Account history") };
   return { whole: make("div", region, rows, foot), load };

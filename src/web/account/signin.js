@@ -75,7 +75,8 @@ export const admitsAnonymous = (about) => about.anonymous === "accept" && about.
 
 // Returns whether the user may change their own full name and e-mail address.
 /** @param {SessionClient} herald */
-export const mayEditProfile = async (herald) => herald.me?.admin || (await serverOptions(herald)).self_service !== "password";
+export const mayEditProfile = async (herald) =>
+  herald.me?.admin || (!herald.me?.guest && (await serverOptions(herald)).self_service !== "password");
 
 // Passkeys belong to the host name in the server's address, which must not be an IP address.
 /** @param {About} about */

@@ -83,7 +83,11 @@ export function groupRoomsSection(herald, path) {
   chosen.load();
   return fold(
     "Default rooms",
-    make("p", "soft small", "Present and future members join these open user rooms. A user who leaves one of them stays out."),
+    make(
+      "p",
+      "soft small",
+      "Present and future members, except guests, join these open user rooms. A user who leaves one of them stays out.",
+    ),
     make("div", {}, add.whole, offeredRows, offered.foot, chosenRows, chosen.foot),
   );
 }

@@ -2,6 +2,7 @@
 import { failureList, nameList, progressBar, runBatch } from "./batch.js";
 import { box, button, closer, destructive, fill, focusedCloser, form, inRow, make, toast, when } from "../dom.js";
 import { chosenExpiry, EXPIRY_FIELD, hasExpired } from "./expiry.js";
+import { confirmGuestInGroup } from "./guests.js";
 import { handOut } from "./handout.js";
 import { byLogin, people } from "../list.js";
 import { accessSummary, DISABLE_WARNING, loadAccess } from "./remaining_access.js";
@@ -255,8 +256,12 @@ export class UserSelection extends Selection {
     const fields = form(
       [make("label", {}, "Group", choice), warning],
       adds ? "Add to group" : "Remove from group",
-      () => {
-        const path = `/v1/groups/${choice.value}/members`;
+      async () => {
+        const path = `/v1/groups/${choice.value}/members`,
+          group = groups.find(({ uuid }) => uuid === choice.value),
+          guests = users.filter(({ guest }) => guest),
+          who = guests.length > 1 ? `${guests.length} guests` : guests[0]?.login;
+        if (adds && who && group && !(await confirmGuestInGroup(herald, who, group))) return;
         return this.apply(dialog, users, `${adds ? "added to" : "removed from"} ${choice.selectedOptions[0].text}`, ({ uuid }) =>
           adds ? herald.request("PUT", `${path}/${uuid}`, {}) : perhaps(herald.request("DELETE", `${path}/${uuid}`)),
         );

@@ -10,6 +10,7 @@ import { webhookWarning } from "./dependents.js";
 import { confirmErasure } from "./erasure.js";
 import { expiryField, expiryText, hasExpired } from "./expiry.js";
 import { fold } from "./fold.js";
+import { confirmConversion, confirmGuestInGroup, GUEST_HINT, guestRooms } from "./guests.js";
 import { accessSummary, DISABLE_WARNING, loadAccess } from "./remaining_access.js";
 import { usernameNote, withRelease } from "./reserved_logins.js";
 import { confirmRemoval } from "./room_options.js";
@@ -232,7 +233,21 @@ export async function person({ herald, about }, uuid, groups, on) {
   whole.addEventListener("refresh", overview.load);
   const record = () => /** @type {Person} */ (entry.now);
   const expiry = expiryField(entry);
+  const rooms = guestRooms(herald, entry);
+  const moderatorHint = make(
+    "p",
+    "soft small",
+    "To make this user a moderator, open the room in ",
+    make("a", { href: "#groups" }, "Groups"),
+    ".",
+  );
   const draw = () => {
+    // Admins cannot demote or disable themselves, which could leave the server without an admin.
+    disabled.input.disabled = self;
+    admin.input.disabled = self || !!entry.now.guest;
+    guest.input.disabled = !!(entry.now.admin || entry.now.bot);
+    moderatorHint.hidden = !!entry.now.guest;
+    rooms.draw();
     whole.querySelector("h2")?.replaceChildren(avatarOf(record()), called(entry.now.login));
     expiry.draw();
     const { expires_at: time } = entry.now;
@@ -248,6 +263,7 @@ export async function person({ herald, about }, uuid, groups, on) {
   });
   const changed = () => {
     admin.input.checked = !!entry.now.admin;
+    guest.input.checked = !!entry.now.guest;
     disabled.input.checked = !!entry.now.disabled;
     draw();
     fields.dispatchEvent(new Event("input")); // The expiry date may have been saved or reset, which affects the Save button.
@@ -366,6 +382,14 @@ export async function person({ herald, about }, uuid, groups, on) {
     !!entry.now.admin,
     async (wanted) => (!wanted || (await confirmAdmin(entry.now))) && change({ admin: wanted }),
   );
+  const guest = tick(
+    entry,
+    "Guest",
+    GUEST_HINT,
+    "a guest",
+    !!entry.now.guest,
+    async (wanted) => (await confirmConversion(herald, record(), wanted)) && change({ guest: wanted }),
+  );
   // The box stays empty, and ignores further clicks, until the user is disabled.
   /** @returns {Promise<unknown>} */
   const disable = async () => {
@@ -380,8 +404,6 @@ export async function person({ herald, about }, uuid, groups, on) {
   // Enabling removes a past date, so a date that was typed to replace it is saved first.
   const enable = () => expiry.store().then(() => change({ disabled: false }));
   const disabled = tick(entry, "Disabled", "", "disabled", !!entry.now.disabled, (wanted) => (wanted ? disable() : enable()));
-  // Admins cannot demote or disable themselves, which could leave the server without an admin.
-  admin.input.disabled = disabled.input.disabled = self;
 
   const remove = async () => {
     const [access, username, webhooks] = await Promise.all([
@@ -434,6 +456,7 @@ export async function person({ herald, about }, uuid, groups, on) {
     (group) =>
       tick(entry, name(group.name), "", `in ${group.name}`, their.has(group.uuid), async (wanted) => {
         if (!wanted && !(await confirmRemoval(entry.now.login, group))) return false;
+        if (wanted && entry.now.guest && !(await confirmGuestInGroup(herald, entry.now.login, group))) return false;
         await herald.request(wanted ? "PUT" : "DELETE", `/v1/groups/${group.uuid}/members/${uuid}`, wanted ? {} : undefined);
         refresh();
       }).whole,
@@ -442,14 +465,15 @@ export async function person({ herald, about }, uuid, groups, on) {
   draw();
   whole.append(
     inRow(make("button", { onclick: reset }, "Reset password…")),
-    make("fieldset", {}, make("legend", {}, "Permissions"), admin.whole, disabled.whole),
+    make("fieldset", {}, make("legend", {}, "Permissions"), admin.whole, guest.whole, disabled.whole),
+    rooms.whole,
     make(
       "fieldset",
       {},
       make("legend", {}, "Groups"),
       make("div", "ticks", ...ticks),
       ticks.length ? "" : make("a", { href: "#groups" }, "Create the first group"),
-      make("p", "soft small", "To make this user a moderator, open the room in ", make("a", { href: "#groups" }, "Groups"), "."),
+      moderatorHint,
     ),
     overview.facts,
     overview.history,

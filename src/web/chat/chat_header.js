@@ -4,6 +4,7 @@ import { guardHosts } from "./chat_links.js";
 import { PRESENCE_LABELS } from "./chat_members.js";
 import { Menu } from "./chat_menu.js";
 import { iconButton } from "./chat_message.js";
+import { listNames } from "./chat_people.js";
 import { roomName, roomSymbol, statusSymbol } from "./chat_room_labels.js";
 import { statusLine } from "./chat_status.js";
 import { isWatched } from "./chat_timeline.js";
@@ -50,6 +51,16 @@ function detailsOf({ info, isDirect, isPublic, peerLogin }, about, presence) {
   ];
 }
 
+/** @param {{count: number, names: string[]}} guests */
+function guestNotice({ count, names }) {
+  if (!names[0]) return tn("{count} guest can read this room.", "{count} guests can read this room.", count);
+  const rest = count - names.length,
+    all = rest > 0 ? [...names, tn("{count} other", "{count} others", rest)] : names;
+  return tn("{count} guest can read this room: {names}.", "{count} guests can read this room: {names}.", count, {
+    names: listNames(all.map((name) => ({ uuid: "", login: "", name }))),
+  });
+}
+
 // Returns the text that tells the members who can read or write the room.
 /** @param {Room} room @param {About} about */
 const audienceOf = ({ info, isGeneral }, about) =>
@@ -59,6 +70,7 @@ const audienceOf = ({ info, isGeneral }, about) =>
       about.registration === "open" &&
       t("Registration is open, so anyone can create an account and read General."),
     info?.blocked && t("You have blocked this user, who cannot send you direct messages."),
+    info?.guests && guestNotice(info.guests),
     info?.webhooks?.length && t("Webhooks connect this room to other services: {names}", { names: info.webhooks.join(", ") }),
   ]
     .filter(Boolean)
@@ -119,6 +131,7 @@ export class RoomHeader {
       title,
       info?.private,
       info?.avatar,
+      info?.guest,
       info?.topic,
       details,
       status,

@@ -1,5 +1,5 @@
 // Draws a room's member list. A row stays as it is until its member changes.
-import { avatarOf, called } from "../avatar.js";
+import { avatarOf, called, guestTag } from "../avatar.js";
 import { PRESENCE_LABELS } from "./chat_members.js";
 import { byDisplayName, displayName } from "./chat_people.js";
 import { arrange } from "./chat_rows.js";
@@ -125,6 +125,7 @@ export class MemberList {
         ),
         isLarge && online && make("span", "unseen", t("Online")),
         isLarge && user.disabled && make("span", "role", t("Disabled")),
+        guestTag(user),
         user.moderator && make("span", "role", t("Moderator")),
         user.muted && make("span", "role", t("Muted")),
       ),

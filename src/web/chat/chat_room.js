@@ -170,7 +170,7 @@ export class Room {
     this.info = this.mark = null;
   }
 
-  /** @param {"topic" | "members" | "favorite"} field @param {unknown} value Undefined changes nothing. */
+  /** @param {"topic" | "members" | "guests" | "favorite"} field @param {unknown} value Undefined changes nothing. */
   patch(field, value) {
     if (value === undefined) return;
     this.#patches.set(field, { value, at: performance.now() });

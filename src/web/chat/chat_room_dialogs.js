@@ -1,8 +1,8 @@
 // The dialogs that show and change one room. The room menu and the admin page for user rooms share them.
 // Each takes the room as it was last read, and a function to call after a change. Requests name the room by its UUID.
-import { avatarOf, called } from "../avatar.js";
+import { avatarOf, called, guestTag } from "../avatar.js";
 import { formatTopic } from "./chat_header.js";
-import { beginsQuery, displayName, matchesUser, selectMembers, usersQuery } from "./chat_people.js";
+import { beginsQuery, displayName, matchesUser, selectMembers, usersQuery, WITH_GUESTS } from "./chat_people.js";
 import { GENERAL } from "./chat_room.js";
 import { box, closer, form, inRow, make, name, toast } from "../dom.js";
 import { t, withNodes } from "../language.js";
@@ -98,6 +98,16 @@ export const confirmRemoval = (herald, member, room) =>
     t("Remove from room"),
   );
 
+// Asks before a guest is added. Resolves to false if the moderator cancels.
+/** @param {string} guest @param {{name: string, title?: string}} room */
+export const confirmGuest = (guest, room) =>
+  confirmAction(
+    t("Add the guest {name} to {room}?", { name: guest, room: room.title ?? room.name }),
+    [t("The guest will be able to read the room’s whole history, see its members and write to them.")],
+    t("Add guest"),
+    false,
+  );
+
 /** @param {RoomSummary} room */
 function audience({ to, user_room: isUserRoom, private: isPrivate }) {
   if (!isUserRoom) return to === "@general" ? t("Every user") : t("The members of the group. Admins add and remove them.");
@@ -133,7 +143,7 @@ async function findUsers(herald, text, after) {
     /** @type {{identities: Person[], next: string | null}} */
     const { identities, next } = await herald.request("GET", `/v1/identities?limit=${PAGE_SIZE}${beginsQuery(text)}${after}`);
     const users = identities.filter((user) => !user.disabled && !user.bot && user.uuid !== herald.me?.uuid),
-      query = usersQuery(users.map(({ uuid }) => uuid));
+      query = WITH_GUESTS + usersQuery(users.map(({ uuid }) => uuid));
     // Only admins get the field `disabled`, but General lists only enabled users.
     const enabled =
       users[0] && !herald.me?.admin && (await selectMembers(herald, `/v1/groups/${GENERAL}`, query).catch(() => null));
@@ -146,7 +156,9 @@ async function findUsers(herald, text, after) {
     /** @type {{rooms: RoomInfo[]}} */
     const { rooms } = await herald.request("GET", "/v1/read");
     const contacts = rooms
-      .flatMap(({ peer, with: login, name, can_post }) => (peer && login && name && can_post ? { uuid: peer, login, name } : []))
+      .flatMap(({ peer, with: login, name, guest, can_post }) =>
+        peer && login && name && can_post ? { uuid: peer, login, name, guest } : [],
+      )
       .filter((user) => matchesUser(user, text));
     const start = Number(new URLSearchParams(after).get("after")),
       end = start + PAGE_SIZE;
@@ -165,11 +177,12 @@ export function addPeople(herald, room, changed) {
     // Without the list, members are offered too, and adding them changes nothing.
     const page = found.rows[0] && (await selectMembers(herald, `/v1/rooms/${room.uuid}`, query).catch(() => null));
     for (const { uuid } of page?.members ?? []) members.add(uuid);
-    return found;
+    return { ...found, rows: found.rows.filter(({ uuid, guest }) => !guest || room.isModerator || members.has(uuid)) };
   };
   /** @param {ChatUser} user */
   const row = (user) => {
     const add = async () => {
+      if (user.guest && !(await confirmGuest(displayName(user), room))) return false;
       await herald.addRoomMember(room.uuid, user.uuid);
       members.add(user.uuid);
       item.lastChild?.replaceWith(make("span", "soft", t("Added")));
@@ -181,7 +194,12 @@ export function addPeople(herald, room, changed) {
       "li",
       {},
       avatarOf(user),
-      make("div", "grow", called(displayName(user)), make("span", "soft small line", called(`@${user.login}`))),
+      make(
+        "div",
+        "grow",
+        called(displayName(user)),
+        make("span", "soft small line", called(`@${user.login}`), user.guest && " ", guestTag(user)),
+      ),
       members.has(user.uuid) ? make("span", "soft", t("Member")) : rowButton(t("Add"), user.login, add),
     );
     return item;

@@ -1,5 +1,5 @@
 // The names, symbols and badges by which lists and headings show a conversation.
-import { avatarOf } from "../avatar.js";
+import { avatarOf, guestTag } from "../avatar.js";
 import { UNREAD_MAX } from "./chat_room.js";
 import { mentionMark } from "./chat_threads.js";
 import { icon, make, name } from "../dom.js";
@@ -31,8 +31,8 @@ export const userRoomSymbol = (room) =>
 export const roomName = (title, info) =>
   info?.user_room && !info.participants ? [make("span", "unseen", "#"), name(title.slice(1))] : [name(title)];
 
-/** @param {{archived?: boolean} | null} room */
-export const statusSymbol = (room) => (room?.archived ? labelledIcon("archive", t("Archived")) : null);
+/** @param {{archived?: boolean, guest?: true} | null} room */
+export const statusSymbol = (room) => (room?.archived ? labelledIcon("archive", t("Archived")) : room && guestTag(room));
 
 /** @param {Room} room */
 export function roomSymbol({ isPublic, isDirect, info, peerLogin }) {

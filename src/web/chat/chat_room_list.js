@@ -100,6 +100,7 @@ export class RoomList {
           favorite: undefined,
           members: 0,
           topic: undefined,
+          guests: undefined,
           participants: undefined,
         })),
     );
@@ -163,6 +164,7 @@ export class RoomList {
         login: room.peerLogin,
         name: info.name === info.with ? "" : info.name,
         avatar: info.avatar,
+        guest: info.guest,
       });
     return room;
   }

@@ -217,6 +217,7 @@ export class Rows {
       user.login,
       user.name,
       user.bot,
+      user.guest,
       user.avatar,
       room.showsUsernames || people.hasNamesake(user),
       original || root || /[@＠]/.test(message.text) ? people.version : 0,

@@ -106,6 +106,7 @@ export class SidebarRow {
         info?.private,
         info?.archived,
         info?.avatar,
+        info?.guest,
         room.isPersonal && info?.members,
         room.defaultLevel,
         room.level,

@@ -1,5 +1,5 @@
 // The list of suggestions that the composer and the dialog "Go to" show while the user types.
-import { avatarOf } from "../avatar.js";
+import { avatarOf, guestTag } from "../avatar.js";
 import { displayName } from "./chat_people.js";
 import { fill, isComposing, make, name } from "../dom.js";
 
@@ -79,4 +79,5 @@ export const userChoice = (user) => [
   avatarOf(user),
   make("b", "cut-short", name(displayName(user))),
   make("span", "soft cut-short", name(`@${user.login}`)),
+  guestTag(user),
 ];

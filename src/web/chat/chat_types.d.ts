@@ -6,6 +6,7 @@ interface ChatUser {
   login: string;
   name: string;
   bot?: true;
+  guest?: true;
   avatar?: number;
   created?: number; // milliseconds since 1970
 }
@@ -61,6 +62,10 @@ interface RoomInfo extends RoomFields {
   temporary?: true;
   topic?: string;
   webhooks?: string[];
+  // The names are those of the first few guests, if the user may see the members.
+  guests?: { count: number; names: string[] } | null;
+  // The other user of this direct conversation is a guest.
+  guest?: true;
   // The user blocks the other user of this direct conversation.
   blocked?: true;
 }
@@ -75,7 +80,7 @@ interface RoomNews {
 
 // What the dialogs need to know of a room. Both an entry of GET /v1/read and a user room provide it.
 // Only a conversation of several users has a `title`, which is shown in place of its name.
-type RoomSummary = { uuid: string; name: string; title?: string } & Pick<
+type RoomSummary = { uuid: string; name: string; title?: string; isModerator?: boolean } & Pick<
   RoomInfo,
   "to" | "user_room" | "private" | "temporary" | "topic" | "webhooks"
 >;

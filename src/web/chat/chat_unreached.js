@@ -64,7 +64,7 @@ export async function describeUnreached(state, room, { rows }, text, original) {
     return "";
   }
   const found = await findMembers(state, room, [...doubtful]);
-  const outsiders = found ? [...doubtful].filter((login) => !isKnown(login)) : [];
+  const outsiders = found && !herald.me?.guest ? [...doubtful].filter((login) => !isKnown(login)) : [];
   for (const login of outsiders.slice(0, LOOKUPS_MAX))
     await herald.request("GET", `/v1/identities?login=${encodeURIComponent(login)}`).then(
       (user) => people.learn(user),

@@ -2,28 +2,31 @@
 import { everyoneWarning, meansEveryone } from "./chat_everyone.js";
 import { replaceFullNames } from "./chat_full_names.js";
 import { groupsBeginning } from "./chat_group_names.js";
-import { beginsQuery, byDisplayName, selectMembers, usersQuery } from "./chat_people.js";
+import { beginsQuery, byDisplayName, selectMembers, usersQuery, WITH_GUESTS } from "./chat_people.js";
 
 const FOUND_MAX = 12;
 const SEARCHED_GROUPS_MAX = 10;
 
-// Searches all users, or the members at `path`. If the directory is private, the user's first groups are searched.
-/** @param {ChatState} state @param {string} text @returns {Promise<MemberPage[]>} */
-export async function searchUsers({ herald, rooms }, text, path = "/v1/identities") {
-  const query = `limit=20${beginsQuery(text)}`;
+// Searches all users, or with `directory` the enabled ones. A guest searches the own rooms, and a user who may not read the
+// directory the first groups.
+/** @param {ChatState} state @param {string} text @param {Room} [directory] @returns {Promise<MemberPage[]>} */
+export async function searchUsers({ herald, rooms }, text, directory) {
+  const query = `limit=20${beginsQuery(text)}`,
+    joined = [...rooms.values()].filter(({ info, isGeneral }) => info?.group && !isGeneral);
+  /** @param {Room[]} some */
+  const searchIn = async (some) =>
+    (await Promise.all(some.map(({ path }) => selectMembers(herald, path, `&${query}`).catch(() => [])))).flat();
+  if (herald.me?.guest) return searchIn(joined);
   try {
-    const { identities, members = identities, next } = await herald.attempt("GET", `${path}?${query}`);
+    const path = directory ? `${directory.path}/members?${query}${text && WITH_GUESTS}` : `/v1/identities?${query}`,
+      { identities, members = identities, next } = await herald.attempt("GET", path);
     // The user with exactly this username may be beyond the first results.
     const exact =
       text && next && (await herald.attempt("GET", `/v1/identities?login=${encodeURIComponent(text)}`).catch(() => null));
     return [{ members: exact ? [exact, ...members] : members, next }];
   } catch (why) {
     if (/** @type {Refused} */ (why).status !== 403) return [];
-    const groups = [...rooms.values()].filter(({ info, isGeneral }) => info?.group && !info.user_room && !isGeneral);
-    const pages = groups
-      .slice(0, SEARCHED_GROUPS_MAX)
-      .map(({ path }) => selectMembers(herald, path, `&${query}`).catch(() => []));
-    return (await Promise.all(pages)).flat();
+    return searchIn(joined.filter(({ info }) => !info?.user_room).slice(0, SEARCHED_GROUPS_MAX));
   }
 }
 
