@@ -113,7 +113,7 @@ static int check_client_token(const struct principal *principal, struct store *s
     int valid = check_account(principal, store, account, err);
     if (valid == 1) valid = check_app(principal, store, &app, rooms, err);
     if (valid != 1) return valid;
-    return !account->admin && app.secret_version == principal->secret_version &&
+    return !account->admin && !account->guest && app.secret_version == principal->secret_version &&
            (app.settings.flags & APP_PUBLIC) == 0 && uuid_equal(&app.settings.account, &account->uuid);
 }
 

@@ -150,7 +150,7 @@
       "send only the groups that claim rules give")                                                          \
     X(app_group, "--group", NULL, "GROUP", ONE, CLI_IN(app),                                                 \
       "admit the members of GROUP (repeatable), or limit a claim rule to them")                              \
-    X(everyone, "--everyone", NULL, NULL, NONE, CLI_IN(app), "admit all enabled users")                      \
+    X(everyone, "--everyone", NULL, NULL, NONE, CLI_IN(app), "admit all users except guests")                \
     X(app_account, "--account", NULL, "LOGIN", ONE, CLI_IN(app), "act as this user with client_credentials") \
     X(public_client, "--public", NULL, NULL, NONE, CLI_IN(app),                                              \
       "a browser or mobile client without a secret")                                                         \

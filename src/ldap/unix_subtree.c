@@ -6,7 +6,8 @@
 
 // The result has only the fields that decide admission and membership.
 static struct account account_of(const struct unix_entry *user) {
-    return (struct account){.uuid = user->owner, .created = user->holder, .disabled = user->disabled};
+    return (struct account){
+        .uuid = user->owner, .created = user->holder, .disabled = user->disabled, .guest = user->guest};
 }
 
 static bool sees_user(struct view *view, const struct unix_entry *user) {

@@ -410,6 +410,7 @@ static const struct {
     // The state behind batch level 34.
     {39, GUESTS_MIGRATION},
     {39, SIGNUP_GUESTS_MIGRATION},
+    {39, NOT_EVERYBODY_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

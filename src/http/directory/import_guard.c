@@ -49,13 +49,14 @@ static int is_guarded(struct store *store, const struct account *account, struct
 }
 
 struct app_search {
+    bool is_guest;
     struct uuid group;           // nil finds only applications that admit everyone
     char name[APP_NAME_MAX + 1]; // the application that was found, or empty
 };
 
 static bool check_app(const struct app *app, void *context) {
     struct app_search *search = context;
-    bool admits = (app->settings.flags & APP_EVERYONE) != 0;
+    bool admits = app->settings.flags & APP_EVERYONE && !search->is_guest;
     for (unsigned i = 0; i < app->settings.group_count && !admits; i++)
         admits = uuid_equal(&app->settings.groups[i], &search->group);
     if (admits) str_copy(str_of(app->name), search->name, sizeof search->name);
@@ -63,9 +64,9 @@ static bool check_app(const struct app *app, void *context) {
 }
 
 // An application that admits everyone counts for every group, because it may derive roles from a user's groups.
-static int check_group(struct store *store, const char *name, const struct account *account,
+static int check_group(struct store *store, const char *name, const struct account *account, bool is_guest,
                        struct err *err) {
-    struct app_search search = {0};
+    struct app_search search = {.is_guest = is_guest};
     struct membership membership;
     struct group group;
     struct login parsed;
@@ -83,10 +84,10 @@ static int check_group(struct store *store, const char *name, const struct accou
 
 static int check_applications(struct store *store, const struct account *account,
                               const struct line_plan *plan, const struct buf *groups, struct err *err) {
-    struct app_search search = {0};
+    struct app_search search = {.is_guest = account->guest && !plan->sets_guest};
     int status = 0;
     for (size_t at = 0; status == 0 && at < groups->len; at += strlen(groups->data + at) + 1)
-        status = check_group(store, groups->data + at, account, err);
+        status = check_group(store, groups->data + at, account, search.is_guest, err);
     if (status != 0 || !plan->verifies) return status;
     // Applications link accounts by verified address. An admin has already accepted the members of admitted groups.
     if (store_apps(store, 0, INT_MAX, check_app, &search, err) < 0) return -1;

@@ -148,8 +148,7 @@ int planned_room(const struct planned *planned, struct store *store, struct str 
 int planned_app_admits(const struct planned *planned, struct store *store, const struct app *app,
                        const struct account *account, struct err *err) {
     const struct app_settings *settings = &app->settings;
-    if (planned == NULL || account->disabled || settings->flags & APP_EVERYONE ||
-        uuid_equal(&settings->account, &account->uuid))
+    if (planned == NULL || account->disabled || app_admits_without_group(app, account))
         return store_app_admits(store, app, account, err);
     int admits = 0;
     for (unsigned i = 0; i < settings->group_count && admits == 0; i++) {

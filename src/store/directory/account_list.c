@@ -32,7 +32,8 @@ enum app_requirement app_requirement(const struct app *app) {
 int store_meets_requirement(struct store *store, const struct app *app, const struct account *account,
                             struct err *err) {
     enum app_requirement requirement = app_requirement(app);
-    if (requirement == REQUIRES_NOTHING || uuid_equal(&app->settings.account, &account->uuid)) return 1;
+    bool is_own = !account->guest && uuid_equal(&app->settings.account, &account->uuid);
+    if (requirement == REQUIRES_NOTHING || is_own) return 1;
     if (requirement == REQUIRES_UNIX_ACCOUNT)
         return store_unix_of(store, &account->uuid, &(struct unix_entry){0}, err);
     int factors = store_factors(store, &account->uuid, err);
@@ -116,13 +117,17 @@ static void require(struct query *query, const char *condition, uint64_t own) {
 
 // Together with add_state, expresses store_app_admits and store_meets_requirement in SQL.
 static int add_app(struct query *query, const struct app *app) {
-    uint64_t own = 0;
-    if (uuid_owner(query->store, STATEMENT_ACCOUNT_OWNER, &app->settings.account, &own, query->err) < 0)
+    struct account account = {0};
+    bool everyone = (app->settings.flags & APP_EVERYONE) != 0, has_groups = app->settings.group_count > 0;
+    if (store_find_uuid(query->store, &app->settings.account, &account, NULL, query->err) < 0 ||
+        (has_groups && join_memberships(query, &app->settings) != 0))
         return -1;
-    if (!(app->settings.flags & APP_EVERYONE)) {
-        if (join_memberships(query, &app->settings) != 0) return -1;
-        require(query, "grp NOT NULL", own);
-    }
+    uint64_t own = account.guest ? 0 : account.created;
+    query->rc |= buf_printf(
+        &query->conditions, " AND (%s OR %s OR +created = %" PRIu64 ")",
+        everyone ? "+created NOT IN (SELECT created FROM accounts INDEXED BY accounts_guest WHERE guest)"
+                 : "0",
+        has_groups ? "grp NOT NULL" : "0", own);
     switch (app_requirement(app)) {
     case REQUIRES_NOTHING: break;
     case REQUIRES_SECOND_FACTOR:

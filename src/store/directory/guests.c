@@ -9,6 +9,13 @@ int store_knows(struct store *store, const struct uuid *reader, const struct uui
     return row_take_number(&row, &(int64_t){0}, err);
 }
 
+int store_has_enabled_guests(struct store *store, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_GUESTS_ENABLED);
+    int found = row_next(&row, err);
+    row_end(&row);
+    return found;
+}
+
 enum outcome guests_permit(const struct account *account, struct answer *answer) {
     if (account->guest && account->bot)
         return answer_refuse(answer, OUTCOME_FORBIDDEN,

@@ -28,6 +28,8 @@ static inline bool account_is_everybody(const struct account *account) {
 int store_knows(struct store *store, const struct uuid *reader, const struct uuid *other, bool in_private,
                 struct err *err);
 
+int store_has_enabled_guests(struct store *store, struct err *err); // Returns 1, 0 or -1.
+
 // For apply_account.c: refuses an account that would be a guest and also an admin or a bot.
 enum outcome guests_permit(const struct account *account, struct answer *answer);
 // For apply_account.c: stores a changed flag. A new guest loses all moderator roles.

@@ -18,6 +18,15 @@
 #define OF_GUEST "(SELECT guest FROM accounts WHERE created = ?1)"
 
 #define GUEST_STATEMENTS(X)                                                                                  \
+    X(GUESTS_ENABLED, true, "SELECT 1 FROM accounts INDEXED BY accounts_guest WHERE guest AND NOT disabled") \
+    /* The second column is true for a user room. ?3 is the UUID of General. */                              \
+    X(NEXT_MODERATED_ROOM, false,                                                                            \
+      "SELECT * FROM (SELECT ifnull(g.uuid, ?3) AS place, 0 FROM accounts a CROSS JOIN membership "          \
+      "ON account = a.created LEFT JOIN groups g ON g.created = grp WHERE a.uuid = ?1 AND moderator UNION "  \
+      "ALL "                                                                                                 \
+      "SELECT r.uuid, 1 FROM accounts a CROSS JOIN user_room_members ON account = a.created "                \
+      "CROSS JOIN user_rooms r ON r.id = room WHERE a.uuid = ?1 AND moderator) "                             \
+      "WHERE place > ?2 ORDER BY place LIMIT 1")                                                             \
     X(GUEST_PUT, false, "UPDATE accounts SET guest = ?2, enabled = ?3 WHERE created = ?1")                   \
     X(GUEST_IN_GROUPS, false, "UPDATE membership SET of_guest = ?2, moderator = 0 WHERE account = ?1")       \
     X(GUEST_IN_ROOMS, false,                                                                                 \

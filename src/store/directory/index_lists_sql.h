@@ -11,6 +11,10 @@
     "DELETE FROM found WHERE rowid IN (SELECT created FROM accounts WHERE fold || name GLOB '*[^ -~]*' "     \
     "UNION SELECT account FROM attributes WHERE value GLOB '*[^ -~]*');"
 
+// With this index, one probe tells whether an account fails the condition EVERYBODY.
+#define NOT_EVERYBODY_MIGRATION                                                                              \
+    "CREATE INDEX accounts_not_everybody ON accounts (created, disabled, guest) WHERE disabled OR guest;"
+
 // UTF-8 never contains the byte 0xff.
 #define STARTS_WITH(column) column " >= ?1 AND " column " < ?1 || x'ff'"
 // Joins cost less than subqueries here, which would open their index again for each member.
@@ -45,10 +49,10 @@
       "SELECT 1 FROM groups CROSS JOIN membership ON grp = created WHERE fold = ?2 AND account = ?1")        \
     X(ACCOUNT_AT, true, "SELECT " ACCOUNT_ROW "WHERE created = ?1")                                          \
     X(GROUP_AT, true, "SELECT " GROUP_COLUMNS "FROM " GROUP_TABLES "WHERE created = ?1")                     \
-    X(MEMBER_LOGINS, true, MEMBER_NAMES("login", "NOT disabled", "accounts ON created = m.account"))         \
+    X(MEMBER_LOGINS, true, MEMBER_NAMES("login", EVERYBODY, "accounts ON created = m.account"))              \
     /* This reads only indexes, because the rows of 20,000 users exceed a reader's page cache. */            \
     X(MEMBER_UNIX_NAMES, true,                                                                               \
       MEMBER_NAMES("u.name", "a.created IS NULL",                                                            \
                    "unix_entries u INDEXED BY unix_member ON holder = m.account LEFT JOIN accounts a "       \
-                   "INDEXED BY accounts_disabled "                                                           \
-                   "ON a.disabled AND a.disabled = 1 AND a.created = m.account"))
+                   "INDEXED BY accounts_not_everybody "                                                      \
+                   "ON (a.disabled OR a.guest) AND a.created = m.account"))

@@ -10,7 +10,8 @@ static int next_entry(struct row *row, struct unix_entry *entry, struct err *err
     *entry = (struct unix_entry){
         .holder = row_natural(row, 0),
         .fields = {.is_group = row_number(row, 2) != 0, .number = (uint32_t)row_natural(row, 3)},
-        .disabled = row_number(row, 9) != 0};
+        .disabled = row_number(row, 9) != 0,
+        .guest = row_number(row, 10) != 0};
     bool whole = row_id(row, 1, &entry->owner) && row_text(row, 4, fields->name, sizeof fields->name) &&
                  row_text(row, 5, fields->home, sizeof fields->home) &&
                  row_text(row, 6, fields->shell, sizeof fields->shell) &&

@@ -17,7 +17,7 @@ struct unix_entry {
     uint64_t holder;                 // its `created`
     char label[LOGIN_MAX_BYTES + 1]; // its login, or the group's name
     char full_name[CHANGE_NAME_MAX + 1];
-    bool disabled;
+    bool disabled, guest;
 };
 
 // These find active entries only.

@@ -28,7 +28,8 @@
 
 #define UNIX_ROW                                                                                             \
     "SELECT holder, owner, is_group, number, u.name, home, shell, coalesce(a.login, g.name, ''), "           \
-    "ifnull(a.name, ''), a.disabled FROM unix_entries u LEFT JOIN accounts a ON a.created = holder "         \
+    "ifnull(a.name, ''), a.disabled, a.guest FROM unix_entries u LEFT JOIN accounts a ON a.created = "       \
+    "holder "                                                                                                \
     "LEFT JOIN groups g ON g.created = holder WHERE "
 #define UNIX_ACTIVE UNIX_ROW "+holder NOT NULL AND "
 #define UNIX_LATEST " ORDER BY holder IS NULL, retired, revision DESC LIMIT 1"

@@ -1,6 +1,7 @@
 // Applications, the accounts that they admit, and the scopes of admin tokens. See apps.h.
 #include "store/signin/apps.h"
 
+#include "store/directory/guests.h"
 #include "store/signin/logouts.h"
 #include "store/signin/signin_private.h"
 
@@ -108,12 +109,16 @@ int store_group_names_of(struct store *store, const struct account *account,
     return more < 0 ? -1 : count;
 }
 
+bool app_admits_without_group(const struct app *app, const struct account *account) {
+    return account_is_everybody(account) &&
+           (app->settings.flags & APP_EVERYONE || uuid_equal(&app->settings.account, &account->uuid));
+}
+
 int store_app_admits(struct store *store, const struct app *app, const struct account *account,
                      struct err *err) {
     const struct app_settings *settings = &app->settings;
     if (account->disabled) return 0;
-    int admits = (settings->flags & APP_EVERYONE) != 0 ||
-                 memcmp(&settings->account, &account->uuid, sizeof account->uuid) == 0;
+    int admits = app_admits_without_group(app, account);
     for (unsigned i = 0; i < settings->group_count && admits == 0; i++)
         admits = store_is_member(store, &settings->groups[i], account, err);
     return admits;
@@ -129,18 +134,34 @@ int store_any_app_admits(struct store *store, unsigned flag, const struct accoun
     return more < 0 ? -1 : admits;
 }
 
+int store_group_has_guests(struct store *store, const struct uuid *group, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_GROUP_HAS_GUESTS, AS_ID(group));
+    return row_exists(&row, err);
+}
+
+// Adds the query's two counts. Returns 0 or -1.
+static int add_unverified(struct row row, int *all, int *with_address, struct err *err) {
+    int found = row_next(&row, err);
+    if (found == 1) {
+        *all += (int)row_number(&row, 0);
+        *with_address += (int)row_number(&row, 1);
+    }
+    row_end(&row);
+    return found < 0 ? -1 : 0;
+}
+
 int store_app_unverified(struct store *store, const struct app_settings *settings, unsigned most,
                          int *with_address, struct err *err) {
     bool everyone = (settings->flags & APP_EVERYONE) != 0;
-    struct row row =
-        everyone ? ROW_BEGIN(store, STATEMENT_UNVERIFIED, AS_NATURAL(most))
-                 : ROW_BEGIN(store, STATEMENT_UNVERIFIED_MEMBERS, AS_NATURAL(most),
-                             AS_BYTES(settings->groups, settings->group_count * sizeof *settings->groups));
-    int count = row_next(&row, err);
-    *with_address = count == 1 ? (int)row_number(&row, 1) : 0;
-    if (count == 1) count = (int)row_number(&row, 0);
-    row_end(&row);
-    return count;
+    int all = *with_address = 0;
+    if (everyone && add_unverified(ROW_BEGIN(store, STATEMENT_UNVERIFIED, AS_NATURAL(most)), &all,
+                                   with_address, err) != 0)
+        return -1;
+    if (settings->group_count == 0) return all;
+    struct row members = ROW_BEGIN(
+        store, STATEMENT_UNVERIFIED_MEMBERS, AS_NATURAL(most),
+        AS_BYTES(settings->groups, settings->group_count * sizeof *settings->groups), AS_NUMBER(everyone));
+    return add_unverified(members, &all, with_address, err) == 0 ? all : -1;
 }
 
 // --- changes -----------------------------------------------------------------------------------------------

@@ -48,9 +48,13 @@ int store_group_names_of(struct store *store, const struct account *account,
                          bool (*each)(struct str name, void *context), void *context, struct err *err);
 
 // Returns 1 if the application admits the account, 0 if not, and -1 on error. A disabled account is never
-// admitted. Other accounts are admitted by APP_EVERYONE, by a group, or as the application's own account.
+// admitted, and a guest only by a group. Others are also admitted by APP_EVERYONE, or as the application's own account.
 int store_app_admits(struct store *store, const struct app *app, const struct account *account,
                      struct err *err);
+// The part of store_app_admits that does not depend on groups.
+bool app_admits_without_group(const struct app *app, const struct account *account);
+// Returns 1 if the group has a guest, even a disabled one, 0 if not, and -1 on error.
+int store_group_has_guests(struct store *store, const struct uuid *group, struct err *err);
 // Like store_app_admits, for any application with this flag, such as APP_DIRECTORY.
 int store_any_app_admits(struct store *store, unsigned flag, const struct account *account, struct err *err);
 // Counts the admitted accounts that have no verified e-mail address, and in `with_address` those of them that

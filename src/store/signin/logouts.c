@@ -199,9 +199,11 @@ static int check_users_of_app(struct store *store, const struct change *change, 
     struct uuid id = {0};
     struct account account;
     int more;
-    if (!has_url(app) || app->settings.flags & APP_EVERYONE) return 0;
+    if (!has_url(app)) return 0;
     while ((more = next_id(store, STATEMENT_LOGOUTS_NEXT_ACCOUNT, &app->uuid, &id, err)) == 1) {
         int found = store_find_uuid(store, &id, &account, NULL, err);
+        // Under APP_EVERYONE only guests can lose admission, so a batch below level 34 marks nobody there.
+        if (found == 1 && app->settings.flags & APP_EVERYONE && !account.guest) continue;
         if (found < 0 || (found == 1 && check_admission(store, change, app, &account, err) != 0)) return -1;
     }
     return more;

@@ -14,7 +14,7 @@
 
 struct search {
     struct store *store;
-    struct account account; // a copy that is enabled
+    struct account account; // a copy that is enabled, and a full user if it has ever been one
     struct remaining_access *access;
     struct buf
         traces; // the UUIDs of the applications that the user has used, and of the user's former groups
@@ -76,6 +76,9 @@ static bool visit_event(const struct account_event *event, void *context) {
         found(search, store_app_named(search->store, event->action.subject, &app, search->err)))
         add_trace(search, &app.uuid);
     if (kind == HISTORY_group_left) trace_group(search, event->action.subject);
+    if (kind == HISTORY_became_full_user ||
+        (kind == HISTORY_became_guest && event->at_ms != search->account.created_ms))
+        search->account.guest = false;
     if (kind == HISTORY_admin_revoked) search->was_admin = true;
     if ((kind == HISTORY_admin_revoked || kind == HISTORY_disabled) && search->left_ms == INT64_MAX)
         search->left_ms = event->at_ms;

@@ -125,12 +125,15 @@
       "UPDATE apps SET version = ?2, secret_version = ?2, modified_ms = ?3, secret = ?4 WHERE created = ?1") \
     X(APP_DELETE, false, "DELETE FROM apps WHERE created = ?1")                                              \
     X(UNVERIFIED, true,                                                                                      \
-      "SELECT count(*), count(email_fold) FROM (SELECT email_fold, verified, disabled FROM accounts "        \
-      "LIMIT ?1) WHERE NOT verified AND NOT disabled")                                                       \
-    X(UNVERIFIED_MEMBERS, true, /* ?2 is a list of group UUIDs. */                                           \
+      "SELECT count(*), count(email_fold) FROM (SELECT email_fold, verified, disabled, guest "               \
+      "FROM accounts LIMIT ?1) WHERE NOT verified AND " EVERYBODY)                                           \
+    X(UNVERIFIED_MEMBERS, true, /* ?2 is a list of group UUIDs, and ?3 counts only guests. */                \
       "SELECT count(*), count(email_fold) FROM accounts WHERE NOT verified AND NOT disabled AND "            \
-      "created IN (SELECT account "                                                                          \
+      "(guest OR NOT ?3) AND created IN (SELECT account "                                                    \
       "FROM groups CROSS JOIN membership ON grp = groups.created WHERE instr(?2, groups.uuid) LIMIT ?1)")    \
+    X(GROUP_HAS_GUESTS, true,                                                                                \
+      "SELECT 1 FROM accounts a INDEXED BY accounts_guest CROSS JOIN membership ON account = a.created "     \
+      "WHERE guest AND grp = (SELECT created FROM groups WHERE uuid = ?1)")                                  \
     X(TOKEN_SCOPE, true,                                                                                     \
       "SELECT s.token, grp FROM tokens LEFT JOIN token_scopes s ON s.token = id WHERE id = ?1")              \
     X(TOKEN_SCOPE_ADD, false, "INSERT OR REPLACE INTO token_scopes VALUES (?1, ?2)")                         \

@@ -84,34 +84,50 @@ export function defaultScopes() {
 /** @param {About} about @param {Group[]} groups @param {App | null} app */
 export function admission(about, groups, app) {
   const some = checkbox("Members of these groups", "", { type: "radio", name: "admission", checked: !app?.everyone });
-  const all = checkbox("Everyone with an account", "", { type: "radio", name: "admission", checked: !!app?.everyone });
+  const all = checkbox("Everyone with an account", "Guests can sign in only through a group.", {
+    type: "radio",
+    name: "admission",
+    checked: !!app?.everyone,
+  });
   const list = make("div", "picklist nested-box");
+  const ofGuests = make("details", "nested-box", make("summary", {}, "Also admit the guests of groups"));
   /** @type {Map<string, ReturnType<typeof checkbox>>} */
   let ticks = new Map();
+  const ticked = () => [...ticks.keys()].filter((one) => ticks.get(one)?.input.checked);
   const showGroups = (/** @type {string[]} */ admitted) => {
     // The list of all groups is limited in length, so it may lack a group of the application.
     const names = [...admitted, ...groups.map((one) => one.name)];
     ticks = new Map(names.map((one) => [one, checkbox(name(one), "", { name: "groups", checked: admitted.includes(one) })]));
     fill(list, ...Array.from(ticks.values(), ({ whole }) => whole), !ticks.size && make("p", "soft", "There are no groups yet."));
+    ofGuests.open = admitted.length > 0;
   };
   showGroups(app?.groups || []);
+  // Each choice has its own groups, so that choosing everyone admits no guest by accident.
+  /** @type {string[]} */
+  let ofOtherChoice = [];
+  some.input.onchange = all.input.onchange = () => {
+    const current = ticked();
+    showGroups(ofOtherChoice);
+    ofOtherChoice = current;
+  };
   const warning = make(
     "p",
     "note small",
     "Registration is open, so anybody can create an account under any unused name and get in.",
   );
+  const whole = make("fieldset", {}, make("legend", {}, "Who can sign in"), some.whole, all.whole, ofGuests, warning);
   const update = () => {
-    list.hidden = all.input.checked;
+    ofGuests.hidden = !all.input.checked;
+    if (all.input.checked && list.parentNode !== ofGuests) ofGuests.append(list);
+    if (!all.input.checked && list.parentNode !== whole) some.whole.after(list);
     // For a saved application, the server reports this warning itself.
     warning.hidden = !all.input.checked || !!app?.everyone || about.registration !== "open";
   };
+  whole.onchange = update;
   update();
   return {
-    whole: make("fieldset", { onchange: update }, make("legend", {}, "Who can sign in"), some.whole, list, all.whole, warning),
-    read: () => ({
-      everyone: all.input.checked,
-      groups: all.input.checked ? [] : [...ticks.keys()].filter((one) => ticks.get(one)?.input.checked),
-    }),
+    whole,
+    read: () => ({ everyone: all.input.checked, groups: ticked() }),
     showGroups,
     showEveryone: (/** @type {boolean} */ everyone) => {
       (everyone ? all : some).input.checked = true;

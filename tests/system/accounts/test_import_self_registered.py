@@ -138,3 +138,11 @@ def test_a_moderator_needs_the_flag_and_no_import_promotes_an_account(site):
     for options in ([FLAG], []):
         assert site.command(text, *options, name="a.jsonl").returncode == DONE
     assert len(moderators()) == 1
+
+
+@pytest.mark.long
+def test_an_application_for_everyone_guards_a_guest_only_with_its_groups(site):
+    site.local("app", "add", "mail", "--directory", "--everyone", "--group", "staff")
+    site.local("user", "modify", "eve", "--guest", "yes")
+    assert site.refusals("http", people("choir"), "--update", "--email-verified=yes") == []
+    assert "the application mail admits the group staff" in site.refusals("http", people("staff"), "--update")[0]

@@ -173,10 +173,10 @@ def test_loopback_and_private_uris_are_accepted_and_other_http_needs_allow_http(
     assert http.request("PATCH", f"/v1/apps/{name}", {"allow_http": False}, user=chief).json["field"] == "redirect_uris"
 
 
-def test_invalid_settings_name_their_field(http, chief, token):
+def test_invalid_settings_name_their_field(http, chief):
     for field, body in [("groups", {"everyone": False}), ("name", {"name": "Wíki"}), ("name", {"name": "a" * 65}),
                         ("groups", {"groups": ["no such group"]}), ("groups", {"groups": "staff"}),
-                        ("groups", {"groups": ["x"] * 65}), ("everyone", {"groups": [add_group(http, token)["name"]]}),
+                        ("groups", {"groups": ["x"] * 65}),
                         ("account", {"account": "nobody-here"}), ("account", {"account": chief[0]}),
                         ("second_factor", {"directory": True, "second_factor": True}), ("stream", {"stream": "yes"}),
                         ("public", {"public": True, "directory": True}), ("client_secret", {"client_secret": "mine"}),

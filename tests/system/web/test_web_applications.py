@@ -6,6 +6,7 @@ import pytest
 from herald_harness import Http, control, new_name
 from herald_harness.admin_page import ADMIN, ask, check_screen, fits, look, show, signed_in, tick, with_admin
 from herald_harness.browser import Driver
+from herald_harness.clock import eventually
 from herald_harness.openid import Provider
 from herald_harness.server import reserve_port
 
@@ -574,3 +575,26 @@ def test_the_consent_page_names_the_rooms_or_includes_direct_messages(window, se
             assert group not in window.text()
     finally:
         window.ask("POST", "/url", {"url": site.issuer})
+
+
+@pytest.mark.long
+def test_an_application_for_everyone_also_admits_the_guests_of_chosen_groups(window, server):
+    def save():
+        before = ask(server, "GET", path)
+        window.click(SAVE)
+        eventually(lambda: ask(server, "GET", path) != before, "the application is saved")
+        window.reads("Saved")
+        return [ask(server, "GET", path)[field] for field in ("everyone", "groups")]
+
+    provider = Provider(server)
+    staff, guests = (provider.add_group(provider.add_user(guest=guest))["name"] for guest in (False, True))
+    name = provider.add_app(groups=[staff]).name
+    path = f"/v1/apps/{name}"
+    show(window, f"apps?open={name}")
+    tick(window, "Everyone with an account")
+    activate(window, "aside details:has([name=groups]) summary")
+    tick(window, guests)
+    check_screen(window, "app-guests")
+    assert save() == [True, [guests]]
+    window.type("aside [name=display_name]", "Git")
+    assert save() == [True, [guests]]

@@ -14,6 +14,7 @@
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
 static inline void undo_migrations_after_38(struct store *store) {
+    assert_int_equal(store_exec(store, "DROP INDEX accounts_not_everybody", NULL), 0);
     const char *sql =
         "DROP INDEX accounts_guest; ALTER TABLE accounts DROP COLUMN guest;"
         "ALTER TABLE requests DROP COLUMN guest;"
