@@ -54,11 +54,13 @@ int merge_group_rooms(const struct merge *merge, const struct uuid *group, struc
 static int is_missing(const struct merge *merge, const struct group_join *join, struct err *err) {
     struct user_room room;
     struct room_member member;
+    struct account account;
     if (store_room_member(merge->has, &join->room, &join->account, &member, err) != 0) return -1;
     if (room_member_is_known(&member) ||
         merge_has_ended(&merge->ends, &(struct logged){.group = join->room, .member = join->account}))
         return 0;
-    int found = store_user_room(merge->has, &join->room, &room, err);
+    int found = store_find_uuid(merge->has, &join->account, &account, NULL, err);
+    if (found == 1) found = account.guest ? 0 : store_user_room(merge->has, &join->room, &room, err);
     if (found != 1) return found;
     if (room.private_since == 0) return 1;
     // Access check: the room may be private only because this merge has made it so. `ends` lacks the changes that the

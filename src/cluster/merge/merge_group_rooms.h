@@ -3,7 +3,7 @@
 //
 //  1. The list is part of its group. It loses the rooms that the cluster has made private, archived or deleted.
 //  2. A user who has joined a room through a group stays in it, even if the user or the room has left the group since.
-//     The exceptions are those for any other joining, but they are not listed as conflicts.
+//     The exceptions are guests and those for any other joining, but they are not listed as conflicts.
 #pragma once
 
 #include "cluster/merge/merge.h"

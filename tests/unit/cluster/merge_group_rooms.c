@@ -1,11 +1,11 @@
-// The user rooms that groups name, and their members, in the merge after a split.
+// The user rooms that groups name, their members, and guests, in the merge after a split.
 #include "cluster/merge/merge.h"
 
 #include "../store/user_room_changes.h"
 #include "sides.h"
 #include "wire/batch_rules.h"
 
-enum { ANN = 1, BOB, CY = 10, DEE, LUNCH = 20, NEWS, FRESH, RIVAL, STAFF = 30, CHOIR };
+enum { ANN = 1, BOB, CY = 10, DEE, GUS, HAL, LUNCH = 20, NEWS, FRESH, RIVAL, STAFF = 30, CHOIR };
 
 static struct sides sides;
 static struct store *abandoned, *cluster;
@@ -21,6 +21,12 @@ static struct change about_group_member(enum change_kind kind, unsigned group, u
     return (struct change){.kind = kind, .uuid = id_of(group), .member = id_of(account), .machine = true};
 }
 
+static struct change with_guest(struct change change, bool guest) {
+    change.machine = change.extension.sets_guest = true;
+    change.extension.guest = guest;
+    return change;
+}
+
 static void apply_to_both(struct change change) {
     apply(abandoned, change);
     apply(cluster, change);
@@ -28,6 +34,7 @@ static void apply_to_both(struct change change) {
 }
 
 // On both sides, Ann and Bob are the staff, whose room is "lunch". No group names the room "news".
+// Gus and Hal are guests.
 static int set_up(void **state) {
     (void)state;
     begin(&sides);
@@ -36,6 +43,8 @@ static int set_up(void **state) {
     shared = SHARED;
     apply_to_both(change_creating("cy", CY));
     apply_to_both(change_creating("dee", DEE));
+    apply_to_both(with_guest(change_creating("gus", GUS), true));
+    apply_to_both(with_guest(change_creating("hal", HAL), true));
     apply_to_both(creating_room(0, LUNCH, "lunch", false));
     apply_to_both(creating_room(0, NEWS, "news", false));
     apply_to_both(creating_group(STAFF, "staff"));
@@ -199,6 +208,92 @@ static void leaving_in_the_cluster_keeps_a_user_out_only_if_a_group_named_the_ro
     assert_true(is_member(NEWS, ANN));
 }
 
+// --- guests --------------------------------------------------------------------------------------------------
+
+static struct change converting(unsigned account, bool guest) {
+    return with_guest((struct change){.kind = CHANGE_MODIFY, .uuid = id_of(account)}, guest);
+}
+
+static struct change renaming(unsigned account) {
+    return (struct change){.kind = CHANGE_MODIFY,
+                           .uuid = id_of(account),
+                           .machine = true,
+                           .sets = CHANGE_SETS_NAME,
+                           .name = "New"};
+}
+
+static struct change promoting(unsigned account) {
+    return (struct change){.kind = CHANGE_MODIFY,
+                           .uuid = id_of(account),
+                           .machine = true,
+                           .sets = CHANGE_SETS_ADMIN,
+                           .is_admin = true};
+}
+
+static struct account merged(unsigned number) {
+    const struct uuid uuid = id_of(number);
+    struct account account;
+    assert_int_equal(store_find_uuid(cluster, &uuid, &account, NULL, NULL), 1);
+    return account;
+}
+
+static void a_new_guest_arrives_as_a_guest_with_only_the_rooms_that_it_was_given(void **state) {
+    enum { EVE = 15 };
+    (void)state;
+    apply(abandoned, with_guest(change_creating("eve", EVE), true));
+    apply(abandoned, about_group_member(CHANGE_MEMBER_ADD, STAFF, EVE));
+    apply(abandoned, about_member(CHANGE_ROOM_MEMBER_SET, 0, NEWS, EVE));
+    apply(abandoned, renaming(EVE));
+    merge(0);
+    assert_true(merged(EVE).guest && is_member(NEWS, EVE) && !is_member(LUNCH, EVE));
+}
+
+static void a_conversion_applies_before_a_group_adds_its_rooms(void **state) {
+    (void)state;
+    apply(abandoned, converting(CY, true));
+    apply(abandoned, about_group_member(CHANGE_MEMBER_ADD, STAFF, CY));
+    apply(abandoned, renaming(CY));
+    merge(0);
+    assert_true(merged(CY).guest && !is_member(LUNCH, CY));
+    assert_string_equal(merged(CY).name, "New");
+}
+
+static void a_conversion_to_a_guest_wins_over_other_changes_and_a_promotion(void **state) {
+    (void)state;
+    apply(abandoned, converting(CY, true));
+    apply(abandoned, converting(DEE, true));
+    apply(abandoned, promoting(ANN));
+    apply(cluster, renaming(CY));
+    apply(cluster, promoting(BOB));
+    apply(cluster, promoting(DEE));
+    apply(cluster, converting(ANN, true));
+    merge(2);
+    assert_true(merged(CY).guest && merged(DEE).guest && merged(ANN).guest);
+    assert_false(merged(DEE).admin || merged(ANN).admin);
+}
+
+static void a_conversion_to_a_full_user_is_a_conflict(void **state) {
+    (void)state;
+    apply(abandoned, converting(GUS, false));
+    apply(abandoned, converting(HAL, false));
+    apply(abandoned, renaming(HAL));
+    merge(2);
+    assert_true(merged(GUS).guest && merged(HAL).guest);
+    assert_string_equal(merged(HAL).name, "New");
+}
+
+static void a_guest_gets_no_room_that_the_other_side_gave_to_the_full_user(void **state) {
+    (void)state;
+    apply(cluster, converting(CY, true));
+    apply(abandoned, about_group_member(CHANGE_MEMBER_ADD, STAFF, CY));
+    apply(abandoned, joining_room(NEWS, CY));
+    apply(abandoned, creating_room(CY, FRESH, "fresh", false));
+    apply(abandoned, joining_room(FRESH, DEE));
+    merge(1);
+    assert_false(is_member(LUNCH, CY) || is_member(NEWS, CY) || is_member(FRESH, CY));
+    assert_true(is_member(FRESH, DEE));
+}
+
 #define SPLIT(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void) {
@@ -212,6 +307,11 @@ int main(void) {
         SPLIT(leaving_in_the_cluster_keeps_a_user_out_only_if_a_group_named_the_room_there),
         SPLIT(a_user_who_has_left_only_the_group_stays_in_its_room),
         SPLIT(users_who_left_or_were_removed_on_either_side_stay_out),
+        SPLIT(a_new_guest_arrives_as_a_guest_with_only_the_rooms_that_it_was_given),
+        SPLIT(a_conversion_applies_before_a_group_adds_its_rooms),
+        SPLIT(a_conversion_to_a_guest_wins_over_other_changes_and_a_promotion),
+        SPLIT(a_conversion_to_a_full_user_is_a_conflict),
+        SPLIT(a_guest_gets_no_room_that_the_other_side_gave_to_the_full_user),
     };
     return cmocka_run_group_tests_name("merge of the rooms of groups", tests, NULL, NULL);
 }
