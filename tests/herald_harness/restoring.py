@@ -18,6 +18,7 @@ OPTIONS = {"address": ADDRESS, "anonymous": "refuse", **directory.OPTIONS}
 ACCESS = {
     "enabled": "SELECT login FROM accounts WHERE NOT disabled",
     "admin": "SELECT login FROM accounts WHERE admin",
+    "full user": "SELECT login FROM accounts WHERE NOT guest",
     "password": "SELECT login, secret_hash FROM accounts WHERE secret_hash NOT NULL",
     "address": "SELECT login, email FROM accounts WHERE email <> ''",
     "verified": "SELECT login, email FROM accounts WHERE verified",

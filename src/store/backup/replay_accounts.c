@@ -69,6 +69,19 @@ static int list_modification(struct replay *replay, const struct account *accoun
     return rc;
 }
 
+// The log does not say what a deleted account was last, so it returns as a guest. An account is still an admin here only
+// if a newer database has decided that.
+int replay_guest(struct replay *replay, const struct named *named) {
+    struct accounts both;
+    int found = find_accounts(replay, named, &both);
+    if (found != 1) return found;
+    if (replay_moderator_roles(replay, named) != 0) return -1;
+    if (both.restored.guest || both.restored.admin || !(both.is_deleted || both.earlier.guest)) return 0;
+    if (modify(replay, named, &(struct change){.extension = {.sets_guest = true, .guest = true}}) != 0)
+        return -1;
+    return list_modification(replay, &both.restored, "--guest", "no", "", "is a guest");
+}
+
 int replay_expiry(struct replay *replay, const struct named *named) {
     struct accounts both;
     char date[EXPIRY_TEXT_SIZE];

@@ -17,7 +17,7 @@ static const struct {
 } flags[] = {
     {APP_PUBLIC, false, " --public"},
     {APP_STREAM, false, " --stream"},
-    {APP_EVERYONE, false, " --everyone --unset group"},
+    {APP_EVERYONE, false, " --everyone"},
     {APP_DIRECTORY, false, " --directory"},
     {APP_REQUIRE_PKCE, true, " --unset require-pkce"},
     {APP_ALLOW_HTTP, false, " --allow-http"},
@@ -30,19 +30,30 @@ _Static_assert(1u << sizeof flags / sizeof *flags == APP_FLAGS_ALL + 1, "each fl
 
 // --- narrowing -----------------------------------------------------------------------------------------------
 
-static bool admits_group(const struct app_settings *settings, const struct uuid *group) {
+static bool has_group(const struct app_settings *settings, const struct uuid *group) {
     for (unsigned i = 0; i < settings->group_count; i++)
         if (uuid_equal(&settings->groups[i], group)) return true;
-    return (settings->flags & APP_EVERYONE) != 0;
+    return false;
 }
 
-static void narrow_groups(struct app_settings *narrow, const struct app_settings *one,
-                          const struct app_settings *other) {
-    const struct app_settings *listing = one->flags & APP_EVERYONE ? other : one;
+// If only one version admits everyone, a group of the other version stays unless it would admit a guest. The guests
+// of the earlier database count too, because their conversions are replayed later. Returns 0 or -1.
+static int narrow_groups(struct replay *replay, struct app_settings *narrow, const struct app_settings *one,
+                         const struct app_settings *other) {
+    bool differ = ((one->flags ^ other->flags) & APP_EVERYONE) != 0;
+    const struct app_settings *listing = differ && one->flags & APP_EVERYONE ? other : one;
     narrow->group_count = 0;
-    for (unsigned i = 0; i < listing->group_count; i++)
-        if (admits_group(other, &listing->groups[i]))
-            narrow->groups[narrow->group_count++] = listing->groups[i];
+    for (unsigned i = 0; i < listing->group_count; i++) {
+        const struct uuid *group = &listing->groups[i];
+        int widens = !has_group(listing == one ? other : one, group);
+        if (widens && differ) {
+            widens = store_group_has_guests(replay->restored, group, replay->err);
+            if (widens == 0) widens = store_group_has_guests(replay->earlier, group, replay->err);
+        }
+        if (widens < 0) return -1;
+        if (widens == 0) narrow->groups[narrow->group_count++] = *group;
+    }
+    return 0;
 }
 
 static bool has_line(const char *lines, struct str wanted) {
@@ -88,6 +99,7 @@ static bool keeps_claim(const struct app_claims *kept, const struct app_claims *
     return false;
 }
 
+// Leaves the groups to narrow_groups.
 static struct app_settings intersect(const struct app_settings *one, const struct app_settings *other) {
     struct app_settings narrow = *one;
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
@@ -95,7 +107,6 @@ static struct app_settings intersect(const struct app_settings *one, const struc
         if (flags[i].restricts) narrow.flags |= theirs;
         if (!flags[i].restricts && theirs == 0) narrow.flags &= ~flags[i].flag;
     }
-    narrow_groups(&narrow, one, other);
     if (!uuid_equal(&one->account, &other->account)) narrow.account = (struct uuid){0};
     if (strcmp(one->forward, other->forward) != 0) narrow.forward[0] = '\0';
     narrow_lines(narrow.redirects, one->redirects, other->redirects);
@@ -132,6 +143,17 @@ static int undo_rooms(struct replay *replay, struct buf *options, const char *op
     return 0;
 }
 
+static int undo_groups(struct replay *replay, struct buf *options, const struct app_settings *wide,
+                       const struct app_settings *narrow) {
+    size_t start = options->len;
+    if (wide->group_count == narrow->group_count &&
+        memcmp(wide->groups, narrow->groups, wide->group_count * sizeof *wide->groups) == 0)
+        return 0;
+    if (undo_rooms(replay, options, "--group", wide->groups, wide->group_count) != 0) return -1;
+    if (options->len > start || narrow->group_count == 0) return 0;
+    return buf_append_text(options, " --unset group") == 0 ? 0 : replay_out_of_memory(replay);
+}
+
 static int undo_settings(struct replay *replay, struct buf *options, const struct app_settings *wide,
                          const struct app_settings *narrow) {
     struct account account;
@@ -142,9 +164,7 @@ static int undo_settings(struct replay *replay, struct buf *options, const struc
     int has_account = uuid_equal(&wide->account, &narrow->account)
                           ? 0
                           : store_find_uuid(replay->restored, &wide->account, &account, NULL, replay->err);
-    if (has_account < 0 ||
-        (wide->group_count != narrow->group_count &&
-         undo_rooms(replay, options, "--group", wide->groups, wide->group_count) != 0) ||
+    if (has_account < 0 || undo_groups(replay, options, wide, narrow) != 0 ||
         (has_other_rooms && undo_rooms(replay, options, "--room", wide->rooms.rooms, wide->rooms.count) != 0))
         return -1;
     int failed =
@@ -202,7 +222,8 @@ static int list_claims(struct replay *replay, const struct app *app, const struc
 
 static int narrow_app(struct replay *replay, const struct named *named, const struct app *app,
                       const struct app_settings *limit, const char *what) {
-    const struct app_settings narrow = intersect(&app->settings, limit);
+    struct app_settings narrow = intersect(&app->settings, limit);
+    if (narrow_groups(replay, &narrow, &app->settings, limit) != 0) return -1;
     struct buf before = {0}, after = {0}, options = {0};
     int rc = app_settings_encode(&app->settings, &before) || app_settings_encode(&narrow, &after)
                  ? replay_out_of_memory(replay)

@@ -68,6 +68,7 @@ static void name_account(struct reading *reading, unsigned sets) {
     const struct uuid *account = &reading->logged->uuid;
     if (sets & CHANGE_SETS_DISABLED) name(reading, ASPECT_ENABLED, account);
     if (sets & CHANGE_SETS_ADMIN) name(reading, ASPECT_ADMIN, account);
+    if (sets & CHANGE_SETS_GUEST) name(reading, ASPECT_GUEST, account);
     if (sets & CHANGE_SETS_EXPIRY) name(reading, ASPECT_EXPIRY, account);
     if (sets & CHANGE_SETS_EMAIL) name(reading, ASPECT_ADDRESS, account);
     if (sets & CHANGE_SETS_SECRET) name(reading, ASPECT_PASSWORD, account);

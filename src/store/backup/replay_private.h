@@ -6,7 +6,7 @@
 #include "store/internal.h"
 
 // The aspects of an object that can give access, in the order in which the replay ends them. The order matters: an
-// admin cannot expire, and the commands for members and applications need the group's earlier name. The report has the
+// admin cannot expire or be a guest, and the commands for members and applications need the group's earlier name. The report has the
 // reverse order, so the many lines about accounts come first, and do not push the others off the screen.
 // clang-format off
 #define ASPECTS(X)                                                                                           \
@@ -28,6 +28,7 @@
     X(DELETED_GROUP,   replay_deleted_group)  /* group */                                                    \
     X(GROUP_NAME,      replay_group_name)     /* group */                                                    \
     X(ADMIN,           replay_admin)          /* account */                                                  \
+    X(GUEST,           replay_guest)          /* account */                                                  \
     X(EXPIRY,          replay_expiry)         /* account */                                                  \
     X(CREDENTIALS,     replay_credentials)    /* account */                                                  \
     X(PASSWORD,        replay_password)       /* account */                                                  \
@@ -103,5 +104,7 @@ int replay_finish_report(struct replay *replay);
 
 // These take the deleted group from every application, and revoke the admin tokens that act for it.
 replay_function replay_withdraw_from_apps, replay_withdraw_from_tokens;
+// Ends the account's moderator roles that the earlier database lacks, because a conversion to a guest logs none of them.
+replay_function replay_moderator_roles;
 // Gets the name that commands take for a group, a user room or General. Returns 1, 0 if it does not exist, or -1.
 int replay_room_name(struct replay *replay, const struct uuid *room, char name[LOGIN_MAX_BYTES + 1]);

@@ -233,6 +233,50 @@ def test_each_restriction_stays_and_its_listed_command_undoes_it(site):
     assert site.query("SELECT key, value FROM settings") == [("herald.session.length", b"24h")]
 
 
+def test_a_guest_stays_a_guest_without_the_rooms_and_roles_that_it_has_lost(site):
+    converted, returned, deleted = (site.add_user() for _ in range(3))
+    boss, guest = site.add_admin(), site.add_user(guest=True)
+    group, room = site.add_group(converted, guest), add_room(site, converted, guest)
+    add_room(site, returned)
+    for name in group["name"], "@general":
+        site.herald("group", "promote", name, converted.login)
+    backup, in_backup = site.back_up(), site.access()
+    site.herald("admin", "remove", boss.login)
+    for user in converted, returned, deleted, boss:
+        site.change_user(user, guest=True)
+    site.change_user(returned, guest=False)
+    site.manage("DELETE", f"/v1/rooms/{room['uuid']}/members/{guest.uuid}")
+    site.manage("DELETE", f"/v1/groups/{group['uuid']}/members/{guest.uuid}")
+    before = site.access()
+    site.manage("DELETE", f"/v1/identities/{deleted.uuid}")
+    listing = site.restore(backup).stdout
+
+    assert site.access() == before - {("enabled", deleted.login)}
+    assert f"user modify {converted.login} --guest no" in listing and listing.count("no longer moderates") == 4
+    assert texts(site, guest, f"to={room['to']}") is texts(site, converted, "to=@general") is None
+    site.undo(listing)
+    assert {right for right, *_ in site.access() ^ in_backup} == {"moderates room"}  # Only the chat undoes that.
+
+
+@pytest.mark.long
+def test_no_guest_regains_an_application(site):
+    later = site.add_user()
+    staff, guests, future = (site.add_group(user)["name"] for user in (site.add_user(), site.add_user(guest=True), later))
+    everyone, groups = {"everyone": True, "groups": []}, {"everyone": False, "groups": [staff, guests, future]}
+    cases = [(everyone, groups, [staff]), (groups, everyone, [staff]), (groups | {"everyone": True}, everyone, []),
+             (everyone | {"groups": [guests]}, groups, [staff, guests])]
+    apps = [site.add_app(**in_backup) for in_backup, _, _ in cases]
+    backup, settings = site.back_up(), app_settings(site)
+    site.change_user(later, guest=True)
+    for app, (_, changed, _) in zip(apps, cases):
+        site.change_app(app, **changed)
+    listing = site.restore(backup).stdout
+    assert [(app["everyone"], app["groups"]) for app in app_settings(site)] == [
+        (in_backup["everyone"] and changed["everyone"], kept) for in_backup, changed, kept in cases]
+    site.undo(listing)
+    assert app_settings(site) == settings
+
+
 def test_restrictions_in_the_chat_stay(site):
     ann, bob, cid = (site.add_user() for _ in range(3))
     room, old = add_room(site, ann, bob, cid), add_room(site, ann)
@@ -366,7 +410,7 @@ def test_a_random_story_keeps_exactly_the_access_that_both_databases_give(site):
             member, account = f"{dice.choice(paths)}/members/{user.uuid}", f"/v1/identities/{user.uuid}"
             request = dice.choice([
                 ("PUT", member, {}), ("PUT", member, {"muted": yes}), ("PUT", member, {"moderator": yes}), ("DELETE", member),
-                ("PATCH", account, {"disabled": yes}), ("PATCH", account, {"admin": yes}),
+                ("PATCH", account, {"disabled": yes}), ("PATCH", account, {"admin": yes}), ("PATCH", account, {"guest": yes}),
                 ("PATCH", account, {"password": new_secret()}), ("PATCH", account, {"expires_at": "2097-07-31" if yes else None}),
                 ("PATCH", account, {"email": f"{user.login}{dice.randrange(2)}@example.org", "email_verified": yes})])
             assert site.request(*request, user=site.chief.basic).status < 500
