@@ -40,6 +40,7 @@
     X(CLOCK, "clock", "the system clock seems to be wrong")                                                  \
     X(CLOCK_SKEW, "clock_skew", "the clocks of the nodes differ")                                            \
     X(EXPIRY, "expiry", "the disabling of expired accounts is delayed")                                      \
+    X(GUESTS, "guests", "the limits of guests have no effect on an open server")                             \
     X(SETTINGS, "settings", "a setting has an invalid value")                                                \
     X(RELOAD, "reload", "the server rejected its changed configuration")                                     \
     X(RESTART, "restart", "changed options take effect only after a restart")                                \
@@ -65,7 +66,7 @@ enum listed_id {
     (LISTED_BIT(LISTED_QUORUM) | LISTED_BIT(LISTED_OFFLINE) | LISTED_BIT(LISTED_EVICTION) |                  \
      LISTED_BIT(LISTED_HISTORY) | LISTED_BIT(LISTED_SETTINGS) | LISTED_BIT(LISTED_WEBHOOK_FAILING) |         \
      LISTED_BIT(LISTED_WEBHOOK_PAUSED) | LISTED_BIT(LISTED_FILE_SPACE) | LISTED_BIT(LISTED_LOGOUT) |         \
-     LISTED_BIT(LISTED_QUOTA))
+     LISTED_BIT(LISTED_QUOTA) | LISTED_BIT(LISTED_GUESTS))
 
 #define LISTED_TEXT_SIZE 640
 // In a remedy, this follows each command that needs an admin's credentials.

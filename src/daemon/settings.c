@@ -65,6 +65,7 @@ static void decide_http(const struct config *config, struct settings *settings) 
     for (size_t len = strlen(http->address); len > 0 && http->address[len - 1] == '/';)
         http->address[--len] = '\0';
     http->max_message = stream->max_message;
+    http->stream_registration = stream->registration == STREAM_REGISTRATION_OPEN;
     http->anonymous = stream->anonymous == ANONYMOUS_ACCEPT;
     str_copy(str_of(config->name), http->name, sizeof http->name);
     http->counts_registrations = settings->desk.registers_per_minute > 0;

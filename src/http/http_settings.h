@@ -38,6 +38,7 @@ struct http_settings {
     bool plaintext;             // whether remote clients may connect without TLS
     size_t max_message;         // message size limit, the same as on the messaging port
     bool anonymous;             // whether unauthenticated clients may subscribe, and publish over a WebSocket
+    bool stream_registration;   // whether unauthenticated clients may register over TCP
     char name[65];              // the server's name
     bool tls_self_signed;       // whether the certificate comes from tls = auto
     bool counts_registrations;  // whether new accounts are rate limited per client address

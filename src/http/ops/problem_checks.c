@@ -17,6 +17,7 @@
 #include "notify/push.h"
 #include "serve/conn_limits.h"
 #include "store/backup/image.h"
+#include "store/directory/guests.h"
 #include "store/disk.h"
 #include "store/files/file_bytes.h"
 #include "store/files/file_volume.h"
@@ -540,6 +541,27 @@ static void check_two_nodes(struct problem_checks *checks) {
     report(LISTED_TWO_NODES, has_lasted(checks, LISTED_TWO_NODES, holds, CLUSTER_DELAY_MS), risk, remedy);
 }
 
+// Returns what a guest gains by signing out, or NULL.
+static const char *right_of_visitors(const struct http_settings *settings) {
+    if (settings->is_private) return NULL;
+    if (settings->registration == REGISTRATION_OPEN || settings->stream_registration)
+        return "register a full account";
+    if (settings->directory == DIRECTORY_PUBLIC) return "list all users";
+    return settings->anonymous ? "read the public stream" : NULL;
+}
+
+static void check_guests(const struct problem_checks *checks) {
+    char cause[LISTED_TEXT_SIZE] = "";
+    const char *right = right_of_visitors(&checks->server->settings);
+    int exists = right != NULL ? store_has_enabled_guests(checks->store, NULL) : 0;
+    if (exists < 0) return;
+    if (exists == 1) (void)snprintf(cause, sizeof cause, "the server has guests, but anybody can %s", right);
+    report(LISTED_GUESTS, exists == 1, cause,
+           "remove the option open and restart the server, or else disable the guests or make them full "
+           "users with "
+           "herald user modify LOGIN --guest no");
+}
+
 void problem_checks_run(struct problem_checks *checks) {
     read_ignored(checks);
     check_writes(checks);
@@ -552,6 +574,7 @@ void problem_checks_run(struct problem_checks *checks) {
     check_push(checks);
     check_nodes(checks);
     check_two_nodes(checks);
+    check_guests(checks);
     privacy_check_review(&checks->server->settings, checks->store);
     logout_health_check(checks->store, clock_wall_ms());
     webhook_problems_check(checks->store);

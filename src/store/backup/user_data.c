@@ -109,6 +109,9 @@ static const char favorites[] =
     RECORD("favorite") "iif(direct, 'with', 'room'), iif(direct, " LOGIN("room") ", " ROOM("room") ")) "
     "FROM favorites WHERE account = ?1";
 
+#define GUESTS_SCHEMA 39
+static const char guest[] = RECORD("role") "'name', 'guest') FROM accounts WHERE uuid = ?1 AND guest";
+
 // ?1 is a UUID or NULL, and ?2 is a folded login.
 static const char find_user[] =
     "SELECT uuid FROM accounts WHERE uuid = ?1 OR fold = ?2 UNION ALL "
@@ -276,6 +279,7 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
     for (size_t i = 0; rc == 0 && i < sizeof queries / sizeof *queries; i++)
         rc = run_query(&reading, queries[i], err);
     if (rc == 0 && reading.schema >= FAVORITES_SCHEMA) rc = run_query(&reading, favorites, err);
+    if (rc == 0 && reading.schema >= GUESTS_SCHEMA) rc = run_query(&reading, guest, err);
     if (rc == 0) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);
     return rc;

@@ -68,9 +68,10 @@ def post(site, author, room, text):
 
 
 @pytest.fixture
-def held(site):
-    """A user who holds everything. The application admits the user only through the group."""
-    user, friend = add_user(site, first_name="Ida", last_name="de Wit", bot=True, expires_at="2097-07-31"), add_user(site)
+def held(site, event):
+    """A user who holds everything, but a future guest is no bot. The application admits the user only through the group."""
+    bot = "guest" not in event
+    user, friend = add_user(site, first_name="Ida", last_name="de Wit", bot=bot, expires_at="2097-07-31"), add_user(site)
     group = site.add_group(user, friend)
     app = site.add_app(groups=[group["name"]])
     message = post(site, friend, f"to={group['name']}", "to the group")
@@ -83,7 +84,7 @@ def held(site):
     assert site.request("PUT", "/v1/notify/email", {"enabled": False}, user=user.basic).status == 204
     assert site.request("PUT", avatar_path(user.uuid), png(), user=user.basic).status == 204
     room = site.request("POST", "/v1/rooms", {"name": new_name(), "private": True}, user=user.basic).json["uuid"]
-    webhook = site.manage("POST", "/v1/webhooks", {"name": new_name(), "to": "@general", "as": user.login})
+    webhook = bot and site.manage("POST", "/v1/webhooks", {"name": new_name(), "to": "@general", "as": user.login})["url"]
     file = site.request("POST", "/v1/files", {"name": "empty.txt", "size": 0}, user=user.basic).json["id"]
     post(site, user, f"with={friend.login}&files={file}", "with a file")
     unix = add_unix(site, user=user.uuid)
@@ -98,7 +99,7 @@ def held(site):
         tokens=site.tokens(app, cookie, scope="openid offline_access"), passkey=site.add_passkey(user, cookie),
         app_password=site.add(user, cookie, "app_password", label="phone")["password"], link=link,
         site_password=site.add(user, cookie, "app_password", label="monitor", app=site.tv.name)["password"],
-        mailed_link=site.smtp.wait_link(user.email), webhook=webhook["url"].removeprefix(ADDRESS), phone=phone.subscribe())
+        mailed_link=site.smtp.wait_link(user.email), webhook=webhook, phone=phone.subscribe())
 
 
 def owner(site, held):
@@ -133,6 +134,11 @@ def expire_and_enable(site, held):
     site.change_user(held.user, expires_at="2020-01-01")
     await_disabled(site, held.user)
     site.change_user(held.user, disabled=False)
+
+
+def convert_twice(site, held):
+    for guest in True, False:
+        site.change_user(held.user, guest=guest)
 
 
 def delete_and_create(site, held):
@@ -184,6 +190,8 @@ EVENTS = {
     "Rename": rename,
     "Disable, then enable": disable_and_enable,
     "Expire, then enable": expire_and_enable,
+    "Become a guest": lambda site, held: site.change_user(held.user, guest=True),
+    "Become a guest, then a full user": convert_twice,
     "Delete, then create the login again": delete_and_create,
     "Erase, then create the login again": erase_and_create,
     "The user changes the password": change_password,
@@ -256,7 +264,8 @@ def probe_app_password(site, held):
     path = f"/v1/identities/{owner(site, held)['uuid']}/groups"
     response = site.request("GET", path, user=(held.user.login, held.app_password))
     assert response.status in (200, 401), response
-    assert site.tv.check(headers=forward.basic(held.user.login, held.site_password)).status == response.status
+    at_site = 403 if owner(site, held).get("guest") else response.status  # The site admits everyone, and so no guest.
+    assert site.tv.check(headers=forward.basic(held.user.login, held.site_password)).status == at_site
     return kept_if(response.status == 200)
 
 
@@ -266,7 +275,9 @@ def probe_address(site, held):
 
 
 def probe_webhook(site, held):
-    status = site.request("POST", held.webhook, b"an alert").status
+    if not held.webhook:
+        return "kept"
+    status = site.request("POST", held.webhook.removeprefix(ADDRESS), b"an alert").status
     assert status in (200, 403)
     return kept_if(status == 200)
 
@@ -286,10 +297,10 @@ def probe_messages(site, held, room, text):
     return kept_if(text in [message["activity"]["text"] for message in messages])
 
 
-def probe_user_rooms(site, held):
-    """Checks that the login's owner is still a member and a moderator of the private room."""
+def probe_user_rooms(site, held, field):
+    """Checks that the login's owner is still a member of the private room, and has this field there."""
     members = site.manage("GET", f"/v1/rooms/{held.room}/members")["members"]
-    return kept_if(any(member["uuid"] == owner(site, held)["uuid"] and member.get("moderator") for member in members))
+    return kept_if(any(member["uuid"] == owner(site, held)["uuid"] and member.get(field) for member in members))
 
 
 def probe_reactions(site, held):
@@ -345,7 +356,8 @@ HOLDINGS = {
     "Authenticator app": probe_authenticator,
     "Direct messages": lambda site, held: probe_messages(site, held, f"with={held.friend.login}", "in private"),
     "Group history": lambda site, held: probe_messages(site, held, f"to={held.group['name']}", "to the group"),
-    "User rooms": probe_user_rooms,
+    "User rooms": lambda site, held: probe_user_rooms(site, held, "login"),
+    "Moderator roles": lambda site, held: probe_user_rooms(site, held, "moderator"),
     "Reactions": probe_reactions,
     "Blocks": probe_blocks,
     "Followed threads": lambda site, held: kept_if(read_as_owner(site, held, "/v1/threads")["threads"]),
@@ -363,6 +375,7 @@ def probe_all(site, held):
     return {name: probe(site, held) for name, probe in HOLDINGS.items()}
 
 
+@pytest.mark.parametrize("event", ["Nothing"])
 def test_every_probe_succeeds_without_an_event(site, held):
     assert probe_all(site, held) == dict.fromkeys(HOLDINGS, "kept")
 
