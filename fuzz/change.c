@@ -48,7 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         if (setting != setting_key_valid(str_of(change.setting))) abort();
         if (change.kind == CHANGE_CREATE && !(change.login.name[0] && change.login.fold[0])) abort();
         if (change.kind == CHANGE_MODIFY &&
-            ((change.sets == 0 && !change.extension.sets_expiry) ||
+            ((change.sets == 0 && !change.extension.sets_expiry && !change.extension.sets_guest) ||
              (change.sets & ~(unsigned)(CHANGE_SETS_ACCOUNT | CHANGE_SETS_ATTRIBUTES)) != 0))
             abort();
         check_attributes(change.attributes);

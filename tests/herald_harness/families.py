@@ -536,6 +536,30 @@ def write_room_kinds(site: WritingSite) -> None:
         as_user(site, user, "PATCH", f"/v1/rooms/{room['uuid']}", {"name": new or name})
 
 
+def write_guests(site: WritingSite) -> None:
+    """Guests need level 34. Below it, an application for everyone with a group must have the same effect on every node."""
+    user, member = site.add_user(), site.add_user()
+    if site.request("GET", "/v1/identities?guest=true", token=site.admin).status != 200:
+        return  # This node runs the previous release.
+    group = site.add_group(user, member)
+    as_user(site, user, "POST", "/v1/rooms", {"name": new_name()})
+    site.manage("PUT", f"/v1/groups/{group['uuid']}/members/{user.uuid}", {"moderator": True})
+    with LogoutReceiver(site) as receiver:
+        site.change_app(receiver.app, everyone=True, groups=[group["name"]])
+        site.tokens(receiver.app, site.sign_in(user))
+        responses = [site.request("POST", "/v1/identities", {"login": new_name(), "guest": True}, token=site.admin,
+                                  Idempotency_Key=new_name("a key ") * 2),
+                     site.request("PATCH", f"/v1/identities/{user.uuid}", {"guest": True}, token=site.admin)]
+        assert all(one.status < 300 if site.level >= 34 else one.code == "upgrade_pending" for one in responses), responses
+        for signing_in in user, member:
+            site.tokens(receiver.app, site.sign_in(signing_in))
+        site.manage("DELETE", f"/v1/groups/{group['uuid']}")
+        site.change_app(receiver.app, groups=[])
+        assert list(receiver.await_sessions().values()) == [user.uuid] * (2 if site.level >= 34 else 0)
+    if site.level >= 34:
+        site.change_user(user, guest=False)
+
+
 def write_workspace(site: WritingSite) -> None:
     """This has fixed names, so only its first call for a cluster writes."""
     if not tables_of(site.server)["blocks"]["account"]:
@@ -551,7 +575,7 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     18: [write_site_passwords, write_signups, write_unix_accounts, write_session_ends],
     23: [write_logouts, write_ends_of_access, write_notification_choices, write_thread],
     27: [write_follows, write_program_rooms],
-    29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions, write_guest_links],
+    29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions, write_guest_links, write_guests],
     31: [write_job_title],
     33: [write_group_rooms, write_favorites],
 }

@@ -496,6 +496,13 @@ const struct kind_sample kind_samples[] = {
      {.kind = CHANGE_UNIX_RETIRE, .at_ms = 1, .member = {{0x21}},
       .value = BYTES("\0\3\x21\x4e\0\0\1\0n\1\0h\1\0s")},
      "036400010000000000000000210000000000000000000000000000000f0000000003214e000001006e010068010073"},
+    {34, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_EVERYONE,
+     {.kind = CHANGE_CREATE, .at_ms = 1, .uuid = {{0x21}}, .login = {"A", "a"},
+      .extension = {.sets_guest = true, .guest = true}},
+     "820100010000000000000021000000000000000000000000000000010041010061000000000000800001"},
+    {34, CHANGE_QUEUE_ACCOUNTS, AUDIENCE_EVERYONE,
+     {.kind = CHANGE_MODIFY, .at_ms = 1, .uuid = {{0x21}}, .extension = {.sets_guest = true}},
+     "8202000100000000000000210000000000000000000000000000000000000000000000000000800000"},
 };
 // clang-format on
 
