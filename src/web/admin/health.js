@@ -2,7 +2,8 @@
 import { draw, fill, hour, make, name } from "../dom.js";
 import { mailStatus } from "./mail_status.js";
 import { seeManual } from "./manual.js";
-import { differs, moment, problemItem } from "./problems.js";
+import { differs, moment } from "./problems.js";
+import { problemItem } from "./remedies.js";
 import { watch } from "./watch.js";
 
 const HOUR = 3_600_000,

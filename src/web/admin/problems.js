@@ -1,42 +1,13 @@
 // The server's list of problems (GET /v1/status), as a banner above every page of an admin. The Health page shows the same list.
 // The banner also leads to waiting sign-up requests, an unfinished setup guide and the first invitation. herald.css shows only
 // the first entry that applies to the current page.
-import { byId, day, fill, hour, make, name } from "../dom.js";
+import { byId, day, fill, hour, make } from "../dom.js";
 import { Herald } from "../herald.js";
-import { seeManual } from "./manual.js";
-import "./remedies.js";
 
 // The words in this setting record the progress of the setup guide, so that every device offers an unfinished guide.
 export const SETUP = "herald.setup";
 export const FINISHED = "finished";
 const INVITATION = { name: "invitation", summary: "You are the only user." };
-const SETTINGS = ["#settings", "Go to Settings"];
-const WEBHOOKS = ["#webhooks", "Go to Webhooks"];
-// What an admin can do here instead of running a command: the command in the server's remedy, the advice, and its link.
-const REMEDIES = [
-  ["admin private", "Review the accounts, or set the option “open” for a public server.", ...SETTINGS],
-  ["settings set herald.history.size", "Raise the size limit, or set an age limit.", ...SETTINGS],
-  ["message purge --by LOGIN", "Set an age limit, or a size limit for all messages, which replaces the quota.", ...SETTINGS],
-  ["settings set herald.files.size 0", "Free or add space on that disk, delete files, or turn uploads off.", ...SETTINGS],
-  ["settings set herald.files.size", "Delete files, raise their size limit, or set an age limit.", ...SETTINGS],
-  ["user modify ADMIN --email", "Add your e-mail address, and verify it.", "#account", "Go to Account settings"],
-  [
-    "mail test",
-    `Check the mail server and the option smtp, and then send a test e-mail. ${seeManual("admin/mail.md")}`,
-    "#health",
-    "Go to Health",
-  ],
-  ["cluster remove ", "Start the node. If it is lost for good, remove it.", "#servers", "Go to Servers"], // A name follows.
-  ["room join", "Check the webhook’s URL. Then delete it, or join its room and resume it.", ...WEBHOOKS],
-  ["webhook resume", "Check the webhook’s URL and its receiver. Then resume the webhook, or retry it.", ...WEBHOOKS],
-  ["webhook list", "Repair the webhook’s room or bot, or else pause or delete the webhook.", ...WEBHOOKS],
-  [
-    "app modify NAME --backchannel-logout",
-    "Check the application, its log and its logout URL. Users may still be signed in there.",
-    "#apps",
-    "Go to Applications",
-  ],
-];
 
 /** @param {string | number} time */
 export const moment = (time) => `${day(+new Date(time))}, ${hour(+new Date(time))}`;
@@ -45,39 +16,6 @@ export const moment = (time) => `${day(+new Date(time))}, ${hour(+new Date(time)
 /** @param {string} text */
 export const sentence = (text) =>
   text.replace(/^(?!herald)[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()).replace(/[^.!?]$/, "$&.");
-
-// The Health page adds the server's own words, which name the commands.
-/** @param {string} remedy @param {boolean} inFull @returns {Content} */
-function advice(remedy, inFull) {
-  const [, text, href, label] = REMEDIES.find(([command]) => remedy.includes(`herald ${command}`)) ?? [];
-  return [
-    text ?? sentence(remedy),
-    " ",
-    href && !(inFull && href === "#health") && make("a", { href }, label),
-    inFull && text && make("span", "soft small line", sentence(remedy)),
-  ];
-}
-
-/** @param {ListedProblem} problem @param {boolean} inFull @param {Content} more Follows the text. */
-export const problemItem = ({ name: id, severity, summary, cause, remedy, node }, inFull, ...more) =>
-  make(
-    "li",
-    { className: severity === "notice" ? "problem notice" : "problem", "data-problem": id },
-    make(
-      "div",
-      "grow",
-      make(
-        "p",
-        {},
-        make("b", {}, node && name(node), node && ": ", sentence(summary)),
-        " ",
-        make("span", "problem-details", sentence(cause)),
-        make("a", { className: "problem-link", href: "#health" }, "Details"),
-      ),
-      make("p", "problem-details", ...advice(remedy, inFull)),
-    ),
-    ...more,
-  );
 
 // Returns whether `content` differs from the last call for this element. Redrawing only then keeps the focus and the selection.
 /** @param {HTMLElement} place @param {unknown} content */
@@ -94,6 +32,8 @@ export async function hasAddedUsers(client, me, privacy) {
 export class Banner {
   /** @type {ListedProblem[]} */
   #problems = [];
+  /** @type {typeof import("./remedies.js") | undefined} It is loaded with the first problem. */
+  #remedies;
   /** @type {boolean | undefined} Whether the setup guide is unfinished. It is undefined until the server has said. */
   #inSetup;
   /** @type {boolean | undefined} Whether the server had no added users when the page was opened. */
@@ -147,6 +87,7 @@ export class Banner {
   async #loadProblems() {
     /** @type {ServerStatus} */
     const status = await this.#client.request("GET", "/v1/status");
+    if (status.problems.length > 0) this.#remedies ??= await import("./remedies.js");
     this.#problems = status.problems;
   }
 
@@ -188,7 +129,7 @@ export class Banner {
     if (!differs(this.#list, [shown, this.#inSetup, this.#requests, invites])) return;
     const isUrgent = (/** @type {ListedProblem} */ one) => one.severity !== "notice" || one.name === "closed";
     const item = (/** @type {ListedProblem} */ one) =>
-      problemItem(
+      this.#remedies?.problemItem(
         one,
         false,
         shown.length > 1 && make("a", { className: "problem-details", href: "#health" }, `${shown.length - 1} more in Health`),

@@ -1,5 +1,10 @@
 // Rewords the server's remedies for the admin pages. The server names `herald` commands, and most have a counterpart here.
+import { make, name } from "../dom.js";
 import { adminWording } from "../refusals.js";
+import { seeManual } from "./manual.js";
+import { sentence } from "./problems.js";
+
+// --- refusals, warnings and notes -----------------------------------------------------------------------------
 
 /** @type {[RegExp, string][]} Every pattern that matches is replaced. */
 const REWORDINGS = [
@@ -47,3 +52,66 @@ const REWORDINGS = [
 export const withoutCommands = (text) => REWORDINGS.reduce((result, [command, words]) => result.replace(command, words), text);
 
 adminWording.of = withoutCommands;
+
+// --- the list of problems -------------------------------------------------------------------------------------
+
+const SETTINGS = ["#settings", "Go to Settings"];
+const WEBHOOKS = ["#webhooks", "Go to Webhooks"];
+// What an admin can do here instead of running a command: the command in the server's remedy, the advice, and its link.
+const REMEDIES = [
+  ["admin private", "Review the accounts, or set the option “open” for a public server.", ...SETTINGS],
+  ["settings set herald.history.size", "Raise the size limit, or set an age limit.", ...SETTINGS],
+  ["message purge --by LOGIN", "Set an age limit, or a size limit for all messages, which replaces the quota.", ...SETTINGS],
+  ["settings set herald.files.size 0", "Free or add space on that disk, delete files, or turn uploads off.", ...SETTINGS],
+  ["settings set herald.files.size", "Delete files, raise their size limit, or set an age limit.", ...SETTINGS],
+  ["user modify ADMIN --email", "Add your e-mail address, and verify it.", "#account", "Go to Account settings"],
+  [
+    "mail test",
+    `Check the mail server and the option smtp, and then send a test e-mail. ${seeManual("admin/mail.md")}`,
+    "#health",
+    "Go to Health",
+  ],
+  ["cluster remove ", "Start the node. If it is lost for good, remove it.", "#servers", "Go to Servers"], // A name follows.
+  ["room join", "Check the webhook’s URL. Then delete it, or join its room and resume it.", ...WEBHOOKS],
+  ["webhook resume", "Check the webhook’s URL and its receiver. Then resume the webhook, or retry it.", ...WEBHOOKS],
+  ["webhook list", "Repair the webhook’s room or bot, or else pause or delete the webhook.", ...WEBHOOKS],
+  [
+    "app modify NAME --backchannel-logout",
+    "Check the application, its log and its logout URL. Users may still be signed in there.",
+    "#apps",
+    "Go to Applications",
+  ],
+];
+
+// The Health page adds the server's own words, which name the commands.
+/** @param {string} remedy @param {boolean} inFull @returns {Content} */
+function advice(remedy, inFull) {
+  const [, text, href, label] = REMEDIES.find(([command]) => remedy.includes(`herald ${command}`)) ?? [];
+  return [
+    text ?? sentence(remedy),
+    " ",
+    href && !(inFull && href === "#health") && make("a", { href }, label),
+    inFull && text && make("span", "soft small line", sentence(remedy)),
+  ];
+}
+
+/** @param {ListedProblem} problem @param {boolean} inFull @param {Content} more Follows the text. */
+export const problemItem = ({ name: id, severity, summary, cause, remedy, node }, inFull, ...more) =>
+  make(
+    "li",
+    { className: severity === "notice" ? "problem notice" : "problem", "data-problem": id },
+    make(
+      "div",
+      "grow",
+      make(
+        "p",
+        {},
+        make("b", {}, node && name(node), node && ": ", sentence(summary)),
+        " ",
+        make("span", "problem-details", sentence(cause)),
+        make("a", { className: "problem-link", href: "#health" }, "Details"),
+      ),
+      make("p", "problem-details", ...advice(remedy, inFull)),
+    ),
+    ...more,
+  );

@@ -2,6 +2,7 @@
 import { box, closer, form, make, name, toast } from "../dom.js";
 import { Refused } from "../herald.js";
 import { confirmAction } from "../panel.js";
+import "./remedies.js";
 
 const RISK =
   "Applications may know the former user by this username, and give the old account to its next owner. First delete that account in each application.";
