@@ -180,7 +180,8 @@ def test_lists_are_tables_on_a_terminal(site):
         rows = site.table(line)
         assert any(expected.items() <= row.items() for row in rows), (line, rows)
     assert site.table("group list 8a") == [{"LOGIN": "ann"}, {"LOGIN": "bob"}]  # An empty column is left out.
-    assert site.terminal("signup requests") == ["ID  LOGIN  E-MAIL  GROUPS  NAME"] and site.pipe("signup requests").stdout == ""
+    assert site.terminal("signup requests") == ["ID  LOGIN  E-MAIL  GUEST  GROUPS  NAME"]
+    assert site.pipe("signup requests").stdout == ""
 
 
 def test_a_terminal_shows_every_time_in_the_local_zone(site):
