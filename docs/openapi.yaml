@@ -4319,7 +4319,7 @@ paths:
       tags: [rooms]
       summary: List the members of a user room
       description: >-
-        Returns a page of members in the order in which they joined. Only members and admins can read the list, and with `directory = admin` only admins.
+        Returns a page of members in the order in which they joined. Only members and admins can read the list, and with `directory = admin` only admins and the room's guests.
       security: [{account: []}, {session: []}, {admin: []}, {accessToken: []}]
       parameters:
         - name: uuid
@@ -7873,7 +7873,7 @@ paths:
       tags: [activities]
       summary: Get a user's status
       description: >-
-        Needs a user who can look the account up, or who has a direct conversation with it. Parts that have ended are omitted, and a user whom the owner has blocked gets an empty object.
+        Needs a user who can look the account up, or who shares a group or a direct conversation with it. Parts that have ended are omitted, and a user whom the owner has blocked gets an empty object.
       security: [{account: []}, {session: []}, {accessToken: []}]
       parameters:
         - name: uuid

@@ -130,7 +130,7 @@ struct sender {
         token;      // The admin token that makes the request, or nil. With `account`, it acts for that user.
     bool admin;     // The sender may delete anybody's message.
     bool no_direct; // The credentials cover neither direct messages nor private user rooms.
-    bool guest;     // The sender cannot publish to the public stream.
+    bool guest;     // See store/directory/guests.h.
     const struct room_limit *rooms; // the only rooms that the credentials cover, or NULL
     const struct address *from; // The audit log names this address, and `token_label` if there is a token.
     const char *token_label;

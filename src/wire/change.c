@@ -279,10 +279,6 @@ bool change_is_later(const struct change *change) {
            (change->email.text[0] || change->disabled || change->is_admin || change->is_bot);
 }
 
-bool change_modifies_account(const struct change *change) {
-    return change->sets != 0 || change->extension.sets_expiry || change->extension.sets_guest;
-}
-
 bool change_has_strict_rules(const struct change *change) {
     const unsigned ends_links =
         CHANGE_SETS_SECRET | CHANGE_SETS_EMAIL | CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN;

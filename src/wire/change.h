@@ -58,10 +58,8 @@ enum {
     CHANGE_SETS_ACCOUNT = 63,  // all columns of an account
     CHANGE_SETS_GROUP = 66,
     CHANGE_SETS_ATTRIBUTES = 128, // change.attributes is not empty. This is the last bit of the encoded byte.
-    CHANGE_SETS_ATTRIBUTE_SHIFT =
-        8, // The change log and the audit log have a bit for each attribute from here on.
-    CHANGE_SETS_GUEST = 1 << 13,  // Only those logs have this bit. A change has extension.sets_guest.
-    CHANGE_SETS_EXPIRY = 1 << 15, // Only those logs have this bit. A change has extension.sets_expiry.
+    CHANGE_SETS_ATTRIBUTE_SHIFT = 8, // The change log and the audit log have each attribute's bit from here.
+    CHANGE_SETS_EXPIRY = 1 << 15,    // Only those logs have this bit. A change has extension.sets_expiry.
     // Who was let in before may have to go (struct answer, `ended`).
     CHANGE_SETS_ENDING =
         CHANGE_SETS_LOGIN | CHANGE_SETS_SECRET | CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN | CHANGE_SETS_GUEST,
@@ -184,8 +182,7 @@ bool change_has_revised_rules(const struct change *change);
 // Returns whether the change has `creator` or `guarded`.
 bool change_has_privacy_fields(const struct change *change);
 bool change_is_of_private_setting(const struct change *change);
-bool change_modifies_account(const struct change *change); // A MODIFY must set at least one field.
-bool admin_allows(const struct change *change);            // It has `admin`, `person` or `machine`.
+bool admin_allows(const struct change *change); // It has `admin`, `person` or `machine`.
 
 // As a login, but for single spaces within; "Class 7B" is "class 7b".
 int group_name_parse(struct str raw, struct login *name, struct err *err);

@@ -76,6 +76,10 @@ bool change_can_track_secrets(const struct change *change) {
     }
 }
 
+bool change_modifies_account(const struct change *change) {
+    return change->sets != 0 || change->extension.sets_expiry || change->extension.sets_guest;
+}
+
 struct str change_stored_groups(const struct change *change) {
     return change->extension.mentions_groups ? change->extension.groups : (struct str){0};
 }

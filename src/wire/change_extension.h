@@ -80,6 +80,8 @@
 
 // The change log and the audit log add this to the CHANGE_SETS_... bits of a GROUP_MODIFY with `sets_rooms`.
 #define CHANGE_SETS_ROOMS (1u << 14)
+// They add this to the bits of a MODIFY that has changed the flag `guest`.
+#define CHANGE_SETS_GUEST (1u << 13)
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
 // without an `app` is a sign-out.
@@ -131,6 +133,8 @@ bool change_can_end_sessions(const struct change *change);
 bool change_can_sign_in(const struct change *change);
 bool change_can_free_login(const struct change *change);
 bool change_can_track_secrets(const struct change *change);
+// Returns whether a MODIFY sets any field, as it must.
+bool change_modifies_account(const struct change *change);
 // Returns the mentioned groups that applying the change stores.
 struct str change_stored_groups(const struct change *change);
 // Returns the batch level that the flags need, or 0 if no flag is set.

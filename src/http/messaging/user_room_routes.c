@@ -36,7 +36,7 @@ static const struct route routes[] = {
      .summary = "List the members of a user room",
      .about =
          "Returns a page of members in the order in which they joined. Only members and admins can read the "
-         "list, and with `directory = admin` only admins.",
+         "list, and with `directory = admin` only admins and the room's guests.",
      .gives = "200 MemberPage,404"},
     {METHOD_GET, ROOM "/joins", WHO_KNOWN, TAKES_NOTHING, JSON_MAX, .handle = user_rooms_joins,
      .limited = true, .query = "limit after", .guests = true, .operation = "listRoomJoins", .tag = "rooms",

@@ -130,9 +130,9 @@ static const struct step write_steps[] = {
 static const struct route routes[] = {
     {METHOD_GET, PATH, WHO_ACCOUNT, TAKES_NOTHING, JSON_MAX, .handle = get_status, .limited = true,
      .guests = true, .operation = "getUserStatus", .tag = "activities", .summary = "Get a user's status",
-     .about = "Needs a user who can look the account up, or who has a direct conversation with it. Parts "
-              "that have ended "
-              "are omitted, and a user whom the owner has blocked gets an empty object.",
+     .about = "Needs a user who can look the account up, or who shares a group or a direct conversation "
+              "with it. Parts that have ended are omitted, and a user whom the owner has blocked gets an "
+              "empty object.",
      .gives = "200 UserStatus,404"},
     {METHOD_PUT, PATH, WHO_OWNER, TAKES_JSON, JSON_MAX, .prepare = put_status, .steps = write_steps,
      .guests = true, .operation = "setUserStatus", .tag = "activities",

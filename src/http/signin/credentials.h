@@ -46,13 +46,13 @@ void credentials_record(const struct call *call, struct change *change);
 bool permit_scopes(struct call *call);
 // Returns whether this kind of client may look up users (option `directory`).
 bool permit_readers(const struct http_settings *settings, enum asker asker, bool admin);
-// Returns whether this kind of client may subscribe to messages (option `anonymous`).
 // Returns whether the client may look up any user. A guest never may.
 bool call_sees_directory(const struct call *call);
 // Returns 1 if the client may look up any user or knows this one (store_knows), 0 if not, or -1.
 int call_knows(const struct call *call, const struct uuid *user, struct err *err);
 bool call_is_guests(const struct call *call);
 bool call_refuse_guest(struct call *call); // Responds with 403, and returns false.
+// Returns whether this kind of client may subscribe to messages (option `anonymous`).
 bool permit_listeners(const struct http_settings *settings, enum asker asker);
 // Returns whether the request comes from an admin account, or from an admin token without scopes.
 bool call_is_admins(const struct call *call);

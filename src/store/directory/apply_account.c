@@ -280,8 +280,8 @@ enum outcome apply_modify(struct store *store, const struct change *change, stru
     outcome = link_meet(store, change, &before, &link, answer, err);
     if (outcome == OUTCOME_DONE)
         outcome = permit(store, change, &before, &holding.account, link.verifies, err);
-    if (outcome == OUTCOME_DONE) outcome = account_expiry_permit(change, &before, &holding.account, answer);
     if (outcome == OUTCOME_DONE) outcome = guests_permit(&holding.account, answer);
+    if (outcome == OUTCOME_DONE) outcome = account_expiry_permit(change, &before, &holding.account, answer);
     if (outcome == OUTCOME_DONE && change->sets & CHANGE_SETS_EMAIL)
         outcome = email_meet(store, change, before.created, answer, err);
     // Another spelling is another name: sessions speak under the old one.

@@ -20,7 +20,7 @@ static inline bool account_is_everybody(const struct account *account) {
     return !account->disabled && !account->guest;
 }
 
-// Decides whether `reader`, who may not read the directory, may learn that `other` exists, and see that user's name,
+// Decides whether a reader without access to the directory may learn that `other` exists, and see that user's name,
 // avatar and status. Users know themselves, the members of their groups, and the partners of their used direct
 // conversations. Only guests also know the members of their user rooms, because anybody else can join an open room.
 // Direct conversations and private rooms count only with `in_private`, because some credentials do not cover them.

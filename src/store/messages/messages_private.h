@@ -32,8 +32,7 @@ struct room_user { // an enabled account
     uint64_t created, credential_version; // See struct account.
     bool guest;
 };
-// Returns 1 if the account exists and is enabled, 0 if not, or -1. A `credential` other than 0 must be its
-// current credential version.
+// Returns 1 if the account exists and is enabled, 0 if not, or -1. `credential` is 0, or must be its current version.
 int room_user_find(struct store *store, const struct uuid *account, uint64_t credential,
                    struct room_user *user, struct err *err);
 

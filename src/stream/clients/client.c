@@ -400,7 +400,8 @@ static void on_finish(void *context) {
         client_finish(client, client->ended ? CLOSE_ENDED : client->refused ? CLOSE_REFUSED : CLOSE_LOGOUT);
 }
 
-#define ENDED "your account was renamed, disabled or deleted, or its password changed; log in again"
+#define ENDED                                                                                                \
+    "your account was renamed, converted, disabled or deleted, or its password changed; log in again"
 
 void client_ended(struct client *client) {
     if (client->phase != CLIENT_OPEN || client->doomed) return;

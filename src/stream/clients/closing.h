@@ -14,7 +14,7 @@
     X(LIMIT, "a connection limit was reached")                                                               \
     X(MEMORY, "out of memory")                                                                               \
     X(ADOPTED, "the connection became a server link")                                                        \
-    X(ENDED, "its account was renamed, disabled or deleted, or its password changed")                        \
+    X(ENDED, "its account was renamed, converted, disabled or deleted, or its password changed")             \
     X(NO_QUORUM, "this node has no quorum")                                                                  \
     X(STOPPING, "the server is stopping")
 

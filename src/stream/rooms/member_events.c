@@ -128,7 +128,7 @@ static void offer(struct pass *pass, struct announcement *announcement, struct r
         // A member who may not see the member list must still learn that guests read the room.
         if (announcement->hides_guest && !room_is_general(room) &&
             sees(watcher, DETAIL_TOPIC, room, announcement->scope))
-            subscription_notice(watcher, ROOM_EVENT_CHANGED);
+            leave_out_watcher(pass, watcher, ROOM_WANTS_MEMBERS);
         return;
     }
     unsigned max =
@@ -313,7 +313,8 @@ static void add_detail(struct pass *pass, enum subject subject, const struct log
         .subject = subject, .room = logged->group, .user = user, .clock = logged->clock};
     struct announcement *all = (void *)pass->details.data;
     added.hides_guest =
-        subject == DETAIL_MEMBER && pass->feed->settings->private_directory &&
+        subject == DETAIL_MEMBER && change_family(logged->kind) != FAMILY_AVATAR &&
+        pass->feed->settings->private_directory &&
         ((logged->kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_GUEST) || is_guest(pass, &user));
     for (size_t i = 0; i < pass->details.len / sizeof *all; i++) {
         if (all[i].subject != subject || !uuid_equal(&all[i].user, &user) ||

@@ -133,6 +133,15 @@ def test_a_token_gives_a_guest_no_further_place_to_post(firm):
     assert statuses == {"ann": [202] * 5, "carl": [202, 404, 404, 404, 403]}
 
 
+def test_a_keyed_post_to_a_hidden_place_is_refused_without_a_write(firm):
+    """A write would take longer than the refusal of an absent place. Only a write notices that the key is in use."""
+    def post(place):
+        return firm.request("POST", f"/v1/activities?{place}", {"n": 1}, user=firm.carl.basic, Idempotency_Key="one").status
+    assert post("to=@atlas") == 202
+    firm.act(firm.ann, "DELETE", f"/v1/rooms/{firm.atlas}/members/{firm.carl.uuid}")
+    assert post("to=@atlas") == post(f"with={WORD}") == 404
+
+
 def test_a_groups_rooms_and_mentions_give_a_guest_nothing(firm):
     ann, carl, newcomer = firm.ann, firm.carl, firm.add_person("dan", guest=True)
     firm.manage("PUT", f"/v1/groups/{firm.suppliers}/members/{newcomer.uuid}", {})
@@ -191,7 +200,8 @@ def test_a_private_directory_hides_the_names_of_guests_but_not_that_they_read(st
     assert set(members(firm, firm.carl, f"/v1/rooms/{firm.atlas}/members")) == {"ann", "carl"}
     watcher = subscribe(start, firm, firm.ann, "?rooms=all&events=details")
     firm.add_member(firm.boss, firm.atlas, firm.add_person("dan", guest=True))
-    assert watcher.event()[0] == "changed" and rooms_of(firm, firm.ann)["atlas"]["guests"]["count"] == 2
+    assert watcher.event() == ("details", {"missed": "all"})
+    assert rooms_of(firm, firm.ann)["atlas"]["guests"]["count"] == 2
 
 
 def test_a_push_shows_a_guest_the_names_of_known_users_only(start):
@@ -199,9 +209,9 @@ def test_a_push_shows_a_guest_the_names_of_known_users_only(start):
     firm = Firm(start(push_origins=service.origin))
     firm.change_user(firm.zelda, name="Zelda Smith")
     firm.add_member(firm.boss, firm.atlas, bob := firm.add_person("bob"))
-    phones = [service.subscribe(firm.server, user.basic) for user in (bob, firm.carl, firm.ann)]
+    phones = [service.subscribe(firm.server, user.basic) for user in (bob, firm.carl)]
     firm.say(firm.ann, "to=@atlas", f"@all ask @bob or @{WORD}")
-    assert [phone.wait()[0]["body"] for phone in phones[:2]] == ["@all ask @Bob or @Zelda Smith", f"@all ask @Bob or @{WORD}"]
+    assert [phone.wait()[0]["body"] for phone in phones] == ["@all ask @Bob or @Zelda Smith", f"@all ask @Bob or @{WORD}"]
 
 
 def test_a_conversion_ends_sessions_and_streams_and_keeps_rooms_without_roles(start, firm):
