@@ -1,8 +1,8 @@
 // The user rooms that a group names, so that its members join them. A GROUP_ADD or GROUP_MODIFY with the flag
 // `sets_rooms` replaces the list. The rules:
 //
-//  1. A group names only open rooms that are not archived. Every user could join those, so the list grants no access.
-//     A room that becomes private or archived, or is deleted, leaves every list.
+//  1. A group names only open rooms that are not archived. Every full user could join those, and guests are skipped,
+//     so the list grants no access. A room leaves every list if it becomes private or archived, or is deleted.
 //  2. A user joins the rooms on joining the group, and the present members join a room that is new in the list.
 //  3. A user who has a row in `user_room_members` is skipped. That keeps removed users out, and a user who leaves a
 //     named room keeps a row for this purpose.
