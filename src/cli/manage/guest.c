@@ -1,6 +1,7 @@
 // Tells an admin which access a guest has. See guest.h.
 #include "cli/manage/guest.h"
 
+#include "base/boolean.h"
 #include "base/uuid.h"
 #include "cli/manage/user.h"
 #include "render/plain.h"
@@ -11,7 +12,7 @@ bool guest_check_option(const struct args *args) {
     for (size_t i = 0; i < args->listed_count; i++) {
         size_t next = args->listed[i].words_before;
         if (args->listed[i].option != CLI_OPTION_guest || next >= args->word_count ||
-            !text_has("yes no true false", str_of(args->words[next])))
+            boolean_parse(str_of(args->words[next])) == BOOLEAN_INVALID)
             continue;
         say("--guest: takes no value here; write only --guest, or leave it out");
         return false;

@@ -70,8 +70,8 @@ def test_adding_a_guest_to_a_group_names_what_the_group_gives(company):
         assert "sees the room and the members of devs" in said and "also its guests: gitea\n" in said and "lunch" in said, said
 
 
-@pytest.mark.parametrize("words", [("add", "dora", "--guest", "no"), ("list", "--guest", "no"), ("modify", "dora", "--guest"),
-                                   ("modify", "dora", "--guest", "maybe")])
+@pytest.mark.parametrize("words", [("add", "dora", "--guest", "no"), ("add", "dora", "--guest", "Off"), ("list", "--guest", "no"),
+                                   ("modify", "dora", "--guest"), ("modify", "dora", "--guest", "maybe")])
 def test_a_misplaced_or_missing_value_is_refused(home, words):
     done = herald_run(home, "user", *words, "--data", home)
     assert done.returncode == USAGE and "herald: --guest: " in done.stderr and "unknown" not in done.stderr, done
