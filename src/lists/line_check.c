@@ -48,7 +48,7 @@ void line_columns(const struct list_record *record, struct parser *parser, char 
     size_t len =
         (size_t)snprintf(out, LINE_COLUMNS_SIZE, "login=login%s%s", confirms ? LINE_CONFIRMS_PASSWORD : "",
                          record->expires_ms != 0 ? ",account_expires_at=expires_at" : "");
-    for (enum column i = COLUMN_ADMIN; i < COLUMN_COUNT; i++) {
+    for (enum column i = COLUMN_GUEST; i < COLUMN_COUNT; i++) {
         const char *key = columns_key(i);
         char field[32];
         (void)snprintf(field, sizeof field, ",\"%s\":", key);

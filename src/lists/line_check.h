@@ -39,6 +39,7 @@ bool line_is_moved(const struct list_record *record); // The account comes from 
 bool line_drop_verification(struct list_record *record);
 
 #define LINE_CONFIRMS_PASSWORD ",clear_password=password"
+#define LINE_GUEST_COLUMN      ",guest=guest"
 #define LINE_COLUMNS_SIZE      224
 // Writes the value of --columns with which another import reads every field of the record's body. It discards the
 // parser's values.

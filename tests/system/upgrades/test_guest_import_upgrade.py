@@ -1,5 +1,7 @@
 """A list creates no guest, neither as a guest nor as a full user, while a node has the previous release."""
 
+import re
+
 import pytest
 from herald_harness import binary, eventually
 from herald_harness.cluster import Cluster, needs_etcd
@@ -8,9 +10,21 @@ from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.importer import Importer
 from herald_harness.site_files import Site
 
-pytestmark = [pytest.mark.long, needs_etcd]
+pytestmark = pytest.mark.long
 
 
+def test_the_previous_server_gets_no_guest_and_a_dry_run_promises_none(start, home, tmp_path, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("HERALDD", str(earlier(PREVIOUS)))
+        importer = Importer("command", start(), home, tmp_path)
+    importer.add(login="former", disabled=True)
+    for options in ["--dry-run"], []:
+        done = importer.command("-", "--format", "csv", *options, input="login,guest\ncarl,yes\nformer,yes\nann,\n")
+        assert "refused 2" in done.stdout and done.stderr.count("does not support guests yet; upgrade") == 2, done
+    assert importer.user("carl") is None and importer.user("ann")
+
+
+@needs_etcd
 def test_guests_wait_for_the_last_upgrade_and_the_other_lines_do_not(start, home, tmp_path, monkeypatch):
     current = binary()
     monkeypatch.setenv("HERALDD", str(earlier(PREVIOUS)))
@@ -20,8 +34,9 @@ def test_guests_wait_for_the_last_upgrade_and_the_other_lines_do_not(start, home
     importers = [Importer(way, node, home, tmp_path) for way in ("command", "http")]
     importers[0].add(login="former", disabled=True)
     for importer in importers:
-        report = importer.report(f"login,guest\ncarl,yes\nformer,yes\n{importer.way},\n")
-        assert [line for line in (2, 3, 4) if f"line {line}: " in report] == [2, 3] and "upgrade" in report, report
+        for options in ["preview"], []:
+            report = importer.report(f"login,guest\ncarl,yes\nformer,yes\n{importer.way},\n", *options)
+            assert re.findall(r"line (\d): .*upgrade", report) in (["2", "3"], ["3", "2"]) and "line 4" not in report, report
         assert importer.user("carl") is None and "guest" not in importer.user("former") and importer.user(importer.way)
     assert "upgrade" in Site(node, home).refusal({"users": {"carl": {"guest": True}}})
 
