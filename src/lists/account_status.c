@@ -26,7 +26,7 @@ static int time_truth(struct str text) {
     return strncmp(text.ptr, "1970", 4) != 0 && strncmp(text.ptr, "0001-", 5) != 0;
 }
 
-int account_status_truth(struct str text) {
+static int word_truth(struct str text) {
     // The words for true and false include the translations that localized spreadsheets write.
     static const char *const yes[] = {"1",    "true", "yes",  "y",    "t",         "on",         "x",
                                       "1.0",  "1,0",  "ja",   "oui",  "si",        "s\u00ed",    "sim",
@@ -37,9 +37,14 @@ int account_status_truth(struct str text) {
                                      "nej",    "nei",          "nee",        "nie",    "n\u00e3o", "null",
                                      "FALSCH", "FAUX",         "FALSO",      "ONWAAR", "FALSK",    "USANT",
                                      "FALSKT", "EP\u00c4TOSI", "FA\u0141SZ", "ЛОЖЬ"};
-    uint64_t number;
     if (text.len == 0 || IS_ONE_OF(text, no)) return 0;
-    if (IS_ONE_OF(text, yes)) return 1;
+    return IS_ONE_OF(text, yes) ? 1 : -1;
+}
+
+int account_status_truth(struct str text) {
+    uint64_t number;
+    int truth = word_truth(text);
+    if (truth >= 0) return truth;
     if (text_parse_u64(text, &number)) return number > CONTROL_MAX || (number & DISABLED_BIT) != 0;
     return time_truth(text);
 }
@@ -48,6 +53,12 @@ enum slack_role account_status_role(struct str text) {
     static const char *const guests[] = {"guest", "single-channel guest", "multi-channel guest"};
     static const char *const bots[] = {"bot"};
     return IS_ONE_OF(text, bots) ? SLACK_BOT : IS_ONE_OF(text, guests) ? SLACK_GUEST : SLACK_MEMBER;
+}
+
+int account_status_guest(struct str text) {
+    static const char *const full[] = {"member"};
+    if (account_status_role(text) == SLACK_GUEST) return 1;
+    return IS_ONE_OF(text, full) ? 0 : word_truth(text);
 }
 
 // Parses an account status such as "active" or "suspended" into *standing. Returns -1 if the text is not

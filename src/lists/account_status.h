@@ -21,6 +21,9 @@ int account_status_of(const struct str texts[COLUMN_COUNT], bool loose, enum acc
 // Returns the role for a status such as "Single-Channel Guest", and SLACK_MEMBER for any other status.
 enum slack_role account_status_role(struct str text);
 
+// Returns 1 for "yes", "1" or "Guest", 0 for "no", "0", "" or "Member", and -1 for anything else, such as a count.
+int account_status_guest(struct str text);
+
 // The next two functions take a heading in lower case, without whitespace or punctuation.
 // Returns COLUMN_DISABLED, COLUMN_ENABLED or COLUMN_DELETED for a heading such as "isbanned" or "enableduser", and
 // COLUMN_COUNT for any other heading.

@@ -55,7 +55,7 @@ static const struct {
                        "groups, group, group names, groups_obj, cohort, class, memberOf, Gruppen, Gruppe, "
                        "Klasse, groupes, groupe, classe, grupos, grupo, clase"},
     [COLUMN_EXPIRES] = {"account_expires_at", "account_expires_at"},
-    [COLUMN_GUEST] = {"guest", "guest, is guest"},
+    [COLUMN_GUEST] = {"guest", "guest, is guest, guest user, guest account"},
     [COLUMN_ADMIN] = {"admin", "admin"},
     [COLUMN_TITLE] = {"job_title", "job_title"},
     [COLUMN_BOT] = {"bot", "bot"},
@@ -469,6 +469,8 @@ static int find_columns(const struct columns_choice *args, const struct headings
     if (parts && !args->given[COLUMN_NAME]) columns->at[COLUMN_NAME] = COLUMN_ABSENT;
     for (enum column i = COLUMN_FIRST; i <= COLUMN_LAST; i++)
         if (!args->given[i] && columns->at[i] == columns->at[COLUMN_NAME]) columns->at[i] = COLUMN_ABSENT;
+    for (enum column i = COLUMN_LOGIN; i <= COLUMN_EMAIL && !args->given[COLUMN_GUEST]; i++)
+        if (columns->at[i] == columns->at[COLUMN_GUEST]) columns->at[COLUMN_GUEST] = COLUMN_ABSENT;
     for (enum column i = COLUMN_NAME; i <= COLUMN_EMAIL; i++)
         if ((i <= COLUMN_LAST || i == COLUMN_EMAIL) && !args->given[i] && columns->at[i] != COLUMN_ABSENT)
             (void)add_candidates(known[i].names, all, i, columns);

@@ -4,7 +4,7 @@ import csv
 import json
 
 import pytest
-from herald_harness import control, new_name
+from herald_harness import Http, control, new_name
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.importer import Importer
 
@@ -28,6 +28,20 @@ def test_the_column_creates_an_enabled_guest_and_refuses_an_unclear_value(import
     assert (flags(importer, guest), flags(importer, full), importer.user(unclear)) == ({"guest"}, set(), None)
     assert "--columns guest=" in report and importer.user(guest)["groups"] == [group]
     assert report.count("is a guest, and gets the rooms and applications") == 1
+
+
+def test_a_number_or_a_date_is_unclear_and_a_type_of_user_is_not(importer):
+    expected = {"Yes": {"guest"}, "TRUE": {"guest"}, "x": {"guest"}, "1": {"guest"}, "Guest": {"guest"},
+                "0": set(), "Member": set(), "2": None, "4": None, "2026-01-31": None}
+    logins = {value: new_name() for value in expected}
+    importer.report("login,Guest user\n" + "".join(f"{login},{value}\n" for value, login in logins.items()))
+    assert {value: importer.user(login) and flags(importer, login) for value, login in logins.items()} == expected
+
+
+def test_a_column_guest_that_was_chosen_for_the_name_marks_nobody(importer):
+    login = new_name()
+    importer.report(f"login,Guest\n{login},Mia Weber\n", columns="name=Guest")
+    assert importer.user(login)["name"] == "Mia Weber" and flags(importer, login) == set()
 
 
 def test_a_mattermost_guest_without_a_team_is_a_disabled_guest(importer):
@@ -84,6 +98,18 @@ def test_an_open_server_gets_disabled_guests_and_keeps_those_that_an_admin_has_e
 def test_only_an_admin_imports_a_guest(shared, home):
     done = herald_run(home, "import", "-", "--format", "csv", input="login,guest\ncarl,yes\n", HERALD_SERVERS=url(shared))
     assert done.returncode == REFUSED and "only an admin can import a guest" in done.stderr
+
+
+@pytest.mark.open
+@pytest.mark.parametrize("way", ["command", "http"])
+def test_a_self_registered_guest_who_becomes_a_full_user_is_guarded_like_one(start, home, tmp_path, way):
+    site = Importer(way, start(), home, tmp_path)
+    with Http(site.server) as http:
+        uuid = http.request("POST", "/v1/identities", {"login": "carl", "password": "a long password"}).json["uuid"]
+    site.modify("carl", guest=True)
+    assert herald_run(home, "app", "add", "wiki", "--directory", "--everyone", "--data", site.server.directory).returncode == DONE
+    assert "the application wiki admits" in site.report(f"login,uuid,guest,groups\ncarl,{uuid},no,staff\n", "update")
+    assert flags(site, "carl") == {"guest"}
 
 
 def test_guests_are_missing_only_from_a_file_that_has_guests(start, home, tmp_path):
