@@ -25,8 +25,8 @@ class Company(Site):
     def __init__(self, start):
         super().__init__(start(address=ADDRESS, **OPTIONS), ADDRESS)
         self.keep = start.keep
-        self.ann, self.carl, self.dora = self.add_user("ann"), self.add_user("carl", guest=True), self.add_user("dora", guest=True)
-        self.users = self.ann, self.carl, self.dora
+        self.users = self.add_user("ann"), self.add_user("carl", guest=True), self.add_user("dora", guest=True)
+        self.ann, self.carl, self.dora = self.users
         self.atlas, self.contractors = self.add_group(*self.users), self.add_group(self.carl)
         self.both = {"everyone": True, "groups": [self.contractors["name"]]}
 
@@ -131,7 +131,8 @@ def test_a_linux_host_finds_a_guest_only_through_a_group(site):
         add_unix(site, user=user.uuid)
         site.add(user, site.sign_in(user), "ssh_key", key=new_key())
     add_unix(site, group=site.atlas["uuid"], name="atlas")
-    desks, builders = site.ldap_application("desks", unix=True, everyone=True), site.ldap_application("ci", unix=True, **site.both)
+    desks = site.ldap_application("desks", unix=True, everyone=True)
+    builders = site.ldap_application("ci", unix=True, **site.both)
     assert (seen(desks), seen(builders)) == (["ann"], ["ann", "carl"])
     assert [site.ldap().bind(unix_dn(user.login), user.password) for user in site.users] == [0, 0, INVALID_CREDENTIALS]
     site.change_user(site.ann, guest=True)
@@ -203,8 +204,8 @@ def test_the_command_and_a_site_file_combine_everyone_with_groups(site, home):
     settings = "--everyone", "--redirect", "https://git.example/cb"
     assert "--unset everyone" not in herald("add", "git", *settings, "--group", site.contractors["name"]).stderr
     assert "--unset everyone" in herald("modify", "git", "--group", site.add_group(site.ann)["name"]).stderr
-    SiteFiles(site.server, home).apply({"apps": {"ci": {
-        "everyone": True, "group": site.contractors["name"], "redirect": "https://ci.example/cb", "client-secret": secret("ci")}}})
+    SiteFiles(site.server, home).apply({"apps": {"ci": {"everyone": True, "group": site.contractors["name"],
+                                                        "redirect": "https://ci.example/cb", "client-secret": secret("ci")}}})
     shown = json.loads(herald("show", "ci", "--json").stdout)
     assert {field: shown[field] for field in site.both} == site.both
 
