@@ -79,11 +79,17 @@ def expire(site: Any, ways: WaysIn) -> None:
     await_disabled(site, ways.user)
 
 
-def case(act: Callable[[Any, Any], object], **setup: object) -> SimpleNamespace:
-    """`setup` has further arguments of WaysIn."""
-    return SimpleNamespace(act=act, setup=setup)
+def convert_twice(site: Any, ways: WaysIn) -> None:
+    for guest in True, False:
+        site.change_user(ways.user, guest=guest)
 
 
+def case(act: Callable[[Any, Any], object], also_ends: tuple[str, ...] = (), **setup: object) -> SimpleNamespace:
+    """`also_ends` names ways that end although their column works. `setup` has further arguments of WaysIn."""
+    return SimpleNamespace(act=act, also_ends=also_ends, setup=setup)
+
+
+CONNECTIONS = ("open stream", "open TCP connection")
 ENDS = {
     "Sign out, or revoke the session": {
         "sign out": case(lambda site, ways: site.sign_out(ways.cookie)),
@@ -110,6 +116,11 @@ ENDS = {
     "The user is no longer in an admitted group": {
         "leave the group": case(leave_group),
         "admit another group": case(admit_another_group),
+    },
+    "The user becomes a guest or a full user": {
+        # The probe's TCP login asks for the public stream.
+        "become a guest": case(lambda site, ways: site.change_user(ways.user, guest=True), (*CONNECTIONS, "TCP login")),
+        "become a full user again": case(convert_twice, CONNECTIONS),
     },
     "Disable, expire, delete or erase the account": {
         "disable": case(lambda site, ways: site.change_user(ways.user, disabled=True)),

@@ -14,7 +14,7 @@ from types import SimpleNamespace
 
 import pytest
 from herald_harness import directory, forward, new_name, new_secret
-from herald_harness.access_ends import ENDS, HARMLESS, read_access_table
+from herald_harness.access_ends import ENDS, HARMLESS, convert_twice, read_access_table
 from herald_harness.avatars import avatar_path, png
 from herald_harness.expiry import await_disabled
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
@@ -134,11 +134,6 @@ def expire_and_enable(site, held):
     site.change_user(held.user, expires_at="2020-01-01")
     await_disabled(site, held.user)
     site.change_user(held.user, disabled=False)
-
-
-def convert_twice(site, held):
-    for guest in True, False:
-        site.change_user(held.user, guest=guest)
 
 
 def delete_and_create(site, held):
@@ -420,4 +415,6 @@ def test_access_ends_as_the_manual_says(site):
         marker = publish_marker(site, site.chief)
         for name, ways in users.items():
             after[name] |= ways.probe_connections(marker) | ways.probe_logouts()
+            for cell in [(column, way) for column, way in after[name] if way in cases[name].also_ends]:
+                assert not after[name].pop(cell), (name, cell)
         check_cells("After the events", after, expected)
