@@ -440,6 +440,7 @@ static void find_roles(const struct columns_choice *args, const struct headings 
                        struct column_places *columns) {
     columns->slack_id = find_one("user id, id", all);
     columns->role_names = columns_ignores(args, COLUMN_GUEST) ? COLUMN_ABSENT : find_one("roles", all);
+    columns->user_type = columns_ignores(args, COLUMN_GUEST) ? COLUMN_ABSENT : find_one("user type", all);
     columns->role_status = find_one("status", all);
     for (size_t i = 0; i < all->count && columns->role_count < COLUMN_ROLES; i++) {
         enum slack_role role = slack_role_of_heading(all->forms[i][0].text);
@@ -485,7 +486,8 @@ static int find_columns(const struct columns_choice *args, const struct headings
 int columns_find(const struct columns_choice *args, const struct str *names, size_t count,
                  struct column_places *columns, struct err *err) {
     struct headings all = {.texts = names, .forms = calloc(count + 1, sizeof *all.forms), .count = count};
-    *columns = (struct column_places){.former_logins = {COLUMN_ABSENT, COLUMN_ABSENT}};
+    *columns =
+        (struct column_places){.former_logins = {COLUMN_ABSENT, COLUMN_ABSENT}, .user_type = COLUMN_ABSENT};
     for (enum column i = 0; i < COLUMN_COUNT; i++) columns->at[i] = COLUMN_ABSENT;
     if (!all.forms) return err_set(err, ERR_MEMORY, "out of memory");
     for (size_t i = 0; i < count; i++) forms_of(names[i], all.forms[i]);
@@ -534,7 +536,7 @@ const char *columns_is(const struct column_places *columns, size_t at) {
             return known[columns->candidates[i].is].key;
     for (size_t i = 0; i < columns->role_count; i++)
         if (columns->roles[i].at == at) return known[slack_role_column(columns->roles[i].is)].key;
-    return NULL;
+    return at == columns->user_type ? known[COLUMN_GUEST].key : NULL;
 }
 
 int columns_tell(const struct column_places *columns, const struct str *names, size_t count,

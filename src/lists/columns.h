@@ -81,6 +81,7 @@ struct column_places {
     size_t role_count;
     size_t slack_id;    // The column that would hold Slackbot's ID.
     size_t role_names;  // The column that would hold Mattermost's roles.
+    size_t user_type;   // The column in which Microsoft Entra ID marks a guest.
     size_t role_status; // The column that would hold Slack's status, even if --columns ignores it.
     struct {
         size_t has_password, uuid, created;

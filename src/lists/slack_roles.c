@@ -36,6 +36,7 @@ enum slack_role slack_role_of_row(const struct column_places *columns, const str
     if (slack_is_slackbot(cell_at(cells, columns->slack_id))) return SLACK_BOT;
     enum slack_role role = account_status_role(cell_at(cells, columns->at[COLUMN_STATUS]));
     if (role == SLACK_MEMBER && (account_status_role(cell_at(cells, columns->role_status)) == SLACK_GUEST ||
+                                 account_status_role(cell_at(cells, columns->user_type)) == SLACK_GUEST ||
                                  slack_is_mattermost_guest(cell_at(cells, columns->role_names))))
         role = SLACK_GUEST;
     for (size_t i = 0; i < columns->role_count; i++)

@@ -1,4 +1,5 @@
-// Recognizes the guests and bots in Slack's member list (CSV) and in its users.json, and the guests in Mattermost's exports.
+// Recognizes the guests and bots in Slack's member list (CSV) and in its users.json, and the guests in the exports of
+// Mattermost and Microsoft Entra ID.
 #pragma once
 
 #include "lists/columns.h"

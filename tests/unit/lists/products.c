@@ -132,11 +132,13 @@ static void entra(void **state) {
     assert_list("exportUsers.csv", NULL,
                 "userPrincipalName,displayName,surname,mail,givenName,id,userType,accountEnabled,state\n"
                 "ann@x.example,Ann Lee,Lee,ann.lee@x.example,Ann,0f0f1f0e,Member,True,Ohio\n"
-                "bob@x.example,Bob Ray,Ray,,Bob,0f0f1f0f,Member,False,\n",
+                "bob@x.example,Bob Ray,Ray,,Bob,0f0f1f0f,Member,False,\n"
+                "cy@y.example,Cy,,,,0f0f1f10,Guest,True,\n",
                 "{\"login\":\"ann@x.example\",\"name\":\"Ann "
                 "Lee\",\"email\":\"ann.lee@x.example\",\"first_name\":\"Ann\",\"last_name\":\"Lee\"}\n"
                 "{\"login\":\"bob@x.example\",\"name\":\"Bob "
-                "Ray\",\"disabled\":true,\"first_name\":\"Bob\",\"last_name\":\"Ray\"} off\n");
+                "Ray\",\"disabled\":true,\"first_name\":\"Bob\",\"last_name\":\"Ray\"} off\n"
+                "{\"login\":\"cy@y.example\",\"name\":\"Cy\",\"guest\":true}\n");
     assert_list(
         "graph.json", NULL,
         "{\"@odata.context\":\"https://graph.example/$metadata#users\",\"value\":[{\"id\":\"0f0f1f0e\","
