@@ -63,7 +63,7 @@ export function lockDialog(dialog) {
 }
 
 /**
- * Gives a form the class `unsaved` while it has edits, so that its panel asks before it is replaced.
+ * Gives a form the class `unsaved` while it has edits, so that leaving its panel or the page asks first.
  * @param {HTMLFormElement} whole @param {() => boolean} isEdited
  */
 export function guardEdits(whole, isEdited) {

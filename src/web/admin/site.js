@@ -3,7 +3,7 @@
 import { section } from "../account/account_section.js";
 import { byteSize } from "../byte_size.js";
 import { button, fill, form, inRow, loadFailure, make, reopen, toast, when } from "../dom.js";
-import { checkbox } from "../panel.js";
+import { checkbox, discardEdits, guardEdits } from "../panel.js";
 import { usageMeter } from "../usage.js";
 import { FILE_KEYS, fileSettings, loadFileSettings } from "./file_settings.js";
 import { logoEditor } from "./logo_editor.js";
@@ -231,6 +231,7 @@ function settingsForm(herald, saved, status, logo, finish) {
     }
     await finish(wanted, `Saved. Changed: ${names.join(", ")}.`);
   };
+  const isEdited = () => Object.keys(changes()).length > 0;
   const whole = when(
     form(
       [
@@ -244,9 +245,9 @@ function settingsForm(herald, saved, status, logo, finish) {
       "Save",
       () => save(changes()),
     ),
-    () => Object.keys(changes()).length > 0,
+    isEdited,
   );
-  return whole;
+  return guardEdits(whole, isEdited);
 }
 
 /** @type {Tab} */
@@ -280,6 +281,7 @@ export const open = (root, page) => {
   };
   /** @param {Partial<Values>} changes @param {string} report */
   const finish = async (changes, report) => {
+    discardEdits();
     if (changes.factor && (await page.herald.request("GET", "/v1/sessions/self")).needs_second_factor) return location.reload();
     await draw();
     page.refreshBanner();

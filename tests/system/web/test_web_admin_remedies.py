@@ -1,5 +1,6 @@
 """The admin pages describe the present state, and offer remedies that need no terminal."""
 
+import re
 from contextlib import closing
 
 import pytest
@@ -7,6 +8,7 @@ from herald_harness import Http, control, eventually, new_name
 from herald_harness.admin_page import ADMIN, ask, fits, show, signed_in, unfold, user, with_admin
 from herald_harness.browser import Driver
 from herald_harness.chat_page import Chat, Team
+from herald_harness.server import ROOT
 from herald_harness.webhooks import UNUSED_URL
 
 pytestmark = pytest.mark.long
@@ -200,6 +202,17 @@ def test_an_import_offers_to_release_a_username_and_names_no_command(window, ser
 
 # --- commands in the server's texts ---------------------------------------------------------------------------
 
+def test_every_rewording_matches_a_text_of_the_server():
+    sources = "".join(path.read_text() for path in (ROOT / "src").rglob("*.[ch]") if "cli" not in path.parts)
+    # The server builds the last line of an import's refusal from parts.
+    texts = re.findall(r'"(.*)"', re.sub(r'"[\s\\]*"', "", sources)) + ["first run: herald user modify tim --login tom"]
+    table = (ROOT / "src/web/admin/remedies.js").read_text().split("const REWORDINGS")[1].split("\n];")[0]
+    patterns = re.findall(r"(?m)^ +\[?/(.+)/,", table)
+    assert len(patterns) > 20
+    texts = [part for text in texts if "herald" in text or "command" in text or "--" in text for part in text.split('"')]
+    assert [pattern for pattern in patterns if not any(re.search(pattern, text) for text in texts)] == []
+
+
 def test_a_refusal_names_the_page_instead_of_a_command(window, server):
     show(window, f"people?open={add_user(server, expires_at='2099-01-01')['uuid']}")
     window.click("aside fieldset input")
@@ -286,6 +299,15 @@ def test_other_panels_also_ask_before_they_discard_edits(window, server, app, ki
     window.wait("!document.querySelector('.unsaved')")
     window.click("aside [aria-label=Close]")
     window.wait("!document.querySelector('.admin aside, dialog')")
+
+
+def test_leaving_the_page_with_unsaved_settings_asks_first(window):
+    show(window, "settings")
+    window.type(".admin [name=name]", "Harbour")
+    assert window.run(WARNS_BEFORE_UNLOAD)
+    window.keys("Enter")
+    window.reads("Saved.")
+    assert not window.run(WARNS_BEFORE_UNLOAD)
 
 
 # --- Enter in a field that adds -------------------------------------------------------------------------------
