@@ -9726,7 +9726,7 @@ components:
         hidden_replies:
           type: integer
           format: int64
-          description: Other users' replies in the user's threads. They stay, but no timeline leads to them.
+          description: Other users' replies in the user's threads, which leave the timeline.
         room_names:
           type: array
           maxItems: 100

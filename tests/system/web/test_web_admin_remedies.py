@@ -128,7 +128,8 @@ def test_deleting_a_group_names_its_webhooks_links_and_read_only_rooms(window, s
     ask(server, "PATCH", f"/v1/groups/{news['uuid']}", {"speakers": group["uuid"]})
     show(window, f"groups?open={group['uuid']}")
     window.press("Delete group…")
-    text = dialog_text(window, f"stop working: {webhook['name']}", "1 sign-up link", f"Only moderators can then post in: {news['name']}")
+    text = dialog_text(window, f"stop working: {webhook['name']}", "1 sign-up link",
+                       f"Only moderators can then post in: {news['name']}")
     assert other["name"] not in text
     fits(window)
 
@@ -138,7 +139,8 @@ def test_deleting_a_user_room_or_a_bot_names_its_webhooks(window, server):
     webhook = add_webhook(server, room["uuid"], bot)
     for place, action in (f"rooms?open={room['uuid']}", "Delete room…"), (f"people?open={bot['uuid']}", "Delete…"):
         show(window, place)
-        window.click_found("Array.from(document.querySelectorAll('aside button')).find((one) => one.textContent === a[0])", action)
+        window.click_found("Array.from(document.querySelectorAll('aside button'))"
+                           ".find((one) => one.textContent === a[0])", action)
         dialog_text(window, f"stop working: {webhook['name']}")
 
 
@@ -221,7 +223,8 @@ def test_a_refusal_names_the_page_instead_of_a_command(window, server):
 
     owner = add_user(server, password=ADMIN[1])
     with Http(server) as http:
-        room = http.request("POST", "/v1/rooms", {"name": new_name("room"), "private": True}, user=(owner["login"], ADMIN[1])).json
+        room = http.request("POST", "/v1/rooms", {"name": new_name("room"), "private": True},
+                            user=(owner["login"], ADMIN[1])).json
     show(window, "webhooks")
     window.press("Add webhook")
     window.keys(new_name("hook"), "Tab", "Tab", room["name"], "Tab", new_name("bot"), "Enter")
@@ -287,7 +290,8 @@ def test_unsaved_edits_of_a_profile_are_discarded_only_after_a_question(window, 
 @pytest.mark.parametrize("kind", ["group", "application", "webhook"])
 def test_other_panels_also_ask_before_they_discard_edits(window, server, app, kind):
     webhook = ask(server, "POST", "/v1/webhooks", {"name": new_name("hook"), "url": UNUSED_URL, "to": add_group(server)["name"]})
-    place, field = {"group": (f"groups?open={add_group(server)['uuid']}", "name"), "application": (f"apps?open={app}", "redirect_uris"),
+    place, field = {"group": (f"groups?open={add_group(server)['uuid']}", "name"),
+                    "application": (f"apps?open={app}", "redirect_uris"),
                     "webhook": (f"webhooks?open={webhook['name']}", "url")}[kind]
     show(window, place)
     window.type(f"aside [name={field}]", "x")
