@@ -73,7 +73,8 @@ void guest_say_group(struct api *api, const char *group_uuid, const char *login)
     (void)str_copy(value_member_text(response, "name"), name, sizeof name);
     say("%s is a guest, and now sees the room and the members of %s", login, name);
     if (add_names(&rooms, value_member(response, "rooms")) == 0 && rooms.len > 0)
-        say("the members of %s also join these rooms: %.*s", name, (int)rooms.len, rooms.data);
+        say("guests do not join the default rooms of %s: %.*s; if needed, use herald room add NAME LOGIN",
+            name, (int)rooms.len, rooms.data);
     if (exchange_try(api, "/v1/apps", "", &response) == EXIT_DONE && add_apps(&apps, response, name) == 0 &&
         apps.len > 0)
         say("these applications admit the members of %s, also its guests: %.*s", name, (int)apps.len,

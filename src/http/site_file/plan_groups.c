@@ -166,7 +166,7 @@ bool site_plan_member(struct site_entry *entry) {
     if (found == 1 || site_is_marked(entry, SITE_ONLY_DISABLED, SITE_BYTES(account.uuid))) return true;
     if (account.guest) {
         char warning[LOGIN_MAX_BYTES + 80];
-        (void)snprintf(warning, sizeof warning, "%s is a guest, and gets this group's rooms and applications",
+        (void)snprintf(warning, sizeof warning, "%s is a guest, and gets this group's room and applications",
                        account.login);
         site_warn(entry, warning);
     }

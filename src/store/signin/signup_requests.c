@@ -199,7 +199,6 @@ static enum outcome create_account(struct store *store, const struct signup_requ
     // The steps have no actor, so the history records their cause instead.
     if (outcome == OUTCOME_DONE && account_history_compare(store, cause, NULL, &answer->account, err) != 0)
         return OUTCOME_FAILED;
-    // A group's default rooms come later, because they record no joining and could use up JOINED_ROOMS_MAX.
     if (outcome == OUTCOME_DONE && join_rooms(store, request, admin, cause->at_ms, err) != 0)
         return OUTCOME_FAILED;
     for (unsigned i = 0; outcome == OUTCOME_DONE && i < request->groups.count; i++) {

@@ -132,7 +132,11 @@ function guestChoice(herald) {
     make("legend", {}, "Add them to these rooms"),
     finder.whole,
     make("div", "picklist", rows, foot),
-    make("small", "soft", "Guests read the whole past of these rooms. A group also gives them its rooms and applications."),
+    make(
+      "small",
+      "soft",
+      "Guests read the whole past of these rooms. A group gives them its own room and its applications, but not its default rooms.",
+    ),
   );
   const guest = checkbox("Create guests", "Guests see only their own rooms, and only the users in those rooms.", {
     name: "guest",

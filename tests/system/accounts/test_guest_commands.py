@@ -67,7 +67,8 @@ def test_adding_a_guest_to_a_group_names_what_the_group_gives(company):
     company.admin("app", "add", "wiki", "--directory", "--everyone")
     for words in ("group", "add", "devs", "carl"), ("user", "add", "dora", "--guest", "--group", "devs"):
         said = company.admin(*words).stderr
-        assert "sees the room and the members of devs" in said and "also its guests: gitea\n" in said and "lunch" in said, said
+        assert "sees the room and the members of devs" in said and "also its guests: gitea\n" in said, said
+        assert "do not join the default rooms of devs: @lunch;" in said
 
 
 @pytest.mark.parametrize("words", [("add", "dora", "--guest", "no"), ("add", "dora", "--guest", "Off"), ("list", "--guest", "no"),

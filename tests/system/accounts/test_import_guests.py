@@ -27,7 +27,7 @@ def test_the_column_creates_an_enabled_guest_and_refuses_an_unclear_value(import
     report = importer.report(f"login,guest,groups\n{guest},yes,{group}\n{full},,{group}\n{unclear},maybe,\n")
     assert (flags(importer, guest), flags(importer, full), importer.user(unclear)) == ({"guest"}, set(), None)
     assert "--columns guest=" in report and importer.user(guest)["groups"] == [group]
-    assert report.count("is a guest, and gets the rooms and applications") == 1
+    assert report.count("is a guest, and gets the room and the applications of each") == 1
 
 
 def test_a_number_or_a_date_is_unclear_and_a_type_of_user_is_not(importer):
@@ -64,7 +64,7 @@ def test_any_import_marks_a_disabled_account_but_only_an_update_an_enabled_one(i
 def test_only_an_update_with_the_uuid_and_a_no_makes_a_guest_a_full_user(importer):
     login, group = importer.add(guest=True), new_name()
     uuid = importer.user(login)["uuid"]
-    assert "is a guest, and gets the rooms" in importer.report(f"login,uuid,groups\n{login},{uuid},{group}\n", "update")
+    assert "is a guest, and gets the room and" in importer.report(f"login,uuid,groups\n{login},{uuid},{group}\n", "update")
     importer.report(f"login,uuid,guest\n{login},{uuid},\n", "update")
     importer.report(mattermost(login, roles="system_user"), "update", name="export.jsonl")
     assert "stays a guest" in importer.report(f"login,guest\n{login},no\n", "update")

@@ -38,7 +38,7 @@ def listed_request(site, request):
 def test_a_link_creates_a_guest_in_its_rooms_and_the_rooms_name_the_admin(site):
     chief, group = site.add_admin(), site.add_group()
     rooms = [add_room(site), add_room(site, private=True), add_room(site, temporary=True)]
-    site.manage("PATCH", f"/v1/groups/{group['uuid']}", {"rooms": [rooms[0]["name"]]})
+    site.manage("PATCH", f"/v1/groups/{group['uuid']}", {"rooms": [add_room(site)["name"]]})  # Default rooms skip guests.
     named = [rooms[0]["name"], rooms[1]["uuid"], f"#{rooms[2]['name']}", f"@{rooms[0]['name'].upper()}"]
     link = Link(site, {"user": chief.basic}, guest=True, rooms=named, groups=[group["uuid"]])
     assert (link.created["guest"], link.created["rooms"], link.listed()["rooms"]) == (True, rooms, rooms)

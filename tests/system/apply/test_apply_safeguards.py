@@ -42,7 +42,8 @@ def test_a_file_creates_and_converts_guests_but_makes_no_guest_a_full_user(site)
         done = site.attempt({"users": {"carl": entry}})
         assert done.stdout == "changed 0\n" and "stays a guest although" in done.stderr, done
     assert site.user("carl")["guest"] and site.user("tom")["guest"]
-    assert "carl is a guest, and gets this group's" in site.attempt({"groups": {"family": {"members": ["carl"]}}}).stderr
+    warnings = site.attempt({"groups": {"family": {"members": ["carl"]}}}).stderr
+    assert "carl is a guest, and gets this group's room and applications" in warnings
 
 
 def test_a_file_makes_no_guest_an_admin_and_no_admin_or_bot_a_guest(site):

@@ -352,6 +352,7 @@ def test_an_admin_creates_a_link_for_guests_and_approves_its_request(server, win
     as_admin(window, server, "signups?new")
     tick(window, "Create guests")
     offered("atlas", "help", "lunch")
+    window.reads("but not its default rooms")
     tick(window, "atlas")
     window.type("dialog [type=search]", "#hel")
     window.keys("Enter")
