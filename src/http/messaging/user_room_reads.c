@@ -64,6 +64,7 @@ static int write_room(struct store *store, struct json_writer *json, const struc
     json_put_text(json, "topic", topic.text);
     json_put_bool(json, "archived", room->archived);
     if (room->temporary) json_put_bool(json, "temporary", true);
+    if (room->kind == ROOM_KIND_CONVERSATION) json_put_bool(json, "conversation", true);
     json_put_int(json, "members", (int64_t)room->members);
     json_put_bool(json, "joined", member->joined != 0);
     int found = with_creator ? store_room_creator(store, room, &creator, err) : 0;

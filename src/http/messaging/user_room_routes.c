@@ -125,6 +125,7 @@ static const char *const schemas[] = {
     "        topic: {type: string}",
     "        archived: {type: boolean}",
     "        temporary: {type: boolean, description: Present only for a temporary room.}",
+    "        conversation: {const: true, description: The room is a conversation of several users.}",
     "        members: {type: integer, format: int32}",
     "        joined: {type: boolean, description: Whether the user who asks is a member.}",
     "        creator: {$ref: '#/components/schemas/RoomUser'}",

@@ -116,7 +116,7 @@ function guestChoice(herald) {
     const query = `all=true&limit=100&q=${encodeURIComponent(cleanName(finder.input.value))}${after}`;
     /** @type {{rooms: UserRoom[], next: string | null}} */
     const { rooms, next } = await herald.request("GET", `/v1/rooms?${query}`);
-    const others = rooms.filter((room) => !room.archived && !chosen.has(room.uuid));
+    const others = rooms.filter((room) => !room.archived && !room.conversation && !chosen.has(room.uuid));
     return { rows: after ? others : [...chosen.values(), ...others], next };
   };
   const rows = make("div");

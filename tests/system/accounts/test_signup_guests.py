@@ -106,6 +106,7 @@ def test_unsuitable_rooms_are_refused(site):
                          ("general", "no such user room"), (str(uuid4()), "no such user room"),
                          (site.add_group()["name"], "no such user room"), ("", "1 to 63"), (1, "array")]:
         assert cause in refusal(rooms=[room["uuid"], entry])
+    assert [site.manage("GET", f"/v1/rooms/{one['uuid']}").get("conversation") for one in (room, conversation)] == [None, True]
     assert "array" in refusal(rooms=room["name"]) and "at most 20" in refusal(rooms=[room["name"]] * 21)
     assert "set guest" in refusal(rooms=[room["name"]], guest=False) and refusal(guest="yes")
     ordinary = Link(site, guest=False, rooms=[])

@@ -347,6 +347,7 @@ def test_an_admin_creates_a_link_for_guests_and_approves_its_request(server, win
             .join() === a[0]""", ",".join(names))
     rooms = [ask(server, "POST", "/v1/rooms", {"name": name, "private": name == "atlas"})
              for name in ("atlas", "help", "lunch", "old")]
+    ask(server, "POST", "/v1/rooms", {"name": "ann-bob-helga", "private": True, "conversation": True})
     ask(server, "POST", "/v1/groups", {"name": "acme"})
     ask(server, "PATCH", f"/v1/rooms/{rooms[3]['uuid']}", {"archived": True})
     as_admin(window, server, "signups?new")
