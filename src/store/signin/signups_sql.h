@@ -52,8 +52,7 @@
 
 #define SIGNUP_ROW                                                                                           \
     "SELECT created, id, secret, created_ms, expires_ms, uses, approval, groups, used, ended, guest, "       \
-    "rooms, "                                                                                                \
-    "issuer FROM signups "
+    "rooms, issuer FROM signups "
 
 // In these two, ?1 is the current time. A request expires after SIGNUP_REQUEST_MS.
 #define SIGNUP_IS_ACTIVE "(ended = 0 AND used < uses AND expires_ms > ?1)"
@@ -71,8 +70,8 @@
     X(SIGNUPS, true, SIGNUP_ROW "WHERE created > ?1 AND ended <> 2 ORDER BY created LIMIT ?2")               \
     X(SIGNUPS_ACTIVE, true, "SELECT count(*) FROM signups WHERE " SIGNUP_IS_ACTIVE)                          \
     X(SIGNUP_ADD, false,                                                                                     \
-      "INSERT INTO signups VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, 0, 0, ?10, ?11) ON CONFLICT DO "      \
-      "NOTHING")                                                                                             \
+      "INSERT INTO signups VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, 0, 0, ?10, ?11) "                     \
+      "ON CONFLICT DO NOTHING")                                                                              \
     X(SIGNUP_SPEND, false, "UPDATE signups SET used = used + 1 WHERE id = ?1")                               \
     X(SIGNUP_DELETE, false, "UPDATE signups SET ended = 2 WHERE id = ?1 AND ended <> 2")                     \
     X(SIGNUPS_END, false, "UPDATE signups SET ended = 1 WHERE ended = 0")                                    \
