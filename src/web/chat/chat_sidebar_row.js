@@ -126,7 +126,7 @@ export class SidebarRow {
     fill(
       link,
       roomSymbol(room),
-      make("span", "room-name grow cut-short", ...roomName(title, info)),
+      make("span", info?.guest ? "room-name cut-short" : "room-name grow cut-short", ...roomName(title, info)),
       statusSymbol(info),
       showsDraft && make("span", { title: t("Draft") }, icon("edit"), make("span", "unseen", t("draft"))),
       levelMark(room),

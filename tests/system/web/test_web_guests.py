@@ -171,7 +171,10 @@ def test_the_line_counts_the_guests_that_it_does_not_name(team, chat):
     team.create("ann", "atlas")
     for number in range(7):
         team.add_guest(f"g{number}", f"Guest {number}", "atlas")
-    chat.visit("ann", "atlas")
+    chat.visit("ann", "g0")
+    has_tag(chat, ".chat-title", "Guest 0")
+    chat.check_screen("guests-direct")
+    chat.enter("atlas")
     has_notice(chat, "7 guests can read this room: Guest 0, Guest 1, Guest 2, Guest 3, Guest 4, and 2 others.")
     chat.check_screen("guests-many")
 

@@ -177,7 +177,7 @@ def test_a_person_is_changed_by_the_keyboard_alone(window, roll):
     lists(window, "bea")
     window.keys("Down", "Enter")
     window.wait("document.activeElement.matches('aside h2')")
-    window.keys(*["Tab"] * 10, "Control+a", "Bea Lund", "Enter")  # The tenth control is the full name.
+    window.keys(*["Tab"] * 11, "Control+a", "Bea Lund", "Enter")  # The 11th control is the full name.
     window.reads("Saved.")
     assert roll.ask("GET", "/v1/identities?login=bea")["name"] == "Bea Lund"
     window.keys("Escape")
