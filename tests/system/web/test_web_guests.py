@@ -68,6 +68,7 @@ def close_dialog(chat):
     chat.wait("!document.querySelector('dialog')")
 
 
+@pytest.mark.open  # Other users then have the public stream, and can change their names.
 def test_a_guests_page_has_only_controls_that_work(team, chat):
     add_project(team)
     enter_as_guest(chat).is_in("#atlas")
@@ -85,7 +86,8 @@ def test_a_guests_page_has_only_controls_that_work(team, chat):
         close_dialog(chat)
     chat.press("Set status or pause")
     close_dialog(chat)
-    assert chat.actions("Welcome") == ["Add reaction", "Reply in thread", "Quote", "Copy", "Copy link", "Mark as unread", "Save for later", "Pin"]
+    assert chat.actions("Welcome") == ["Add reaction", "Reply in thread", "Quote", "Copy", "Copy link", "Mark as unread",
+                                       "Save for later", "Pin"]
     for action in "Save for later", "Pin", "Mark as unread":
         chat.act("Welcome", action)
     chat.press("Saved")
@@ -272,6 +274,7 @@ def test_a_guest_keeps_the_names_of_former_members_and_does_not_look_up_a_webhoo
 
 
 @pytest.mark.long
+@pytest.mark.open
 def test_a_converted_users_page_asks_for_the_password_and_then_is_a_guests_page(team, chat):
     team.post("ann", "General", "For staff")
     chat.visit("bob", "General").shows("For staff")
@@ -279,6 +282,7 @@ def test_a_converted_users_page_asks_for_the_password_and_then_is_a_guests_page(
     chat.type("dialog [name=password]", team["bob"].secret + "\n")
     chat.reads("You are not a member of this room")
     chat.wait("!document.querySelector(\"[title='Add rooms']\").checkVisibility()")
+    chat.wait("[...document.querySelectorAll('#account > button')].find((one) => one.textContent === 'Full name…').hidden")
     assert "For staff" not in chat.text()
 
 
