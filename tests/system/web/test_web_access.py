@@ -305,6 +305,7 @@ def test_a_users_page_is_current_after_each_action_of_the_admin(window, start):
     shows("Account disabled", "Applications No new sign-ins")
     press("Add user")
     window.type("dialog [name=login]", "annika\n")
+    press("Discard")
     says(window, ".user-facts", "Last active Never Password No password")
     press("Continue", "Done", "Close anyway")
     shows("Password changed", "Password Set")
