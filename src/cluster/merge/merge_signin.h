@@ -29,3 +29,7 @@ int merge_adjust_account(const struct merge *merge, const struct logged *logged,
                          struct change *change, struct buf *value, struct err *err);
 // Adds the users that an admin token acts for to the change that merges the token. Returns -1 on error.
 int merge_token_users(const struct merge *merge, struct change *change, struct err *err);
+
+// Returns 1 if the cluster has given the account's login or verified address to another account since the split, and
+// would therefore refuse the whole account. Returns 0 if not, or -1.
+int merge_is_displaced(const struct merge *merge, const struct account *had, struct err *err);

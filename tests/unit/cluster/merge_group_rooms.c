@@ -272,6 +272,39 @@ static void a_conversion_to_a_guest_wins_over_other_changes_and_a_promotion(void
     assert_false(merged(DEE).admin || merged(ANN).admin);
 }
 
+static struct change taking_login(unsigned account, const char *login) {
+    return (struct change){.kind = CHANGE_MODIFY,
+                           .uuid = id_of(account),
+                           .machine = true,
+                           .sets = CHANGE_SETS_LOGIN,
+                           .login = change_creating(login, account).login};
+}
+
+static struct change taking_address(unsigned account) {
+    struct change change = {
+        .kind = CHANGE_MODIFY, .uuid = id_of(account), .machine = true, .sets = CHANGE_SETS_EMAIL};
+    assert_int_equal(email_parse_stored(STR("desk@example.org"), &change.email, NULL), 0);
+    change.verified = true;
+    return change;
+}
+
+static void a_restriction_applies_although_the_cluster_has_given_away_the_new_login_or_address(void **state) {
+    struct change disabling = taking_login(ANN, "eve");
+    (void)state;
+    disabling.sets |= CHANGE_SETS_DISABLED;
+    disabling.disabled = true;
+    apply(abandoned, disabling);
+    apply(abandoned, converting(CY, true));
+    apply(abandoned, taking_login(CY, "fay"));
+    apply(abandoned, taking_address(DEE));
+    apply(abandoned, converting(DEE, true));
+    apply(cluster, taking_login(GUS, "eve"));
+    apply(cluster, taking_login(HAL, "fay"));
+    apply(cluster, taking_address(BOB));
+    merge(3);
+    assert_true(merged(ANN).disabled && merged(CY).guest && merged(DEE).guest);
+}
+
 static void a_conversion_to_a_full_user_is_a_conflict(void **state) {
     (void)state;
     apply(abandoned, converting(GUS, false));
@@ -310,6 +343,7 @@ int main(void) {
         SPLIT(a_new_guest_arrives_as_a_guest_with_only_the_rooms_that_it_was_given),
         SPLIT(a_conversion_applies_before_a_group_adds_its_rooms),
         SPLIT(a_conversion_to_a_guest_wins_over_other_changes_and_a_promotion),
+        SPLIT(a_restriction_applies_although_the_cluster_has_given_away_the_new_login_or_address),
         SPLIT(a_conversion_to_a_full_user_is_a_conflict),
         SPLIT(a_guest_gets_no_room_that_the_other_side_gave_to_the_full_user),
     };
