@@ -132,8 +132,8 @@
       "(guest OR NOT ?3) AND created IN (SELECT account "                                                    \
       "FROM groups CROSS JOIN membership ON grp = groups.created WHERE instr(?2, groups.uuid) LIMIT ?1)")    \
     X(GROUP_HAS_GUESTS, true,                                                                                \
-      "SELECT 1 FROM accounts a INDEXED BY accounts_guest CROSS JOIN membership ON account = a.created "     \
-      "WHERE guest AND grp = (SELECT created FROM groups WHERE uuid = ?1)")                                  \
+      "SELECT 1 FROM membership INDEXED BY membership_guests "                                               \
+      "WHERE of_guest AND grp = (SELECT created FROM groups WHERE uuid = ?1)")                               \
     X(TOKEN_SCOPE, true,                                                                                     \
       "SELECT s.token, grp FROM tokens LEFT JOIN token_scopes s ON s.token = id WHERE id = ?1")              \
     X(TOKEN_SCOPE_ADD, false, "INSERT OR REPLACE INTO token_scopes VALUES (?1, ?2)")                         \
