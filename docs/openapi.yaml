@@ -8836,7 +8836,7 @@ components:
         after_logout_uris: {type: array, items: {type: string}, description: "Where sign-out may return to."}
         groups: {type: array, items: {type: string}, description: "The names of the admitted groups. Requests may use UUIDs."}
         account: {type: [string, 'null'], description: "The login for client_credentials."}
-        everyone: {type: boolean, description: "Admits all enabled users, but guests only through groups."}
+        everyone: {type: boolean, description: "Admits all enabled users, but guests only through groups. To combine the two fields, send both."}
         public: {type: boolean, description: "Has no secret and must use PKCE."}
         stream: {type: boolean, description: "May use the messaging API."}
         directory: {type: boolean, description: "May bind to the LDAP server."}
@@ -8888,7 +8888,7 @@ components:
         after_logout_uris: {type: array, items: {type: string}, description: "Where sign-out may return to."}
         groups: {type: array, items: {type: string}, description: "The names of the admitted groups. Requests may use UUIDs."}
         account: {type: [string, 'null'], description: "The login for client_credentials."}
-        everyone: {type: boolean, description: "Admits all enabled users, but guests only through groups."}
+        everyone: {type: boolean, description: "Admits all enabled users, but guests only through groups. To combine the two fields, send both."}
         public: {type: boolean, description: "Has no secret and must use PKCE."}
         stream: {type: boolean, description: "May use the messaging API."}
         directory: {type: boolean, description: "May bind to the LDAP server."}

@@ -232,17 +232,6 @@ static void warn_of_settings(struct warnings *out, const struct app_settings *se
             "GROUP, --everyone or --account LOGIN");
 }
 
-// `herald app modify NAME --group GROUP` keeps APP_EVERYONE, which an admin may overlook. A site file states both.
-static void warn_of_idle_groups(struct warnings *out, const struct app_settings *settings) {
-    if (out->planned != NULL || !(settings->flags & APP_EVERYONE) || settings->group_count == 0) return;
-    for (unsigned i = 0; i < settings->group_count; i++)
-        if (note_found(out, store_group_has_guests(out->store, &settings->groups[i], NULL))) return;
-    warn_if(
-        out, true,
-        "the application admits everyone, so its groups add only their guests, and they have none; to admit "
-        "only the groups, choose them in the web UI or run herald app modify NAME --unset everyone");
-}
-
 static void warn_of_guest_account(struct warnings *out, const struct app_settings *settings) {
     struct account account;
     if (out->planned != NULL || uuid_is_nil(&settings->account)) return;
@@ -290,7 +279,6 @@ int app_append_warnings(struct buf *lines, const struct app_server *server, cons
     unsigned rules = find_rules(&out, &settings->claims);
     warn_of_server(&out, server, app);
     warn_of_settings(&out, settings, admits_somebody(&out, settings), rules);
-    warn_of_idle_groups(&out, settings);
     warn_of_guest_account(&out, settings);
     if (settings->flags & APP_STREAM) warn_of_rooms(&out, &settings->rooms, rooms);
     if (settings->flags & APP_GROUPS_FROM_RULES) warn_of_chosen_groups(&out, settings, rules);

@@ -17,7 +17,7 @@ static const struct {
 } flags[] = {
     {APP_PUBLIC, false, " --public"},
     {APP_STREAM, false, " --stream"},
-    {APP_EVERYONE, false, " --everyone"},
+    {APP_EVERYONE, false, ""}, // See undo_admission.
     {APP_DIRECTORY, false, " --directory"},
     {APP_REQUIRE_PKCE, true, " --unset require-pkce"},
     {APP_ALLOW_HTTP, false, " --allow-http"},
@@ -143,15 +143,18 @@ static int undo_rooms(struct replay *replay, struct buf *options, const char *op
     return 0;
 }
 
-static int undo_groups(struct replay *replay, struct buf *options, const struct app_settings *wide,
-                       const struct app_settings *narrow) {
+// The server combines --everyone with groups only if one command has both.
+static int undo_admission(struct replay *replay, struct buf *options, const struct app_settings *wide,
+                          const struct app_settings *narrow) {
     size_t start = options->len;
-    if (wide->group_count == narrow->group_count &&
+    if (((wide->flags ^ narrow->flags) & APP_EVERYONE) == 0 && wide->group_count == narrow->group_count &&
         memcmp(wide->groups, narrow->groups, wide->group_count * sizeof *wide->groups) == 0)
         return 0;
     if (undo_rooms(replay, options, "--group", wide->groups, wide->group_count) != 0) return -1;
-    if (options->len > start || narrow->group_count == 0) return 0;
-    return buf_append_text(options, " --unset group") == 0 ? 0 : replay_out_of_memory(replay);
+    int failed =
+        (options->len == start && narrow->group_count > 0 && buf_append_text(options, " --unset group")) ||
+        (wide->flags & APP_EVERYONE && buf_append_text(options, " --everyone"));
+    return failed ? replay_out_of_memory(replay) : 0;
 }
 
 static int undo_settings(struct replay *replay, struct buf *options, const struct app_settings *wide,
@@ -164,7 +167,7 @@ static int undo_settings(struct replay *replay, struct buf *options, const struc
     int has_account = uuid_equal(&wide->account, &narrow->account)
                           ? 0
                           : store_find_uuid(replay->restored, &wide->account, &account, NULL, replay->err);
-    if (has_account < 0 || undo_groups(replay, options, wide, narrow) != 0 ||
+    if (has_account < 0 || undo_admission(replay, options, wide, narrow) != 0 ||
         (has_other_rooms && undo_rooms(replay, options, "--room", wide->rooms.rooms, wide->rooms.count) != 0))
         return -1;
     int failed =

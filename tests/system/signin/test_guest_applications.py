@@ -16,7 +16,7 @@ from herald_harness.sse import Reader
 from herald_harness.ssh_keys import new_key
 from herald_harness.unix import UNIX, add_unix, unix_dn
 
-INVALID_CREDENTIALS, NO_ACCESS = 49, 50
+COMPARE_TRUE, INVALID_CREDENTIALS, NO_ACCESS = 6, 49, 50
 
 
 class Company(Site):
@@ -101,6 +101,8 @@ def test_ldap_shows_and_binds_a_guest_only_through_a_group(site):
         for login in "ann", "carl", "dora":
             for query in f"(uid={login})", f"(uid=*{login[1:]})", f"(member={user_dn(login)})":
                 assert bool(client.search(query).entries) == (login in names), query
+            for compared in (user_dn(login), "uid", login), (group_dn(site.atlas["name"]), "member", user_dn(login)):
+                assert (client.compare(*compared) == COMPARE_TRUE) == (login in names), compared
         return names
 
     def binds():
@@ -194,6 +196,18 @@ def test_a_token_that_acts_for_a_guest_has_only_the_rooms_of_the_guest(site):
     assert site.request("PUT", f"/v1/rooms/{other}/members/{site.dora.uuid}", token=page).status == 403
 
 
+def test_only_a_request_with_both_fields_combines_everyone_with_groups(site):
+    everyone, groups = {"everyone": True}, {"groups": [site.atlas["name"]]}
+    chief = site.add_admin()
+    for before, change in (everyone, groups), (groups | {"everyone": False}, everyone), (site.both, groups):
+        app = site.add_app(**before)
+        refused = site.request("PATCH", f"/v1/apps/{app.name}", change, user=chief.basic)
+        assert (refused.status, refused.json.get("field")) == (422, "everyone"), (before, change)
+        site.change_app(app, **everyone, **groups)
+        site.change_app(app, display_name="Git")
+        assert site.admitted(app) == ["ann", "carl", "dora", chief.login]
+
+
 @pytest.mark.long
 def test_the_command_and_a_site_file_combine_everyone_with_groups(site, home):
     def herald(*words):
@@ -202,12 +216,17 @@ def test_the_command_and_a_site_file_combine_everyone_with_groups(site, home):
         return done
 
     settings = "--everyone", "--redirect", "https://git.example/cb"
-    assert "--unset everyone" not in herald("add", "git", *settings, "--group", site.contractors["name"]).stderr
-    assert "--unset everyone" in herald("modify", "git", "--group", site.add_group(site.ann)["name"]).stderr
+    herald("add", "git", *settings)
+    refused = herald_run(home, "app", "modify", "git", "--group", site.contractors["name"], "--data", site.server.directory)
+    assert refused.returncode == 1 and "--unset everyone" in refused.stderr
+    herald("modify", "git", "--everyone", "--group", site.contractors["name"])
     SiteFiles(site.server, home).apply({"apps": {"ci": {"everyone": True, "group": site.contractors["name"],
                                                         "redirect": "https://ci.example/cb", "client-secret": secret("ci")}}})
-    shown = json.loads(herald("show", "ci", "--json").stdout)
-    assert {field: shown[field] for field in site.both} == site.both
+    for name in "git", "ci":
+        shown = json.loads(herald("show", name, "--json").stdout)
+        assert {field: shown[field] for field in site.both} == site.both
+    deleted = herald_run(home, "group", "delete", site.contractors["name"], "--yes", "--data", site.server.directory)
+    assert deleted.returncode == 0 and "locks out all users" not in deleted.stderr
 
 
 @pytest.mark.long
