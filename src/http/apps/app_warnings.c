@@ -3,6 +3,7 @@
 
 #include "http/apps/app_fields.h"
 #include "oauth/redirect.h"
+#include "store/directory/guests.h"
 #include "store/directory/privacy.h"
 
 #include <stdio.h>
@@ -220,6 +221,9 @@ static void warn_of_settings(struct warnings *out, const struct app_settings *se
         out, directory && !everyone,
         "the groups restrict this application only if it searches for the user before it binds; if it binds "
         "directly, it also accepts the users of other LDAP applications");
+    warn_if(out, directory && everyone && note_found(out, store_has_enabled_guests(out->store, NULL)),
+            "guests stay out of this application only if it searches for the user before it binds; if it "
+            "binds directly, it also accepts the guests of other LDAP applications");
     warn_if(out, !gets_tokens && !has_other_use,
             "nobody can sign in yet, because the application has no redirect URI");
     warn_if(out, !gets_tokens && has_other_use && (has_token_rules || settings->scopes != 0),

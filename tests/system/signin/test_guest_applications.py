@@ -209,6 +209,15 @@ def test_only_a_request_with_both_fields_combines_everyone_with_groups(site):
 
 
 @pytest.mark.long
+def test_an_ldap_application_for_everyone_is_warned_that_guests_can_bind(site):
+    wiki = site.add_app(directory=True)
+    assert "if it binds directly, it also accepts the guests" in site.warnings(wiki)
+    for guest in site.carl, site.dora:
+        site.change_user(guest, disabled=True)
+    assert "binds directly" not in site.warnings(wiki)
+
+
+@pytest.mark.long
 def test_the_command_and_a_site_file_combine_everyone_with_groups(site, home):
     def herald(*words):
         done = herald_run(home, "app", *words, "--data", site.server.directory)
