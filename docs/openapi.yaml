@@ -9598,6 +9598,7 @@ components:
         error: {type: [string, 'null'], description: Why the webhook does not work.}
         failing_since: {$ref: '#/components/schemas/Time'}
         skipped: {type: integer, format: int64, description: Counts skipped events. Omitted if 0.}
+        skipped_at: {$ref: '#/components/schemas/Time'}
     Webhooks:
       type: object
       required: [webhooks]

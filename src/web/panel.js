@@ -72,6 +72,9 @@ export function guardEdits(whole, isEdited) {
   return whole;
 }
 
+export const confirmDiscard = () =>
+  confirmAction("Discard unsaved changes?", ["Your edits in this panel have not been saved."], "Discard");
+
 // Lets the visible panel go without a question, for example because its record was deleted.
 export function discardEdits() {
   for (const one of document.querySelectorAll("#page > :not([hidden]) .unsaved")) one.classList.remove("unsaved");
@@ -112,7 +115,7 @@ export function columns(root, title, about, tools, above, content, close) {
   let question = null;
   const mayReplace = async () => {
     if (root.hidden || openRecord(location.hash) === openRecord(shownAt)) return false;
-    question ??= confirmAction("Discard unsaved changes?", ["Your edits in this panel have not been saved."], "Discard");
+    question ??= confirmDiscard();
     const discards = await question;
     question = null;
     if (!discards && !root.hidden) location.replace(shownAt);

@@ -96,6 +96,7 @@ static int put_delivery(struct listing *listing, const struct uuid *uuid, struct
     int found = store_send_cursor(worker_store(listing->call->worker), uuid, cursor, &listing->err);
     if (cursor->failing_ms != 0) json_put_time(&listing->json, "failing_since", cursor->failing_ms);
     if (cursor->skipped != 0) json_put_int(&listing->json, "skipped", (int64_t)cursor->skipped);
+    if (cursor->skipped_ms != 0) json_put_time(&listing->json, "skipped_at", cursor->skipped_ms);
     return found;
 }
 

@@ -141,6 +141,7 @@ interface Webhook {
   group?: string;
   failing_since?: string;
   skipped?: number;
+  skipped_at?: string;
   accounts?: true;
   url?: string;
   secret?: string;

@@ -4,7 +4,7 @@ import { box, button, closer, form, inRow, make, name, toast } from "../dom.js";
 import { Refused } from "../herald.js";
 import { address, byName, list, search } from "../list.js";
 import { SITE_FILE_RESTORES } from "./manual.js";
-import { checkbox, columns, discardEdits, Entry, guardEdits, lockDialog, panel } from "../panel.js";
+import { checkbox, columns, confirmDiscard, discardEdits, Entry, guardEdits, lockDialog, panel } from "../panel.js";
 import { withRelease } from "./reserved_logins.js";
 import { GENERAL } from "./room_options.js";
 
@@ -153,6 +153,7 @@ async function details(herald, id, on) {
   const entry = new Entry(herald, `/v1/webhooks/${webhook.name}`);
   /** @param {{paused?: boolean, url?: string}} patch @param {string} news */
   const change = async (patch, news) => {
+    if (!patch.url && whole.querySelector(".unsaved") && !(await confirmDiscard())) return;
     await entry.change(patch);
     discardEdits();
     await on.changed();
@@ -175,14 +176,20 @@ async function details(herald, id, on) {
     whole.append(guardEdits(fields, () => fields.querySelector("input")?.value !== webhook.url));
   }
   // Resuming an active webhook ends its wait for the next attempt, and the problem about its skipped events.
-  const resume = (/** @type {string} */ label, /** @type {string} */ news) =>
-    button(label, () => change({ paused: false }, news));
+  const retry = button("Retry now", () => change({ paused: false }, "Retrying."));
+  const dismiss = button("Dismiss", async () => {
+    await entry.change({ paused: false });
+    // The status follows a moment later, so reading it now could bring the button back.
+    dismiss.remove();
+    whole.querySelector("h2")?.focus();
+    toast("Dismissed.");
+  });
   whole.append(
     make(
       "section",
       "row",
       button(paused ? "Resume" : "Pause", () => change({ paused: !paused }, paused ? "Resumed." : "Paused.")),
-      !paused && (webhook.failing_since ? resume("Retry now", "Retrying.") : webhook.skipped && resume("Dismiss", "Dismissed.")),
+      !paused && (webhook.failing_since ? retry : webhook.skipped_at && dismiss),
       make("span", "grow"),
       make("button", { className: "alarm", onclick: remove }, "Delete…"),
     ),

@@ -8,11 +8,14 @@ from herald_harness import Http, control, eventually, new_name
 from herald_harness.admin_page import ADMIN, ask, fits, show, signed_in, unfold, user, with_admin
 from herald_harness.browser import Driver
 from herald_harness.chat_page import Chat, Team
+from herald_harness.outgoing_webhooks import Site
+from herald_harness.receiver import Receiver
 from herald_harness.server import ROOT
 from herald_harness.webhooks import UNUSED_URL
 
 pytestmark = pytest.mark.long
 
+PANEL_TEXT = "return document.querySelector('.admin aside').innerText"
 WARNS_BEFORE_UNLOAD = "return !dispatchEvent(new Event('beforeunload', { cancelable: true }))"
 
 
@@ -118,6 +121,23 @@ def test_a_failing_outgoing_webhook_can_be_retried_and_a_silent_one_is_idle(wind
     ask(server, "PATCH", f"/v1/groups/{group['uuid']}", {"history": False})
     show(window, f"webhooks?open={name}")
     window.wait("/Status\\s+Idle/.test(document.querySelector('.admin aside').innerText)")
+
+
+def test_a_skipped_event_can_be_dismissed_once(driver, start):
+    site, receiver = Site(start()), start.keep(Receiver())
+    receiver.replies += [400] * 3
+    site.add("hook", receiver.url(), to="team")
+    site.post("rejected")
+    site.await_problem("the webhook hook has skipped an event because the receiver rejected it three times")
+    with closing(signed_in(driver, with_admin(site.server))) as window:
+        show(window, "webhooks?open=hook")
+        window.press("Dismiss")
+        window.reads("Dismissed.")
+        assert "Dismiss" not in window.run(PANEL_TEXT)
+        site.await_problem(None)
+        window.reload()
+        window.reads("Skipped events")
+        assert "Dismiss" not in window.run(PANEL_TEXT)
 
 
 def test_deleting_a_group_names_its_webhooks_links_and_read_only_rooms(window, server):
@@ -303,6 +323,20 @@ def test_other_panels_also_ask_before_they_discard_edits(window, server, app, ki
     window.wait("!document.querySelector('.unsaved')")
     window.click("aside [aria-label=Close]")
     window.wait("!document.querySelector('.admin aside, dialog')")
+
+
+def test_pausing_a_webhook_asks_before_it_discards_an_edited_url(window, server):
+    name = new_name("hook")
+    ask(server, "POST", "/v1/webhooks", {"name": name, "url": UNUSED_URL, "to": add_group(server)["name"]})
+    show(window, f"webhooks?open={name}")
+    window.type("aside [name=url]", "x")
+    window.press("Pause")
+    window.press("Cancel")
+    assert value_of(window, "aside [name=url]") == f"{UNUSED_URL}x"
+    window.press("Pause")
+    window.press("Discard")
+    window.press("Resume")
+    window.reads("Resumed.")
 
 
 def test_leaving_the_page_with_unsaved_settings_asks_first(window):
