@@ -66,7 +66,7 @@ async function load({ herald, about }) {
     ),
   ]);
   const values = {
-    name: about.site_name || "",
+    name: about.site_name?.trim() ?? "",
     language: language || "en",
     general: now.general ? "on" : "off",
     direct: now.direct,
@@ -229,6 +229,7 @@ function settingsForm(herald, saved, status, logo, finish) {
       uncertain.delete(field);
       saved[field] = limits[i].value;
     }
+    whole.classList.toggle("unsaved", isEdited()); // The admin may have typed on meanwhile.
     await finish(wanted, `Saved. Changed: ${names.join(", ")}.`);
   };
   const isEdited = () => Object.keys(changes()).length > 0;
@@ -277,11 +278,11 @@ export const open = (root, page) => {
   const save = async (changes) => {
     for (const [key, value] of Object.entries(changes))
       await writeText(page.herald, KEYS[/** @type {keyof Values} */ (key)], value);
+    if (Object.keys(changes).length > 0) discardEdits(); // The form would show outdated values.
     await finish(changes, "Saved.");
   };
   /** @param {Partial<Values>} changes @param {string} report */
   const finish = async (changes, report) => {
-    discardEdits();
     if (changes.factor && (await page.herald.request("GET", "/v1/sessions/self")).needs_second_factor) return location.reload();
     await draw();
     page.refreshBanner();
@@ -297,6 +298,8 @@ export const open = (root, page) => {
     const reviewed = () => save({});
     fill(access, privacySection(page, privacy, status, reviewed));
     fill(options, serverOptions(page.about));
+    // Unsaved edits survive a visit to another tab, and so does text that was typed during the requests.
+    if (body.querySelector(".unsaved")) return;
     // Only an upgraded database has these switches off without anybody having chosen that.
     const offer =
       unset.length === 2 &&
@@ -318,10 +321,6 @@ export const open = (root, page) => {
     fill(body, offer, access, settingsForm(page.herald, saved, status, logoEditor(page), finish), options);
   };
   return {
-    shown: () => {
-      // An enabled Save button means unsaved edits, which survive a visit to another tab.
-      if (body.querySelector("form > .row > .main:enabled")) return;
-      draw().catch((why) => fill(body, loadFailure(why, reopen)));
-    },
+    shown: () => void draw().catch((why) => body.querySelector(".unsaved") || fill(body, loadFailure(why, reopen))),
   };
 };

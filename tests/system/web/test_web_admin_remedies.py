@@ -339,8 +339,25 @@ def test_pausing_a_webhook_asks_before_it_discards_an_edited_url(window, server)
     window.reads("Resumed.")
 
 
-def test_leaving_the_page_with_unsaved_settings_asks_first(window):
+def test_settings_keep_what_is_typed_while_they_load_again(window):
     show(window, "settings")
+    window.find(".admin [name=name]")
+    window.press("Health")
+    window.run("""const real = fetch, gate = new Promise((open) => (window.openGate = open));
+                  window.fetch = async (to, how) => (`${to}`.endsWith("/v1/privacy") && (await gate), real(to, how));
+                  window.oldOption = document.querySelector("main.single code")""")
+    window.press("Settings")
+    window.type(".admin [name=name]", "Quay")
+    window.run("openGate()")
+    window.wait("!oldOption.isConnected")
+    assert value_of(window, ".admin [name=name]").endswith("Quay")
+
+
+def test_leaving_the_page_with_unsaved_settings_asks_first(window, server):
+    ask(server, "PUT", "/v1/settings/herald.name", b"Old ")
+    show(window, "settings")
+    window.click(".admin [name=name]")
+    assert not window.run(WARNS_BEFORE_UNLOAD)
     window.type(".admin [name=name]", "Harbour")
     assert window.run(WARNS_BEFORE_UNLOAD)
     window.keys("Enter")
