@@ -515,7 +515,7 @@ def test_a_script_that_keeps_failing_reloads_once_and_then_only_on_request(team,
 def test_a_failed_script_is_loaded_again_without_a_reload_over_an_edited_form(team, chat):
     connected(team, chat, "root")
     chat.press("Settings")
-    chat.type("#page > :not([hidden]) form input", "unsaved")
+    chat.type(".admin [name=name]", "unsaved")
     chat.run("document.activeElement.dataset.typed = ''")
     fail(team, "502", "GET /web/selection.")
     chat.press("Users")
