@@ -1,6 +1,7 @@
 // The dialogs that create a sign-up link, and show it for copying and printing.
 import { cleanName } from "../chat/chat_room_dialogs.js";
 import { box, closer, form, inRow, make, name, siteName } from "../dom.js";
+import { Refused } from "../herald.js";
 import { list, people, search } from "../list.js";
 import { checkbox, lockDialog } from "../panel.js";
 import { qrCode } from "../qr_code.js";
@@ -12,6 +13,8 @@ import { allGroups } from "./users.js";
 
 // The form starts with a team's size. The API and the CLI keep their default of one use.
 const TEAM_SIZE = 25;
+// The server's limit for the rooms of a link, and for its groups.
+const CHOICES_MAX = 20;
 /** @type {Choice[]} */
 const LIFETIMES = [
   ["1h", "1 hour"],
@@ -170,6 +173,9 @@ export async function createLink(page, changed) {
       expires: expires.input.value,
       approve: JSON.parse(approve.input.value),
     };
+    for (const [field, { length }] of Object.entries({ rooms: wanted.rooms ?? [], groups: wanted.groups }))
+      if (length > CHOICES_MAX)
+        throw new Refused(422, { detail: `Choose at most ${CHOICES_MAX} ${field}. You have chosen ${length}.`, field }, 0);
     const site = await siteTranslator();
     const link = await herald
       .request("POST", "/v1/signups", wanted)

@@ -341,6 +341,22 @@ def test_a_wait_outlasts_reloads_such_as_that_of_a_sign_up_link(server, window):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("kind", ["rooms", "groups"])
+def test_the_form_of_a_link_says_how_many_choices_are_too_many(server, window, kind):
+    for number in range(21):
+        ask(server, "POST", f"/v1/{kind}", {"name": f"place{number}"})
+    as_admin(window, server, "signups?new")
+    tick(window, "Create guests")
+    window.wait("document.querySelectorAll(`dialog [name=${a[0]}]`).length === 21", kind)
+    window.run("document.querySelectorAll(`dialog [name=${arguments[0]}]`).forEach((one) => one.click())", kind)
+    window.press("Create link")
+    window.reads(f"Choose at most 20 {kind}. You have chosen 21.")
+    tick(window, "place0")
+    window.press("Create link")
+    window.reads("Copy or print it now.")
+
+
+@pytest.mark.long
 def test_an_admin_creates_a_link_for_guests_and_approves_its_request(server, window):
     def offered(*names):
         window.wait("""Array.from(document.querySelectorAll('[name=rooms]'), (one) => one.nextSibling.firstChild.textContent)
