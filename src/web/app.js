@@ -165,8 +165,8 @@ async function watchAbout(page, left) {
   if (herald.me) return;
   let wasOffline = false;
   const changed = () => {
-    // A server that no longer admits anonymous readers ends their subscriptions.
-    if (herald.offline && !wasOffline) load();
+    // A server that no longer admits anonymous readers ends their subscriptions. It may still be restarting.
+    if (herald.offline && !wasOffline) herald.persist(() => herald.loadAbout(), left).catch(() => {});
     wasOffline = herald.offline;
     if (admitsAnonymous(page.about)) return;
     page.signIn();

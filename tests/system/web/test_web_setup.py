@@ -372,9 +372,12 @@ def test_an_open_server_says_so_and_an_anonymous_reader_must_sign_in_once_it_is_
     sign_in(window)
     window.reads("This server is open.")
     with closing(driver.open(f"http://127.0.0.1:{server.http_port}/")) as reader:
+        # The page must notice the change without its periodic check.
+        reader.run("const set = setTimeout; window.setTimeout = (action, ms) => ms === 30_000 || set(action, ms)")
         reader.press("Continue anonymously")
         reader.reads("You are reading anonymously.")
         server.stop()
+        reader.reads("Reconnecting")
         start.restart(server, listen=f"127.0.0.1:{port}")
         reader.find("[name=login]")
         assert "Create account" not in reader.text() and "Continue anonymously" not in reader.text()
