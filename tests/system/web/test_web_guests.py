@@ -47,10 +47,10 @@ def suggests(chat, *logins):
               ",".join(f"@{login}" for login in logins))
 
 
-def has_tag(chat, selector, name="Carl Ostrow"):
+def has_tag(chat, selector, name="Carl Ostrow", tag="Guest"):
     chat.wait("""Array.from(document.querySelectorAll(a[0])).some((one) => one.textContent.includes(a[1])
-        && Array.from(one.querySelectorAll('.role')).some((tag) => tag.textContent === 'Guest' && tag.checkVisibility()))""",
-              selector, name)
+        && Array.from(one.querySelectorAll('.role')).some((tag) => tag.textContent === a[2] && tag.checkVisibility()))""",
+              selector, name, tag)
 
 
 def has_notice(chat, text):
@@ -254,15 +254,16 @@ def test_a_guest_gains_loses_and_leaves_rooms(team, chat):
 
 
 @pytest.mark.long
-def test_a_guest_keeps_the_names_of_former_members_and_does_not_look_up_a_webhooks_bot(team, chat):
+def test_a_guest_keeps_the_names_of_former_members_and_recognizes_a_webhooks_bot(team, chat):
     add_project(team)
-    team.ask("POST", "/v1/identities", {"login": "builds", "bot": True})
+    team.ask("POST", "/v1/identities", {"login": "builds", "name": "Build Server", "bot": True})
     hook = team.request("root", "POST", "/v1/webhooks", {"name": "builds", "as": "builds", "to": "@atlas"})
     enter_as_guest(chat).receives("Goodbye")
     team.await_subscriptions(1)
     with Http(team.server) as http:
         assert http.request("POST", urlsplit(hook["url"]).path, {"text": "Passed"}).status < 300
     chat.receives("Passed")
+    has_tag(chat, ".message-heading", "Build Server", "Bot")
     before = len(team.proxy.log)
     team.proxy.go_down()
     chat.reads("Reconnecting")
