@@ -48,7 +48,7 @@ const DIRECT = [
 /** @type {Choice[]} */
 const CREATORS = [
   ["", "Default"],
-  ["anyone", "Every user"],
+  ["anyone", "Every user except guests"],
   ["admins", "Only admins"],
 ];
 
@@ -154,13 +154,17 @@ function describe(whole, field) {
 function settingsForm(herald, saved, status, logo, finish) {
   const title = siteNameField(saved.name);
   const language = siteLanguageField(saved.language);
-  const general = checkbox("General", "A room for all users. While registration is open, anyone can join and read it.", {
-    name: "general",
-    checked: saved.general === "on",
-  });
+  const general = checkbox(
+    "General",
+    "A room for all users except guests. While registration is open, anyone can join and read it.",
+    {
+      name: "general",
+      checked: saved.general === "on",
+    },
+  );
   const stream = checkbox(
     "Public stream",
-    "A live channel for all users. It keeps only recent messages, and mutes do not apply there.",
+    "A live channel for all users except guests. It keeps only recent messages, and mutes do not apply there.",
     {
       name: "stream",
       checked: saved.stream === "on",

@@ -173,7 +173,7 @@ export class Composer {
     const reason = allowed
       ? ""
       : !info
-        ? isPublic
+        ? isPublic && !this.#state.herald.me?.guest
           ? t("You cannot post here while the public stream is off.")
           : t("You cannot post here.")
         : info.muted

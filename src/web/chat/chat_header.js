@@ -33,7 +33,9 @@ export function formatTopic(topic) {
 /** @param {Room} room @param {About} about @param {string} presence */
 function detailsOf({ info, isDirect, isPublic, peerLogin }, about, presence) {
   if (isPublic)
-    return [about.anonymous === "accept" ? t("Visible to everyone, also without an account") : t("Visible to all users")];
+    return [
+      about.anonymous === "accept" ? t("Visible to everyone, also without an account") : t("Visible to all users except guests"),
+    ];
   if (!info) return [];
   if (isDirect) return [peerLogin && `@${peerLogin}`, PRESENCE_LABELS[presence], info.blocked && t("Blocked")];
   return [

@@ -110,10 +110,11 @@ export const confirmGuest = (guest, room) =>
 
 /** @param {RoomSummary} room */
 function audience({ to, user_room: isUserRoom, private: isPrivate }) {
-  if (!isUserRoom) return to === "@general" ? t("Every user") : t("The members of the group. Admins add and remove them.");
+  if (!isUserRoom)
+    return to === "@general" ? t("Every user except guests") : t("The members of the group. Admins add and remove them.");
   return isPrivate
     ? t("Only its members. The room is private, but admins can join it.")
-    : t("Every user can find and join this room.");
+    : t("Every user except guests can find and join this room.");
 }
 
 /** @type {RoomDialog} */

@@ -254,6 +254,20 @@ def test_a_guest_gains_loses_and_leaves_rooms(team, chat):
 
 
 @pytest.mark.long
+@pytest.mark.open
+def test_a_link_to_a_place_for_everybody_shows_a_guest_only_that_it_is_unavailable(team, chat):
+    add_project(team)
+    enter_as_guest(chat, place="#stream?room=public").reads("This conversation is not available")
+    chat.reads("You cannot post here.")
+    assert "stream is off" not in chat.text()
+    chat.enter("atlas")
+    chat.reads("Every user except guests can join this room")
+    chat.choose("Room details")
+    chat.reads("Every user except guests can find and join this room.")
+    assert chat.log() == []
+
+
+@pytest.mark.long
 def test_a_guest_keeps_the_names_of_former_members_and_recognizes_a_webhooks_bot(team, chat):
     add_project(team)
     team.ask("POST", "/v1/identities", {"login": "builds", "name": "Build Server", "bot": True})

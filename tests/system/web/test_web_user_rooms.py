@@ -65,7 +65,7 @@ def test_browsing_pages_searches_and_joins(team, chat):
     chat.click("[aria-label='Join: lunch']")
     chat.is_in("#lunch")
     chat.shows("Earlier")
-    chat.reads("Every user can join this room")
+    chat.reads("Every user except guests can join this room")
     chat.choose("Browse rooms", ADD_MENU)
     chat.type("dialog [type=search]", "secret")
     chat.reads("No matching rooms.")
