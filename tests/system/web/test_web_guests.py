@@ -9,7 +9,7 @@ import pytest
 from herald_harness import Http, eventually
 from herald_harness.admin_page import check_screen, tick
 from herald_harness.page_traffic import observed, traffic
-from herald_harness.user_room_page import LISTED, ROOM_MENU, RoomChat, chat, driver, team
+from herald_harness.user_room_page import LISTED, ROOM_MENU, RoomChat, RoomTeam, chat, driver, team
 
 __all__ = ["chat", "driver", "team"]
 
@@ -166,6 +166,17 @@ def test_the_search_for_users_finds_enabled_guests_on_request(team):
     logins, after = find("General", "guests=true&begins=g&limit=2")
     assert logins == ["g3", "g4"] and find("General", f"guests=true&begins=g&limit=2&after={after}") == (["g5"], None)
     assert find("7b", "guests=true&begins=g") == find("7b", "guests=true&users=g4") == ([], None)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("directory, login, status", [("authenticated", "carl", 404), ("admin", "ann", 403)])
+def test_the_search_finds_no_guests_for_a_user_who_cannot_read_the_directory(start, directory, login, status):
+    team = RoomTeam(start(f"--directory={directory}"))
+    team.add_guest("carl", "Carl Ostrow")
+    with Http(team.server) as http:
+        for query in "begins=c", "users=carl":
+            path = f"/v1/groups/{team.groups['General']}/members?guests=true&{query}"
+            assert http.request("GET", path, user=team[login].user).status == status
 
 
 @pytest.mark.long

@@ -182,6 +182,35 @@ def test_the_dialogs_of_a_room(page, chat):
 
 
 @pytest.mark.long
+def test_a_room_with_guests(page, chat, team):
+    page.data = [*page.data, "carl", "Carl Ostrow", "dora", "Dora Quinn"]
+    team.add_guest("carl", "Carl Ostrow", "lunch")
+    team.add_guest("dora", "Dora Quinn")
+    team.post("carl", "lunch", "Pizza")
+    page.check("room-with-guest", "{count} guest can read this room: {names}.", ".message-heading .role")
+    page.press("Room menu", "Add people…")
+    page.check("add-people-with-guest", selector=".choices .role")
+    chat.click(".choices li:has(.role) button")
+    page.check("add-guest", "Add guest")
+
+
+@pytest.mark.long
+def test_a_guests_page(page, team):
+    page.data = [*page.data, "carl", "Carl Ostrow"]
+    team.add_guest("carl", "Carl Ostrow")
+    chat = Chat(page.window, team).visit("carl")
+    page.check("guest-without-rooms", "No conversation is open")
+    team.ask("PUT", team.member_path("lunch", "carl"), {})
+    page.visit(f"{team.address}#stream?{team.key('lunch')}")
+    page.check("guest-room", "{count} guest can read this room: {names}.")
+    page.dialog("Room menu", "Leave room…", text="You can return only if a moderator or an admin adds you.")
+    chat.click(".chat-menu")
+    page.check("guest-conversations", "Direct messages")
+    page.visit(f"{team.address}#account")
+    page.check("guest-account", "by an admin")
+
+
+@pytest.mark.long
 def test_the_status_and_the_pause(page, chat):
     chat.click(".chat-menu")
     page.press("Set status or pause")
