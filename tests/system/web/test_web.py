@@ -213,6 +213,7 @@ def test_a_changed_file_gets_a_new_address_and_so_do_the_files_that_refer_to_it(
     ({"health": 'import { nothing } from "./dom.js";\n'}, "dom.js does not export nothing"),
     ({"health": 'import("./dom.js");\n'}, "health.js refers to dom.js"),
     ({"health": "herald.pin();\n"}, "health.js calls pin()"),
+    ({"herald": "function find() {\n  return this.history();\n}\n"}, "herald.js calls history()"),
     ({"passkey": 'import { make } from "./dom.js";\n'}, "would start the web UI"),
     ({"health": "const = 1;\n"}, "health.js:"),
     ({"herald": "class Other {\n  edit() {\n  }\n}\n"}, "herald.js has changed"),
