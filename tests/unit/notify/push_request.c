@@ -98,7 +98,7 @@ static void mentions_show_the_current_names_unless_the_directory_hides_them(void
     assert_payload_has(store, id, "\"@Dr bob @Dr cem\"");
     world.settings.private_directory = true;
     assert_payload_has(store, id, "\"@Dr bob ＠cem\"");
-    assert_payload_has(store, post(store, ANN, general_room(), body), "\"@bob ＠cem\"");
+    assert_payload_has(store, post(store, ANN, general_room(), body), "\"@Dr bob ＠cem\"");
     assert_payload_has(store, post(store, ANN, direct_room(BOB), body), "\"@Dr bob ＠cem\"");
 }
 

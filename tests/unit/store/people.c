@@ -388,7 +388,7 @@ static void groups_and_members_have_limits(void **state) {
         store_exec(store,
                    "UPDATE groups SET members = 1; WITH RECURSIVE n(i) AS (SELECT 1000000 UNION ALL "
                    "SELECT i + 1 FROM n WHERE i < 1000999) INSERT INTO membership "
-                   "SELECT 2, i, i, 0, 0, 0, 0, 0 FROM n; UPDATE meta SET groups = 99999",
+                   "SELECT 2, i, i, 0, 0, 0, 0, 0, 0 FROM n; UPDATE meta SET groups = 99999",
                    NULL),
         0);
     refused(store, member(CHANGE_MEMBER_ADD, 70, 2, false), OUTCOME_FULL);
