@@ -38,7 +38,8 @@ static enum step_result step_send_avatar(struct call *call) {
     struct err err;
     uint64_t version;
     if (!read_version(call, &version)) return STEP_OVER;
-    int found = call_knows(call, &call->target, &err);
+    // The store keeps the logo under the nil UUID.
+    int found = uuid_is_nil(&call->target) ? 0 : call_knows(call, &call->target, &err);
     if (found == 1) found = store_avatar(store, &call->target, &avatar, &err);
     bool may_lag = found == 0 || (found == 1 && version > avatar.version);
     if (may_lag && steps_catch_up(call)) return STEP_WAITING;

@@ -239,9 +239,11 @@ def test_only_signed_in_users_who_know_the_user_and_are_not_blocked_see_a_status
                                      forum.ask("GET", f"/v1/identities/{forum['ann'].uuid}/history")])
     forum.server.stop()
     forum.server = start.restart(forum.server, "--directory", "admin")
-    assert [forum.get(login, path) for login in ("ann", "bob")] == [AWAY, AWAY]
+    assert [forum.get("ann", path), forum.get("dan", path), forum.listed_status("dan", "ann")] == [AWAY] * 3
+    for login in "bob", "dan":
+        forum.take_out(login, "7b")
+    assert forum.get("bob", path) == AWAY, "a direct conversation is enough"
     forum.expect(404, "dan", "GET", path)
-    assert forum.listed_status("dan", "ann") is None
 
 
 def test_only_the_user_sets_a_status_and_an_admin_deletes_it(start, home):
