@@ -13,7 +13,7 @@
 static const struct {
     const char *code, *next;
 } advice[] = {
-    {"identity_absent", "to list the users: herald user list"},
+    {"identity_absent", "to list the users: herald user list, or as a guest: herald room members NAME"},
     {"setting_absent", "to list the settings: herald settings list"},
     {"login_taken", "to see who has this login: herald user show LOGIN"},
     {"version_mismatch", "to see the current version: herald settings get KEY --json"},

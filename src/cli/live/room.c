@@ -17,7 +17,9 @@
 #define FRESH_MS  60000u      // cache lifetime of group names, which can change
 #define TOLD_MOST (64u << 10) // bytes of room names remembered to avoid repeated notices
 #define LIST      "herald group list --user LOGIN lists a user's groups"
-#define JOIN      "herald room list shows the user rooms, and herald room join NAME joins one"
+#define JOIN                                                                                                 \
+    "herald room list shows the user rooms, and herald room join NAME joins one; a guest must ask a "        \
+    "moderator of the room"
 
 // Until the room has been found, #NAME also matches @NAME.
 static bool is_this(const struct room_watch *room, struct str text) {
@@ -237,7 +239,7 @@ void room_sift(struct room_watch *room, struct herald_event *event) {
 const char *room_cure(const struct herald_event *left_out) {
     bool is_user_room = left_out->room[0] == '@' && strcmp(left_out->room, GENERAL_ALIAS) != 0;
     if (is_user_room) return strcmp(left_out->code, "group_absent") == 0 ? JOIN : NULL;
-    if (strcmp(left_out->code, "group_absent") == 0) return LIST ", and a user room's name starts with @";
+    if (strcmp(left_out->code, "group_absent") == 0) return LIST;
     if (strcmp(left_out->code, "not_a_speaker") == 0 && !strstr(left_out->text, ROOM_STREAM_OFF))
         return "an admin can allow posting with herald group unmute or herald group speakers";
     return NULL;

@@ -95,9 +95,12 @@ int app_fields_add_row(struct buf *out, const char *label, struct str value) {
     return value.len > 0 && (app_fields_add_label(out, label) || plain_append(out, value));
 }
 
-static int add_field(struct buf *out, const struct option_field *field, const struct value *app) {
+static int add_field(struct buf *out, const struct option_field *field, const struct value *app,
+                     bool is_for_person) {
     const struct value *value = value_member(app, field->name), *item;
     struct value_walk walk = value_walk(value);
+    if (field->option == CLI_OPTION_everyone && value_is_true(value) && is_for_person)
+        return app_fields_add_row(out, label_of(field), STR("yes, except guests"));
     if (field->option == CLI_OPTION_app_all_rooms)
         return value == NULL && value_is_true(value_member(app, "stream")) &&
                app_fields_add_row(out, label_of(field), STR("yes"));
@@ -114,8 +117,9 @@ void app_fields_put(struct json_writer *json, const struct args *args) {
     for (size_t i = 0; i < FIELDS; i++) put_field(json, args, &app_fields[i]);
 }
 
-int app_fields_describe(struct buf *out, const struct value *app) {
+int app_fields_describe(struct buf *out, const struct value *app, bool is_for_person) {
     int status = 0;
-    for (size_t i = 0; i < FIELDS && !status; i++) status = add_field(out, &app_fields[i], app);
+    for (size_t i = 0; i < FIELDS && !status; i++)
+        status = add_field(out, &app_fields[i], app, is_for_person);
     return status;
 }

@@ -26,6 +26,6 @@ bool app_fields_check_unset(const struct args *args, const char *label);
 void app_fields_put(struct json_writer *json, const struct args *args);
 
 // These functions append lines with two columns, and return nonzero if out of memory.
-int app_fields_describe(struct buf *out, const struct value *app);
+int app_fields_describe(struct buf *out, const struct value *app, bool is_for_person);
 int app_fields_add_row(struct buf *out, const char *label, struct str value); // skips an empty value
 int app_fields_add_label(struct buf *out, const char *label);                 // starts a line

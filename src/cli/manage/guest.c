@@ -31,7 +31,7 @@ static int add_names(struct buf *names, const struct value *array) {
     return 0;
 }
 
-void guest_say_rooms(struct api *api, const struct value *guest) {
+static void say_rooms(struct api *api, const struct value *guest) {
     char uuid[UUID_TEXT_SIZE] = "", login[LOGIN_MAX_BYTES + 1] = "";
     struct buf rooms = {0}, groups = {0};
     const struct value *user = NULL;
@@ -51,6 +51,18 @@ void guest_say_rooms(struct api *api, const struct value *guest) {
             login, (int)groups.len, groups.data);
     buf_free(&rooms);
     buf_free(&groups);
+}
+
+// The response does not tell whether the flag has changed, so both texts state a rule.
+void guest_say_change(struct api *api, const struct value *user) {
+    if (!value_is_true(value_member(user, "guest"))) {
+        say("a guest who becomes a full user is signed out, and gets General, the open rooms, the user "
+            "directory and all applications with --everyone");
+        return;
+    }
+    say("a user who becomes a guest is signed out and loses all moderator roles, which --guest no does not "
+        "restore");
+    say_rooms(api, user);
 }
 
 static int add_apps(struct buf *names, const struct value *response, const char *group) {

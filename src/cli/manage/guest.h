@@ -7,6 +7,5 @@
 bool guest_check_option(const struct args *args);
 
 // These follow a successful change, so a failed request leaves the exit status alone. They discard the parser's values.
-void guest_say_rooms(struct api *api,
-                     const struct value *guest); // Lists the rooms and groups that the guest keeps.
+void guest_say_change(struct api *api, const struct value *user); // Explains `--guest yes` or `--guest no`.
 void guest_say_group(struct api *api, const char *group_uuid, const char *login); // Lists what a group gives.

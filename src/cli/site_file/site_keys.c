@@ -90,6 +90,7 @@ static const struct {
      "a file sets a password only for a new user; write initial-password-file"},
     {SITE_USER, "avatar", "a file cannot set an avatar; use herald user modify"},
     {SITE_USER, "group groups", "list the user under members in the section groups"},
+    {SITE_USER, "room rooms", "a file cannot add a user to a user room; use herald room add NAME LOGIN"},
     {SITE_USER, "absent", "a file never deletes a user; write disabled: yes, or use herald user delete"},
     {SITE_GROUP, "absent", "a file never deletes a group with its messages; use herald group delete"},
     {SITE_GROUP, "no-rooms", "a file states the whole list; write room: []"},

@@ -37,6 +37,7 @@ int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struc
                    "shares its e-mail address with %s, so the address is not verified%s", holder,
                    plan->action == LINE_CREATE ? "; " LINE_NEW_LOGIN_REMEDY : "");
     const char *remark = line_plan_remark(plan, record), *of_guest = line_plan_guest_remark(plan, record);
+    bool is_new_guest = plan->guest_joins && plan->action == LINE_CREATE;
     const struct {
         bool applies;
         const char *text, *code;
@@ -44,7 +45,8 @@ int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struc
         {record->locked && !plan->stays_enabled, LIST_LOCKED},
         {remark != NULL, remark, "status"},
         {of_guest != NULL, of_guest, "status"},
-        {plan->guest_joins, LINE_GUEST_JOINS},
+        {plan->guest_joins && !is_new_guest, LINE_GUEST_JOINS},
+        {is_new_guest && !notes->has_new_guest, LINE_GUEST_JOINS "; so does any other new guest with groups"},
         {plan->shares_address, shares},
         {plan->kept_attributes, LIST_ATTRIBUTES_KEPT},
         {plan->kept_expiry, "has another expiry date in the file; only an update sets it"},
@@ -53,6 +55,7 @@ int import_notes_add_plan(struct import_notes *notes, uint64_t line, const struc
         {plan->stays_enabled,
          "is disabled in the file but stays enabled; herald user import --update disables it"},
     };
+    notes->has_new_guest |= is_new_guest;
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         if (all[i].applies && import_notes_add(notes, line, record, str_of(all[i].text), all[i].code) != 0)
             return -1;

@@ -10,6 +10,7 @@
 struct import_notes {
     struct buf json; // the entries, separated by commas
     size_t count, plain_count;
+    bool has_new_guest; // All new guests with groups share one note, which leaves room for the other notes.
     struct {
         size_t start, end;
     } plain[IMPORT_NOTES_MAX]; // the position of each entry without a code, including the comma before it

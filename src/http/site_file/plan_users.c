@@ -223,8 +223,11 @@ static void warn_of_account(struct site_entry *entry, const struct account *befo
         site_warn(entry, "stays an admin although the entry does not say so; write admin: yes or admin: no");
     if (before->guest && !entry->only_disables && !flag_or(entry, "guest", false))
         site_warn(entry,
-                  "stays a guest although the entry does not say so; write guest: yes, or use herald user "
-                  "modify LOGIN --guest no");
+                  value_member(entry->body, "guest") != NULL
+                      ? "stays a guest, because a run never makes a guest a full user; use herald user "
+                        "modify LOGIN --guest no"
+                      : "stays a guest although the entry does not say so; write guest: yes, or use herald "
+                        "user modify LOGIN --guest no");
     if (after->guest && !before->guest)
         site_warn(entry, "the guest keeps the rooms that herald user show LOGIN lists");
     if (!before->has_secret && value_member(entry->body, "password") != NULL)

@@ -51,10 +51,12 @@ def test_a_conversion_lists_what_the_guest_keeps(company):
     company.admin("group", "add", "staff", "ann")
     said = company.admin("user", "modify", "ann", "--guest", "yes").stderr
     assert "keeps these rooms: @atlas;" in said and "with their rooms and applications: staff;" in said
+    assert "is signed out and loses all moderator roles" in said
     company.admin("room", "remove", "atlas", "carl")
     assert "is in no room" in company.admin("user", "modify", "carl", "--guest", "yes").stderr
     company.as_user("ann", "user", "modify", "ann", "--guest", "no", status=REFUSED)
-    assert company.admin("user", "modify", "ann", "--guest", "no").stderr == ""
+    (said,) = company.admin("user", "modify", "ann", "--guest", "no").stderr.splitlines()
+    assert "gets General, the open rooms, the user directory and all applications with --everyone" in said
     assert "guest" not in company.admin("user", "show", "ann").stdout
 
 
@@ -90,6 +92,22 @@ def test_the_chat_commands_work_for_a_guest(company):
     for words, text in expected.items():
         done = company.as_user("carl", *words)
         assert text in done.stdout and "door code" not in done.stdout and done.stderr == "", done
+
+
+@pytest.mark.long
+def test_hints_name_a_way_that_is_open_to_a_guest(company):
+    assert "as a guest: herald room members NAME" in company.as_user("carl", "user", "show", "zed", status=REFUSED).stderr
+    assert "a guest must ask a moderator" in company.as_user("carl", "post", "--to", "@merger", "x", status=REFUSED).stderr
+
+
+@pytest.mark.long
+def test_only_a_terminal_is_told_that_everyone_excludes_guests(company):
+    company.admin("group", "add", "devs")
+    company.admin("app", "add", "wiki", "--directory", "--everyone", "--group", "devs")
+    for words, shown, piped in ((["list"], "devs, everyone except guests", "wiki  devs  everyone\n"),
+                                (["show", "wiki"], "yes, except guests", "\neveryone       yes\n")):
+        assert shown in "\n".join(terminal_lines(company.home, "app", *words, "--data", company.server.directory))
+        assert piped in company.admin("app", *words).stdout
 
 
 @pytest.mark.long

@@ -26,8 +26,16 @@ def test_the_column_creates_an_enabled_guest_and_refuses_an_unclear_value(import
     guest, full, unclear, group = (new_name() for _ in range(4))
     report = importer.report(f"login,guest,groups\n{guest},yes,{group}\n{full},,{group}\n{unclear},maybe,\n")
     assert (flags(importer, guest), flags(importer, full), importer.user(unclear)) == ({"guest"}, set(), None)
-    assert "--columns guest=" in report and importer.user(guest)["groups"] == [group]
-    assert report.count("is a guest, and gets the room and the applications of each") == 1
+    assert "neither yes nor no; correct it" in report and "--columns guest=" not in report
+    assert importer.user(guest)["groups"] == [group]
+
+
+def test_new_guests_with_groups_share_one_note(importer):
+    group = new_name()
+    lines = "".join(f"{new_name()},{value},{group}\n" for value in ("no", "yes", "yes"))
+    report = importer.report(f"login,guest,groups\n{lines}")
+    (note,) = (line for line in report.splitlines() if "is a guest, and gets the room and the applications of each" in line)
+    assert ("line 3 and 1 more: " if importer.way == "command" else "line 3: ") in note
 
 
 def test_a_number_or_a_date_is_unclear_and_a_type_of_user_is_not(importer):
@@ -79,7 +87,9 @@ def test_no_line_makes_an_admin_or_a_bot_a_guest(importer):
     assert control(importer.server, command="admin_add", login=admin)["ok"]
     text = f"login,guest,bot\n{admin},yes,\n{bot},yes,\n{new},yes,yes\n"
     for options, refusals in ([], 1), (["update"], 3):
-        assert importer.report(text, *options, columns="bot=bot").count("a guest cannot be an admin or a bot") == refusals
+        report = importer.report(text, *options, columns="bot=bot")
+        assert report.count("a guest cannot be an admin or a bot") == refusals and "--guest yes" not in report
+        assert report.count("stays a full user, because an admin or a bot cannot be a guest") == 3 - refusals
         assert (flags(importer, admin), flags(importer, bot), importer.user(new)) == (set(), {"disabled"}, None)
 
 

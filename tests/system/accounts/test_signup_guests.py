@@ -136,6 +136,9 @@ def test_the_command_creates_and_lists_links_for_guests(site, home):
     assert link.use().status == 202
     for word in "list", "requests":
         assert herald(site, home, "signup", word).stdout.endswith(f"  guest in {first}, {second}\n")
+    assert "without any room" in herald(site, home, "signup", "add", "--guest").stderr and "without any" not in printed.stderr
+    herald(site, home, "group", "add", group := new_name())
+    assert "without any" not in herald(site, home, "signup", "add", "--guest", "--group", group).stderr
     assert "needs --guest" in herald(site, home, "signup", "add", "--room", first, status=USAGE).stderr
     assert '"nowhere"' in herald(site, home, "signup", "add", "--guest", "--room", "nowhere", status=REFUSED).stderr
 

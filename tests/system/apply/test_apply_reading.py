@@ -36,6 +36,7 @@ READER_MISTAKES = {
     "users:\n  ida:\n    admin: maybe": "admin: must be yes or no",
     "users:\n  ida:\n    disabled: enabled": "disabled: must be yes or no",
     "users:\n  ida:\n    name: [a]": "name: expected one value",
+    "users:\n  ida:\n    room: [atlas]": "user ida: room: a file cannot add a user to a user room; use herald room add",
     "users:\n  ida:\n    absent: yes": "never deletes a user",
     "groups:\n  g:\n    absent: yes": "never deletes a group",
     "groups:\n  g:\n    members:": "members: the value is missing",

@@ -38,9 +38,9 @@ def site(start, home):
 def test_a_file_creates_and_converts_guests_but_makes_no_guest_a_full_user(site):
     guests = {"users": {"carl": {"guest": True}, "tom": {"guest": True}}}
     assert site.converge(guests) == ["user carl: created", "user tom: changed guest (was no)"]
-    for entry in {}, {"guest": False}:
+    for entry, cause in ({}, "stays a guest although"), ({"guest": False}, "a run never makes a guest a full user"):
         done = site.attempt({"users": {"carl": entry}})
-        assert done.stdout == "changed 0\n" and "stays a guest although" in done.stderr, done
+        assert done.stdout == "changed 0\n" and cause in done.stderr and "user modify LOGIN --guest no" in done.stderr, done
     assert site.user("carl")["guest"] and site.user("tom")["guest"]
     warnings = site.attempt({"groups": {"family": {"members": ["carl"]}}}).stderr
     assert "carl is a guest, and gets this group's room and applications" in warnings

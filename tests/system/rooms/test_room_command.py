@@ -139,7 +139,7 @@ def test_a_name_without_its_at_sign_gets_a_hint_that_reveals_no_room(school):
     hint = "a user room's name starts with @"
     for words in (["post", "hi"], ["history"]):
         existing, absent = (run(school, "tina", *words, "--to", name, status=REFUSED) for name in ("lunch", "absent"))
-        assert hint in existing and existing == absent.replace("absent", "lunch")
+        assert existing.count(hint) == 1 and existing == absent.replace("absent", "lunch")
     school.follow("tina", "--to", "lunch").wait_err(hint)
 
 
