@@ -28,13 +28,11 @@ enum outcome guests_permit(const struct account *account, struct answer *answer)
 
 int guests_write(struct store *store, const struct account *before, const struct account *after,
                  struct err *err) {
-    if (before->guest == after->guest) return 0;
+    if (before->guest == after->guest && (!after->guest || before->disabled == after->disabled)) return 0;
     if (STORE_RUN(store, STATEMENT_GUEST_PUT, err, AS_NATURAL(after->created), AS_NUMBER(after->guest),
                   AS_NATURAL(after->enabled)) != 0)
         return -1;
-    if (STORE_RUN(store, STATEMENT_GUEST_IN_GROUPS, err, AS_NATURAL(after->created),
-                  AS_NUMBER(after->guest)) != 0)
-        return -1;
+    if (STORE_RUN(store, STATEMENT_GUEST_IN_GROUPS, err, AS_NATURAL(after->created)) != 0) return -1;
     return STORE_RUN(store, STATEMENT_GUEST_IN_ROOMS, err, AS_NATURAL(after->created),
-                     AS_NUMBER(after->guest), AS_NUMBER(LOCK_PROMOTED));
+                     AS_NUMBER(LOCK_PROMOTED));
 }

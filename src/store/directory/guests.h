@@ -32,6 +32,6 @@ int store_has_enabled_guests(struct store *store, struct err *err); // Returns 1
 
 // For apply_account.c: refuses an account that would be a guest and also an admin or a bot.
 enum outcome guests_permit(const struct account *account, struct answer *answer);
-// For apply_account.c: stores a changed flag. A new guest loses all moderator roles.
+// For apply_account.c: stores a changed flag, and updates the memberships. A new guest loses all moderator roles.
 int guests_write(struct store *store, const struct account *before, const struct account *after,
                  struct err *err);

@@ -28,26 +28,29 @@ int store_count_members(struct store *store, const struct room_view *room, int64
 int room_write_guests(struct json_writer *json, struct store *store, const struct room_view *room,
                       bool with_names, struct err *err) {
     if (room->number <= ROOM_GENERAL) return 0;
-    struct row row = ROW_BEGIN(store, STATEMENT_GUESTS_OF_ROOM, AS_NUMBER(room->number));
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_GUESTS_OF_ROOM, AS_NUMBER(room->number), AS_NUMBER(NAMED_GUESTS_MAX));
     struct str name;
-    int count = 0, more = 0;
+    int64_t count = 0;
+    int more = 0;
     while (more >= 0 && (more = row_next(&row, err)) == 1) {
         if (count == 0) {
             json_begin_object(json, "guests");
             json_begin_array(json, "names");
         }
-        if (++count > NAMED_GUESTS_MAX || !with_names) continue;
+        count = row_number(&row, 1);
+        if (!with_names) break;
         if (row_str(&row, 0, &name))
             json_put_str(json, NULL, name);
         else
             more = row_damaged(&row, err);
     }
     row_end(&row);
-    if (count == 0) return more;
+    if (more < 0 || count == 0) return more;
     json_end_array(json);
     json_put_int(json, "count", count);
     json_end_object(json);
-    return more;
+    return 0;
 }
 
 void member_write_flags(struct json_writer *json, const struct membership *membership) {

@@ -175,6 +175,10 @@ def test_everybody_can_tell_a_guest_and_general_has_none(start, firm):
     assert (named["count"], len(named["names"])) == (7, 5)
     firm.change_user(carl, disabled=True)
     assert "guests" not in next_event(watcher, to="suppliers", user=carl.uuid)
+    firm.add_member(firm.boss, firm.open, carl)
+    assert (rooms_of(firm, ann)["atlas"]["guests"]["count"], rooms_of(firm, ann)[f"{WORD}-open"].get("guests")) == (6, None)
+    firm.change_user(carl, disabled=False)
+    assert [rooms_of(firm, ann)[name]["guests"]["count"] for name in ("atlas", f"{WORD}-open", "suppliers")] == [7, 1, 1]
 
 
 def test_general_reports_neither_the_arrival_nor_the_presence_of_a_guest(start, firm):
