@@ -120,10 +120,10 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "This accepts lines that give a self-registered account access to "
         "an application, or make it a moderator. `apply` needs it in each run "
         "that gives such an account any more access.",
-    [CLI_OPTION_disable_missing] = "No user is deleted. Admins, bots and applications' accounts are not "
-                                   "disabled, and guests only if the file has "
-                                   "a guest. If a line is "
-                                   "unreadable, or is refused and matches no account, no user is disabled.",
+    [CLI_OPTION_disable_missing] =
+        "No user is deleted. Admins, bots and applications' accounts are not disabled, and guests only if "
+        "the file has a guest. If a line is unreadable, or is refused and matches no account, no user is "
+        "disabled.",
     [CLI_OPTION_passwords] = "Only accounts that have no password in the imported file get one. The list has "
                              "the logins, names and passwords, and only its owner can read it. Moodle's "
                              "placeholder `changeme` counts as no password.",

@@ -23,7 +23,9 @@ class Firm(Provider):
         self.control("admin_add", login=self.boss.login)
         self.atlas = self.add_room(self.ann, "atlas")
         self.add_member(self.boss, self.atlas, self.carl)
-        self.act(self.boss, "PATCH", f"/v1/identities/{self.carl.uuid}", {"name": "Carl Ostrow", "expires_at": "2999-01-01T00:00:00Z"})
+        # The expiry date names the admin in Carl's history.
+        self.act(self.boss, "PATCH", f"/v1/identities/{self.carl.uuid}",
+                 {"name": "Carl Ostrow", "expires_at": "2999-01-01T00:00:00Z"})
         self.suppliers = self.add_named_group("suppliers", self.ann, self.carl)
         self.plant()
 
