@@ -19,7 +19,7 @@ const REWORDINGS = [
   [/ in the web UI,? or with herald .*/, ""],
   [/first run herald app modify NAME --unset public/, "change that in its settings"],
   [/with herald app modify NAME .*/, "in its settings"],
-  [/herald webhook list/, "the list of webhooks"],
+  [/\bherald webhook list/, "the list of webhooks"],
   [/as an admin user, join with herald room join .*/, "join the room in Chat, and try again"],
   // The access that a former admin keeps
   [/\. On the server, run herald admin token list.*/, ", under Applications › Admin tokens."],
