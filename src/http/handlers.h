@@ -15,7 +15,7 @@ extern const struct step sign_in_steps[], end_sessions_steps[];
 bool sessions_create(struct call *call);
 void sessions_self(struct call *call);
 bool sessions_leave(struct call *call);
-// Refuses a request that needs a recent sign-in if it has an older cookie (credentials.c). False: it has responded.
+// Refuses a request that needs a recent sign-in if it has an older cookie (permissions.c). False: it has responded.
 bool permit_cookie(struct call *call);
 // Records in a change who issues the link that it creates, or which link allows it.
 void sessions_note_link(const struct call *call, struct change *change);

@@ -35,6 +35,7 @@ bool credentials_hold(struct call *call);
 // digest of the claimed login, the token or, without credentials, the client address.
 void credentials_scope(const struct call *call, struct secret_digest *scope);
 
+// --- permissions (permissions.c) ---------------------------------------------------------------------------
 // Checks that the client may use the route. Returns false after it has sent an error response.
 bool permit_call(struct call *call);
 // Checks that the option self_service lets users make this change to their own account. Returns false after it has

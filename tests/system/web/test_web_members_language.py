@@ -48,7 +48,7 @@ def test_no_marked_refusal_names_an_option_to_a_member(page):
 
 @pytest.mark.parametrize("file, words", [
     ("store/signin/former_logins.c", "herald app release"), ("store/directory/privacy.h", "registration is disabled"),
-    ("http/signin/credentials.c", "(Bearer)"), ("http/messaging/reactions.c", "send one emoji"),
+    ("http/signin/permissions.c", "(Bearer)"), ("http/messaging/reactions.c", "send one emoji"),
     ("http/messaging/push_routes.c", "must first set the"), ("http/files/download.c", "downloads at a time"),
     ("auth/webauthn.c", "the passkey's client data"), ("stream/publish.h", "herald.public_stream")])
 def test_a_refusal_for_programs_is_reworded_for_members(page, file, words):
