@@ -16,7 +16,7 @@
 #include <string.h>
 
 #define CHANGED_SIZE                                                                                         \
-    (96 + USER_ATTRIBUTE_COUNT * (USER_FIELD_MAX + 1)) // fits all field names that name_changed can list
+    (128 + USER_ATTRIBUTE_COUNT * (USER_FIELD_MAX + 1)) // fits all field names that name_changed can list
 #define ROOM_SHIFT 16 // name_changed takes the ROOM_SETS_... bits above the CHANGE_SETS_... bits.
 
 static const struct {
@@ -96,7 +96,8 @@ static struct log_field name_changed(unsigned sets, char text[CHANGED_SIZE]) {
                  {CHANGE_SETS_SPEAKERS, "speakers"},     {ROOM_SETS_HISTORY << ROOM_SHIFT, "history"},
                  {ROOM_SETS_PAST << ROOM_SHIFT, "past"}, {ROOM_SETS_MAX_AGE << ROOM_SHIFT, "max_age"},
                  {CHANGE_SETS_EXPIRY, "expires_at"},     {CHANGE_SETS_ROOMS, "rooms"},
-                 {CHANGE_SETS_GUEST, "guest"},           USER_ATTRIBUTES(ATTRIBUTE_NAME)};
+                 {CHANGE_SETS_GUEST, "guest"},           {CHANGE_SETS_SUBJECT, "provider_subject"},
+                 USER_ATTRIBUTES(ATTRIBUTE_NAME)};
     static_assert(1 << (CHANGE_SETS_ATTRIBUTE_SHIFT + USER_ATTRIBUTE_COUNT) <= CHANGE_SETS_GUEST,
                   "the bits of the attributes must end below CHANGE_SETS_GUEST");
     static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the audit log");
@@ -128,7 +129,11 @@ static void audit_account(enum audit_event event, const struct change *change, c
     if (change->signin.removes_ssh_keys) add_detail(&what, flag_field("remove_ssh_keys", true));
     if (change->extension.sets_expiry || change->extension.expired || sets & CHANGE_SETS_EXPIRY)
         add_detail(&what, L_STR("expires_at", expiry_format(account->expires_ms, date)));
-    audit(change->extension.expired ? AUDIT_account_expired : event, &what);
+    if (change->extension.sets_subject || (event == AUDIT_account_made && account->connected))
+        add_detail(&what, flag_field("connected", account->connected));
+    if (change->extension.expired) event = AUDIT_account_expired;
+    if (sets & CHANGE_SETS_LAPSE) event = change->disabled ? AUDIT_account_lapsed : AUDIT_account_returned;
+    audit(event, &what);
 }
 
 static void audit_signup_link(const struct change *change, struct audit what) {
@@ -434,6 +439,7 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_MISSED_MAIL:
     case CHANGE_MISSED_DROP:
     case CHANGE_LAST_ACTIVE:
+    case CHANGE_CONFIRM:
     case CHANGE_LOGOUTS_FINISH:
     case CHANGE_SESSIONS_MERGE:
     case CHANGE_SECRET_REVOKE:

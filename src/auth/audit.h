@@ -23,6 +23,8 @@
     X(account_made, "account created")                                                                       \
     X(account_changed, "account changed")                                                                    \
     X(account_expired, "account expired")                                                                    \
+    X(account_lapsed, "account lapsed")                                                                      \
+    X(account_returned, "lapsed account returned")                                                           \
     X(account_deleted, "account deleted")                                                                    \
     X(account_erased, "account erased")                                                                      \
     X(link_made, "password reset link created")                                                              \

@@ -17,6 +17,7 @@ struct account {
     bool admin, has_secret; // an admin may what an admin token may, and change other admins
     bool bot;   // It was created as a bot, so incoming webhooks may post as it. This never changes.
     bool guest; // See directory/guests.h.
+    bool connected, lapsed; // See directory/subjects.h. A lapsed account is also disabled.
     int64_t created_ms, modified_ms;
     int64_t expires_ms;          // when it is to be disabled (directory/account_expiry.h), or 0
     uint64_t created;            // event clock of its creation: the order of lists

@@ -97,6 +97,12 @@ int row_next(struct row *row, struct err *err) {
     return store_refused(row->store, row->rc, err);
 }
 
+int row_exists(struct row *row, struct err *err) {
+    int found = row_next(row, err);
+    row_end(row);
+    return found;
+}
+
 void row_end(struct row *row) {
     if (row->statement == NULL) return; // It could not be prepared.
     (void)sqlite3_reset(row->statement);

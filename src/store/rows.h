@@ -54,6 +54,8 @@ int statement_prepare(struct store *store, enum statement which);
 
 // Returns 1 if there is a further row, 0 if not, or -1.
 int row_next(struct row *row, struct err *err);
+// Runs and ends a query. Returns 1 if it has a row, 0 if not, or -1.
+int row_exists(struct row *row, struct err *err);
 // Ends the run. Call it also after a failure.
 void row_end(struct row *row);
 // Runs and ends a statement that returns no rows. Returns 0 or -1.

@@ -411,6 +411,8 @@ static const struct {
     {39, GUESTS_MIGRATION},
     {39, SIGNUP_GUESTS_MIGRATION},
     {39, NOT_EVERYBODY_MIGRATION},
+    // The state behind batch level 35.
+    {40, SUBJECTS_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -10,6 +10,7 @@
 #include "store/directory/index_lists_sql.h"
 #include "store/directory/last_active_sql.h"
 #include "store/directory/privacy_sql.h"
+#include "store/directory/subjects_sql.h"
 #include "store/directory/unix_sql.h"
 #include "store/files/avatars_sql.h"
 #include "store/files/files_sql.h"
@@ -57,7 +58,9 @@
     X(FLAG, bot)                                                                                             \
     X(NUMBER, expires_ms)                                                                                    \
     X(NATURAL, enabled)                                                                                      \
-    X(FLAG, guest)
+    X(FLAG, guest)                                                                                           \
+    X(FLAG, connected)                                                                                       \
+    X(FLAG, lapsed)
 
 enum {
 #define ACCOUNT_COLUMN(type, name) ACCOUNT_##name,
@@ -103,6 +106,7 @@ enum {
     FILE_STATEMENTS(X)                                                                                       \
     GROUP_STATEMENTS(X)                                                                                      \
     GUEST_STATEMENTS(X)                                                                                      \
+    SUBJECT_STATEMENTS(X)                                                                                    \
     INDEX_LIST_STATEMENTS(X)                                                                                 \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \

@@ -13,7 +13,7 @@ struct store;
 struct cache; // cache.h
 
 #define STORE_FILE           "state.db"
-#define STORE_SCHEMA_VERSION 39
+#define STORE_SCHEMA_VERSION 40
 
 #define STORE_CHANGES_KEPT     1000000             // of the change log
 #define STORE_REQUESTS_KEPT    100000              // requests that a repeat is recognised of ...

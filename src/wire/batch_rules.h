@@ -7,7 +7,7 @@
 // A node applies batches of every level up to its own, because the log of a stopped cluster can hold any of them.
 // It writes none below the floor, and therefore writes nothing beside an older node (member_presence.h).
 #define BATCH_FLOOR 29 // the level of the previous release
-#define BATCH_LEVEL 34 // the level of this version
+#define BATCH_LEVEL 35 // the level of this version
 
 // From each of these levels on, a batch has effects besides those of its changes (ticks_apply_removal).
 #define BATCH_REMOVALS      9  // Expired messages are hidden, and batches of their own remove rows.

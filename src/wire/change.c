@@ -382,6 +382,10 @@ static void code_silent_kind(struct coder *coder, struct change *change) {
     case CHANGE_MISSED_MAIL:
     case CHANGE_MISSED_DROP: missed_change_code(coder, change); break;
     case CHANGE_LAST_ACTIVE: last_active_code(coder, &change->value); break;
+    case CHANGE_CONFIRM:
+        code_uuid(coder, &change->uuid);
+        change->credential = code_natural(coder, change->credential, 8);
+        break;
     case CHANGE_LOGOUTS_FINISH: logouts_finish_code(coder, &change->value); break;
     case CHANGE_SEND_PROGRESS: send_progress_code(coder, &change->value); break;
     case CHANGE_GRANT_ADD:

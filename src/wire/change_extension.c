@@ -80,6 +80,10 @@ bool change_modifies_account(const struct change *change) {
     return change->sets != 0 || change->extension.sets_expiry || change->extension.sets_guest;
 }
 
+bool change_connects(const struct change *change) {
+    return change->extension.sets_subject && change->extension.subject.len > 0;
+}
+
 struct str change_stored_groups(const struct change *change) {
     return change->extension.mentions_groups ? change->extension.groups : (struct str){0};
 }
@@ -150,6 +154,39 @@ static void code_rooms(struct coder *coder, struct change *change) {
     coder_require(coder, change->extension.rooms.len % sizeof(struct uuid) == 0);
 }
 
+static void code_borrowed_text(struct coder *coder, struct str *text, size_t max) {
+    code_value(coder, text, max);
+    coder_require(coder, text->len == 0 || memchr(text->ptr, '\0', text->len) == NULL);
+}
+
+static void code_subject(struct coder *coder, struct change *change) {
+    struct change_extension *extension = &change->extension;
+    code_borrowed_text(coder, &extension->issuer, CHANGE_ISSUER_MAX);
+    code_borrowed_text(coder, &extension->subject, CHANGE_SUBJECT_MAX);
+    coder_require(coder, (extension->issuer.len > 0) == (extension->subject.len > 0));
+    coder_require(coder, change->kind == CHANGE_MODIFY
+                             ? change->sets & CHANGE_SETS_SECRET
+                             : change_connects(change) &&
+                                   (change->kind == CHANGE_CREATE || change->kind == CHANGE_SIGNUP_USE));
+}
+
+static void code_provider(struct coder *coder, struct change *change) {
+    struct change_extension *extension = &change->extension;
+    if (extension->sets_subject) code_subject(coder, change);
+    if (extension->lapse)
+        coder_require(coder, change->kind == CHANGE_CREATE
+                                 ? extension->sets_subject && change->disabled
+                                 : change->kind == CHANGE_MODIFY && change->sets == CHANGE_SETS_DISABLED &&
+                                       !extension->expired);
+    if (extension->sets_subject || extension->lapse) {
+        extension->confirmed_ms = (int64_t)code_natural(coder, (uint64_t)extension->confirmed_ms, 8);
+        coder_require(coder, extension->confirmed_ms >= 0 && extension->confirmed_ms <= EXPIRY_MAX_MS);
+    }
+    if (!extension->by_provider) return;
+    coder_require(coder, change->kind == CHANGE_SESSION_ADD && change->session == SESSION_BROWSER);
+    code_uuid(coder, &extension->proof);
+}
+
 void change_extension_code(struct coder *coder, struct change *change) {
     struct change_extension *extension = &change->extension;
     code_flags(coder, extension);
@@ -191,6 +228,7 @@ void change_extension_code(struct coder *coder, struct change *change) {
                                  change->kind == CHANGE_SIGNUP_ADD);
         extension->guest = code_flag(coder, extension->guest);
     }
+    code_provider(coder, change);
     if (change->kind == CHANGE_SIGNUP_ADD)
         coder_require(coder, coder->status != 0 || signup_terms_decode(change, &(struct signup_terms){0}));
 }

@@ -13,8 +13,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CHANGE_ADDRESS_MAX 64 // a numeric address
-#define GROUP_ROOMS_MAX    64 // user rooms that one group names; their UUIDs fit in a line of the audit log
+#define CHANGE_ADDRESS_MAX 64  // a numeric address
+#define CHANGE_ISSUER_MAX  255 // bytes
+#define CHANGE_SUBJECT_MAX 255 // bytes
+#define GROUP_ROOMS_MAX    64  // user rooms that one group names; their UUIDs fit in a line of the audit log
 
 // Each row has a flag and the batch level that introduced it. batch_choose_rules sets those that select a rule.
 //   recorded  Applying the change adds to the history of its account (store/directory/account_history.h). Its
@@ -50,6 +52,12 @@
 //   stays_out  A ROOM_MEMBER_LEAVE keeps groups from adding the user to the room, even if the user is no member now.
 //   sets_guest  A CREATE or MODIFY gives the account the flag `guest` (store/directory/guests.h). Such a MODIFY needs no
 //             bit in `sets`. A SIGNUP_ADD for guests has this flag and `sets_rooms` (signup_change.h).
+//   sets_subject  A CREATE, MODIFY or SIGNUP_USE connects the account to `subject` of `issuer`, as confirmed at
+//             `confirmed_ms` or else now. A MODIFY needs CHANGE_SETS_SECRET, and disconnects if both texts are empty
+//             (store/directory/subjects.h).
+//   lapse     A MODIFY that only disables lets the account lapse, if it was last confirmed at `confirmed_ms`. One that
+//             only enables brings a lapsed account back. A CREATE of a connected, disabled account marks it as lapsed.
+//   by_provider  A SESSION_ADD of a connected account spends the single-use ID `proof`.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -75,13 +83,19 @@
     X(mentions_groups, 33)                                                                                   \
     X(sets_rooms, 33)                                                                                        \
     X(stays_out, 33)                                                                                         \
-    X(sets_guest, 34)
+    X(sets_guest, 34)                                                                                        \
+    X(sets_subject, 35)                                                                                      \
+    X(lapse, 35)                                                                                             \
+    X(by_provider, 35)
 // clang-format on
 
 // The change log and the audit log add this to the CHANGE_SETS_... bits of a GROUP_MODIFY with `sets_rooms`.
 #define CHANGE_SETS_ROOMS (1u << 14)
 // They add this to the bits of a MODIFY that has changed the flag `guest`.
 #define CHANGE_SETS_GUEST (1u << 13)
+// They add these to the bits of a MODIFY with `sets_subject`, and with `lapse`.
+#define CHANGE_SETS_SUBJECT (1u << 24)
+#define CHANGE_SETS_LAPSE   (1u << 25)
 
 // Selects a user's sessions in applications (store/signin/logouts.h). A nil `app` or `sid` stands for all. A `sid`
 // without an `app` is a sign-out.
@@ -118,7 +132,10 @@ struct change_extension {
     struct str mentioned; // an array of struct reply_mention, which is borrowed like change.value
     struct str groups;    // the list of group_mentions.h, which is borrowed too
     enum room_kind room_kind;
-    struct str rooms; // an array of UUIDs, which is borrowed like change.value
+    struct str rooms;           // an array of UUIDs, which is borrowed like change.value
+    struct str issuer, subject; // They are borrowed too.
+    int64_t confirmed_ms;       // wall clock time
+    struct uuid proof;
 };
 
 struct change;
@@ -135,6 +152,8 @@ bool change_can_free_login(const struct change *change);
 bool change_can_track_secrets(const struct change *change);
 // Returns whether a MODIFY sets any field, as it must.
 bool change_modifies_account(const struct change *change);
+// Returns whether the change connects its account to the provider.
+bool change_connects(const struct change *change);
 // Returns the mentioned groups that applying the change stores.
 struct str change_stored_groups(const struct change *change);
 // Returns the batch level that the flags need, or 0 if no flag is set.

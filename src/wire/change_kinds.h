@@ -119,6 +119,8 @@
     X(SEND_PROGRESS,     65, "send_progress",     CURSOR,     11, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* last_active_change.h describes this kind. */                                                          \
     X(LAST_ACTIVE,       66, "last_active",       CURSOR,     20, ACCOUNTS, NO_EVENT, INTERNAL)              \
+    /* The provider has confirmed a connected account (store/directory/subjects.h). */                       \
+    X(CONFIRM,          117, "confirm",           CURSOR,     35, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* logout_change.h describes this kind. */                                                               \
     X(LOGOUTS_FINISH,    67, "logouts_finish",    CURSOR,     21, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* user_room_change.h describes the next seven kinds. */                                                 \

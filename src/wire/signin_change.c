@@ -16,6 +16,7 @@ const char *credential_kind_name(int kind) {
 }
 
 const char *sign_in_method_name(unsigned factors) {
+    if (factors & FACTOR_PROVIDER) return "provider";
     if (factors & FACTOR_PASSKEY) return "passkey";
     if (factors & FACTOR_RECOVERY_CODE) return "recovery_code";
     return factors & FACTOR_TOTP ? "totp" : "password";
@@ -191,7 +192,7 @@ void signin_code_fields(struct coder *coder, struct change *change) {
     if (change->kind == CHANGE_TOKEN_ADD) {
         code_act_for(coder, signin);
     } else {
-        code_small(coder, &signin->factors, FACTORS_ALL);
+        code_small(coder, &signin->factors, FACTORS_ALL | FACTOR_PROVIDER);
         code_uuid(coder, &signin->once);
     }
     if (change->kind == CHANGE_MODIFY) code_password_effects(coder, change);

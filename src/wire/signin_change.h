@@ -103,7 +103,8 @@ enum {
 };
 
 // What a user presented at sign-in, from which the `amr` claim is derived. 0 means only a password or a link.
-enum { FACTOR_TOTP = 1, FACTOR_RECOVERY_CODE = 2, FACTOR_PASSKEY = 4, FACTORS_ALL = 7 };
+// FACTOR_PROVIDER is a sign-in through a provider that enforces a second factor. The others are the account's own.
+enum { FACTOR_TOTP = 1, FACTOR_RECOVERY_CODE = 2, FACTOR_PASSKEY = 4, FACTORS_ALL = 7, FACTOR_PROVIDER = 8 };
 enum { FACTORS_CODE = FACTOR_TOTP | FACTOR_RECOVERY_CODE }; // Both count as long as the account has TOTP.
 
 enum credential_kind {

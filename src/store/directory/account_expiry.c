@@ -2,6 +2,7 @@
 #include "store/directory/account_expiry.h"
 
 #include "base/expiry_date.h"
+#include "store/directory/subjects.h"
 #include "store/internal.h"
 
 int store_expiring_accounts(struct store *store, int64_t until_ms, struct expiring_account *accounts,
@@ -28,7 +29,8 @@ int64_t account_expiry_after(const struct change *change, const struct account *
 
 enum outcome account_expiry_permit(const struct change *change, const struct account *before,
                                    const struct account *after, struct answer *answer) {
-    if (change->extension.expired && (before->disabled || before->expires_ms != change->extension.expires_ms))
+    if (change->extension.expired &&
+        (account_is_shut(before) || before->expires_ms != change->extension.expires_ms))
         return OUTCOME_VERSION;
     if (after->admin && after->expires_ms != 0)
         return answer_refuse(answer, OUTCOME_FORBIDDEN, ADMINS_CANNOT_EXPIRE);

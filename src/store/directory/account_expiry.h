@@ -5,7 +5,8 @@
 //  1. Whoever can disable an account can set its date.
 //  2. An admin has no date, so that no clock can lock every admin out. Promoting an account with a date is refused.
 //  3. Enabling an account removes a date that has passed at the time of that change. A new date enables nobody.
-//  4. A change with extension.expired has the outcome VERSION unless the account is enabled and still has that date.
+//  4. A change with extension.expired has the outcome VERSION unless the account is enabled or lapsed, and still has
+//     that date.
 #pragma once
 
 #include "store/store.h"
@@ -23,7 +24,7 @@ struct expiring_account {
     int64_t expires_ms;
 };
 
-// Reads up to `limit` enabled accounts that expire by `until_ms`, earliest first. Returns their number, or -1.
+// Reads up to `limit` enabled or lapsed accounts that expire by `until_ms`, earliest first. Returns their number, or -1.
 int store_expiring_accounts(struct store *store, int64_t until_ms, struct expiring_account *accounts,
                             unsigned limit, struct err *err);
 

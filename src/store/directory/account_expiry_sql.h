@@ -12,4 +12,4 @@
     X(ACCOUNT_EXPIRY_PUT, false, "UPDATE accounts SET expires_ms = ?2 WHERE created = ?1")                   \
     X(ACCOUNTS_EXPIRING, true,                                                                               \
       "SELECT uuid, expires_ms FROM accounts INDEXED BY accounts_expiring "                                  \
-      "WHERE expires_ms > 0 AND NOT disabled AND expires_ms <= ?1 ORDER BY expires_ms LIMIT ?2")
+      "WHERE expires_ms > 0 AND " NOT_SHUT " AND expires_ms <= ?1 ORDER BY expires_ms LIMIT ?2")

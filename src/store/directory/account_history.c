@@ -3,6 +3,7 @@
 
 #include "base/address.h"
 #include "base/expiry_date.h"
+#include "store/directory/subjects.h"
 #include "store/signin/signin_private.h"
 
 #include <string.h>
@@ -114,7 +115,10 @@ int account_history_add(struct store *store, const struct change *change, const 
 int account_history_compare(struct store *store, const struct change *change, const struct account *before,
                             const struct account *after, struct err *err) {
     const struct account *old = before != NULL ? before : after;
-    bool sets_password = old->credential_version != after->credential_version;
+    bool connects = after->connected && (before == NULL || change_connects(change));
+    bool disconnects = old->connected && !after->connected;
+    bool sets_password = old->credential_version != after->credential_version &&
+                         (after->has_secret || !(connects || disconnects));
     bool moves = strcmp(old->email, after->email) != 0;
     bool redates = after->expires_ms != (before != NULL ? before->expires_ms : 0);
     enum account_event_kind disabling = change->extension.expired ? HISTORY_expired : HISTORY_disabled;
@@ -131,8 +135,12 @@ int account_history_compare(struct store *store, const struct change *change, co
         {after->verified && (moves || !old->verified),
          {.kind = HISTORY_email_verified, .value = str_of(after->email)}},
         {sets_password, {.kind = after->has_secret ? HISTORY_password_changed : HISTORY_password_removed}},
-        {after->disabled != (before != NULL && before->disabled),
-         {.kind = after->disabled ? disabling : HISTORY_enabled}},
+        {connects, {.kind = HISTORY_connected}},
+        {disconnects, {.kind = HISTORY_disconnected}},
+        {after->lapsed && !(before != NULL && before->lapsed), {.kind = HISTORY_lapsed}},
+        {account_is_shut(after) && !(before != NULL && account_is_shut(before)), {.kind = disabling}},
+        {old->disabled && !after->disabled,
+         {.kind = change->extension.lapse ? HISTORY_returned : HISTORY_enabled}},
         {redates && after->expires_ms != 0,
          {.kind = HISTORY_expiry_set, .value = str_of(expiry_format(after->expires_ms, date))}},
         {redates && after->expires_ms == 0, {.kind = HISTORY_expiry_removed}},

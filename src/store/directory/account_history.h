@@ -46,7 +46,11 @@
     X(expiry_removed,     20, 365, NULL,    NULL)       \
     X(expired,            21, 365, NULL,    NULL)       \
     X(became_guest,       22, 365, NULL,    NULL)       \
-    X(became_full_user,   23, 365, NULL,    NULL)
+    X(became_full_user,   23, 365, NULL,    NULL)       \
+    X(connected,          24, 365, NULL,    NULL)       \
+    X(disconnected,       25, 365, NULL,    NULL)       \
+    X(lapsed,             26, 365, NULL,    NULL)       \
+    X(returned,           27, 365, NULL,    NULL)
 // clang-format on
 
 enum account_event_kind {

@@ -5,6 +5,7 @@
 #include "store/directory/attributes.h"
 #include "store/directory/guests.h"
 #include "store/directory/last_active.h"
+#include "store/directory/subjects.h"
 #include "store/messages/room_joins.h"
 #include "store/messages/webhooks_private.h"
 #include "store/signin/signin_private.h"
@@ -56,6 +57,7 @@ static void fill(struct account *account, const struct change *change, uint64_t 
     account->created = account->version = clock;
     account->credential_version = change->moved ? clock : 1;
     account->has_secret = change->secret_hash[0] != '\0';
+    subjects_decide(change, NULL, account);
     (void)attributes_apply(change, false, account);
 }
 
@@ -96,14 +98,17 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
     check(change);
     assert(change->login.name[0] && change->login.fold[0]);
     fill(&account, change, store->meta.clock + 1);
-    bool chooses_guest = account.guest && change->creator != CREATOR_LINK; // An admin has chosen for a link.
+    // For a link, an admin has chosen the role, and the provider has given the subject and verified the address.
+    bool by_link = change->creator == CREATOR_LINK;
+    bool chooses = ((account.guest || account.connected) && !by_link) ||
+                   (account.verified && !(by_link && account.connected));
     if ((account.admin && !person_allows(change)) ||
-        ((account.disabled || account.verified || account.bot || chooses_guest || account.expires_ms != 0) &&
-         !admin_allows(change)))
+        ((account.disabled || account.bot || chooses || account.expires_ms != 0) && !admin_allows(change)))
         return OUTCOME_FORBIDDEN;
     if (account.admin && account.expires_ms != 0)
         return answer_refuse(answer, OUTCOME_FORBIDDEN, ADMINS_CANNOT_EXPIRE);
     enum outcome outcome = guests_permit(&account, answer);
+    if (outcome == OUTCOME_DONE) outcome = subjects_permit(store, change, NULL, &account, answer, err);
     if (outcome == OUTCOME_DONE) outcome = privacy_permit(store, change, answer, err);
     if (outcome == OUTCOME_DONE) outcome = account_permit_login(store, change, answer, err);
     if (outcome == OUTCOME_DONE) outcome = email_meet(store, change, account.created, answer, err);
@@ -114,6 +119,7 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
         return OUTCOME_FAILED;
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     if (attributes_write(store, account.created, "", account.attributes, err) != 0 ||
+        subjects_write(store, change, NULL, &account, err) != 0 ||
         account_history_compare(store, change, NULL, &account, err) != 0)
         return OUTCOME_FAILED;
     answer->account = account;
@@ -205,6 +211,7 @@ static struct account modified(const struct change *change, const struct account
         account.credential_version++;
         account.has_secret = change->secret_hash[0] != '\0';
     }
+    subjects_decide(change, before, &account);
     return account;
 }
 
@@ -235,6 +242,7 @@ static int modify_account(struct store *store, const struct change *change, cons
         keep_rights(store, change, account, err) != 0 ||
         account_expiry_write(store, before, account, err) != 0 ||
         guests_write(store, before, account, err) != 0 ||
+        subjects_write(store, change, before, account, err) != 0 ||
         attributes_write(store, account->created, before->attributes, account->attributes, err) != 0)
         return -1;
     if ((change->sets & (CHANGE_SETS_LOGIN | CHANGE_SETS_NAME)) == 0 &&
@@ -258,6 +266,16 @@ static int end_sessions(struct store *store, const struct change *change, const 
     return shut ? sessions_end(store, change, now, err) : 0;
 }
 
+// Returns the CHANGE_SETS_... bits that only the logs have.
+static unsigned further_sets(const struct change *change, const struct account *before,
+                             const struct account *after) {
+    return (before->expires_ms != after->expires_ms ? CHANGE_SETS_EXPIRY : 0u) |
+           (before->guest != after->guest ? CHANGE_SETS_GUEST : 0u) |
+           (before->lapsed && account_is_shut(after) ? CHANGE_SETS_DISABLED : 0u) |
+           (change->extension.sets_subject ? CHANGE_SETS_SUBJECT : 0u) |
+           (change->extension.lapse ? CHANGE_SETS_LAPSE : 0u);
+}
+
 enum outcome apply_modify(struct store *store, const struct change *change, struct answer *answer,
                           struct err *err) {
     struct holding holding = {0};
@@ -273,14 +291,15 @@ enum outcome apply_modify(struct store *store, const struct change *change, stru
     }
     holding.account = modified(change, &before, store->meta.clock + 1);
     answer->also_sets =
-        attributes_apply(change, strcmp(before.name, holding.account.name) != 0, &holding.account);
-    if (before.expires_ms != holding.account.expires_ms) answer->also_sets |= CHANGE_SETS_EXPIRY;
-    if (before.guest != holding.account.guest) answer->also_sets |= CHANGE_SETS_GUEST;
+        attributes_apply(change, strcmp(before.name, holding.account.name) != 0, &holding.account) |
+        further_sets(change, &before, &holding.account);
     struct link_use link;
     outcome = link_meet(store, change, &before, &link, answer, err);
     if (outcome == OUTCOME_DONE)
         outcome = permit(store, change, &before, &holding.account, link.verifies, err);
     if (outcome == OUTCOME_DONE) outcome = guests_permit(&holding.account, answer);
+    if (outcome == OUTCOME_DONE)
+        outcome = subjects_permit(store, change, &before, &holding.account, answer, err);
     if (outcome == OUTCOME_DONE) outcome = account_expiry_permit(change, &before, &holding.account, answer);
     if (outcome == OUTCOME_DONE && change->sets & CHANGE_SETS_EMAIL)
         outcome = email_meet(store, change, before.created, answer, err);
@@ -310,10 +329,11 @@ static int drop_account(struct store *store, const struct change *change, const 
                         struct err *err) {
     uint64_t created = account->created;
     if (attributes_write(store, created, account->attributes, "", err) != 0 ||
-        last_active_drop(store, created, err) != 0 || account_history_drop(store, created, err) != 0 ||
-        search_outdate(store, created, err) != 0 || groups_leave(store, created, err) != 0 ||
-        sessions_end(store, change, account, err) != 0 || credentials_drop_all(store, created, err) != 0 ||
-        unix_entry_end(store, created, err) != 0 || room_joins_drop_account(store, &account->uuid, err) != 0)
+        subjects_drop(store, account, err) != 0 || last_active_drop(store, created, err) != 0 ||
+        account_history_drop(store, created, err) != 0 || search_outdate(store, created, err) != 0 ||
+        groups_leave(store, created, err) != 0 || sessions_end(store, change, account, err) != 0 ||
+        credentials_drop_all(store, created, err) != 0 || unix_entry_end(store, created, err) != 0 ||
+        room_joins_drop_account(store, &account->uuid, err) != 0)
         return -1;
     return STORE_RUN(store, STATEMENT_DELETE, err, AS_NATURAL(created));
 }

@@ -25,6 +25,7 @@ struct kept {
     struct uuid uuid;
     uint16_t fold, login, name, from, email, attributes; // lengths of the texts, with their terminators
     bool has_secret : 1, verified : 1, disabled : 1, admin : 1, bot : 1, guest : 1, has_had_avatar : 1;
+    bool connected : 1, lapsed : 1;
     bool asked; // since the hand last came by
     char texts[];
 };
@@ -81,6 +82,8 @@ static struct kept *kept_new(uint64_t hash, const char *fold, const struct accou
                           .admin = account->admin,
                           .bot = account->bot,
                           .guest = account->guest,
+                          .connected = account->connected,
+                          .lapsed = account->lapsed,
                           .avatar = account->avatar,
                           .has_had_avatar = account->has_had_avatar};
     char *at = put_text(kept->texts, fold, &kept->fold);
@@ -112,6 +115,8 @@ static void kept_copy(const struct kept *kept, struct account *account) {
     account->admin = kept->admin;
     account->bot = kept->bot;
     account->guest = kept->guest;
+    account->connected = kept->connected;
+    account->lapsed = kept->lapsed;
     account->avatar = kept->avatar;
     account->has_had_avatar = kept->has_had_avatar;
 }

@@ -1,19 +1,17 @@
 // Stores the flag of a guest, and decides whom a user knows. See guests.h.
 #include "store/directory/guests.h"
 
-#include "store/messages/messages_private.h"
+#include "store/internal.h"
 
 int store_knows(struct store *store, const struct uuid *reader, const struct uuid *other, bool in_private,
                 struct err *err) {
     struct row row = ROW_BEGIN(store, STATEMENT_KNOWS, AS_ID(reader), AS_ID(other), AS_NUMBER(in_private));
-    return row_take_number(&row, &(int64_t){0}, err);
+    return row_exists(&row, err);
 }
 
 int store_has_enabled_guests(struct store *store, struct err *err) {
     struct row row = ROW_BEGIN(store, STATEMENT_GUESTS_ENABLED);
-    int found = row_next(&row, err);
-    row_end(&row);
-    return found;
+    return row_exists(&row, err);
 }
 
 enum outcome guests_permit(const struct account *account, struct answer *answer) {

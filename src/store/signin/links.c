@@ -12,6 +12,7 @@
 //
 // Links of earlier releases name no issuer, so they end when any token or admin is revoked in these ways.
 #include "base/translatable.h"
+#include "store/directory/subjects.h"
 #include "store/signin/signin_private.h"
 #include "store/signin/user_credentials.h"
 
@@ -78,6 +79,8 @@ enum outcome link_permit(struct store *store, const struct change *change, const
         (account->email[0] == '\0' || strcmp(change->email.text, account->email) != 0))
         return refuse_with(answer, OUTCOME_FORBIDDEN,
                            TRANSLATABLE("the account's e-mail address has changed; try again"));
+    if (change->session == SESSION_LINK && account->connected)
+        return refuse_with(answer, OUTCOME_TAKEN, IS_CONNECTED_HINT);
     if (!link_is_forgotten_password(change)) return OUTCOME_DONE;
     if (!account->verified || account->admin) return OUTCOME_FORBIDDEN;
     struct row row =

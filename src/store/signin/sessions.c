@@ -217,7 +217,9 @@ static enum outcome permit(struct store *store, const struct change *change, con
         !(account->admin ? person_allows(change) : admin_allows(change)))
         return OUTCOME_FORBIDDEN;
     if (change->session != SESSION_BROWSER) return link_permit(store, change, account, answer, err);
+    if (account->connected != change->extension.by_provider) return OUTCOME_CREDENTIAL;
     enum outcome outcome = factor_meet(store, change, err);
+    if (outcome == OUTCOME_DONE) outcome = once_meet(store, &change->extension.proof, answer, err);
     return outcome == OUTCOME_DONE ? once_meet(store, &change->signin.once, answer, err) : outcome;
 }
 
@@ -225,9 +227,9 @@ static enum outcome permit(struct store *store, const struct change *change, con
 static int record_session(struct store *store, const struct change *change, const struct account *account,
                           struct err *err) {
     if (change->session == SESSION_VERIFY || link_is_forgotten_password(change)) return 0;
-    const struct account_action action = {.kind = change->session == SESSION_LINK ? HISTORY_link_made
-                                                                                  : HISTORY_signed_in,
-                                          .variant = change->signin.factors};
+    const struct account_action action = {
+        .kind = change->session == SESSION_LINK ? HISTORY_link_made : HISTORY_signed_in,
+        .variant = change->extension.by_provider ? FACTOR_PROVIDER : change->signin.factors};
     return account_history_add(store, change, account, action, err);
 }
 
@@ -254,6 +256,7 @@ enum outcome apply_session_add(struct store *store, const struct change *change,
     store->meta.sessions++;
     if (record_session(store, change, &account, err) != 0) return OUTCOME_FAILED;
     if (signup_requests_expire(store, change->at_ms, err) != 0) return OUTCOME_FAILED;
+    if (once_note(store, &change->extension.proof, err) != 0) return OUTCOME_FAILED;
     if (note_signin_fields(store, change, account.created, err) != 0) return OUTCOME_FAILED;
     int rc = (forgotten ? keep_one_reset : keep_few)(store, account.created, change, err);
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;

@@ -27,13 +27,6 @@ static inline bool row_id(struct row *row, int column, struct uuid *id) {
     return row_bytes(row, column, id->bytes, sizeof id->bytes);
 }
 
-// Runs and ends a query. Returns 1 if it has a row, 0 if not, and -1 on error.
-static inline int row_exists(struct row *row, struct err *err) {
-    int found = row_next(row, err);
-    row_end(row);
-    return found;
-}
-
 // --- apps.c ------------------------------------------------------------------------------------------------
 int token_users_follow(struct store *store, const struct change *change, struct err *err); // TOKEN_...
 

@@ -86,7 +86,7 @@
     X(SIGNUP_REQUESTS_COUNT, true, "SELECT count(*) " SIGNUP_REQUESTS_WAITING)                               \
     X(SIGNUP_REQUEST_ADD, false,                                                                             \
       "INSERT OR REPLACE INTO signup_requests VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, "   \
-      "?13, iif(?14, 0, NULL), ?15, ?16)")                                                                   \
+      "?13, iif(?14, 0, NULL), ?15, ?16, '', '', 0)")                                                        \
     X(SIGNUP_REQUEST_DELETE, false, "DELETE FROM signup_requests WHERE id = ?1")                             \
     X(SIGNUP_REQUESTS_EXPIRE, false,                                                                         \
       "DELETE FROM signup_requests WHERE until_ms IS NULL AND created_ms <= " SIGNUP_CUTOFF)                 \

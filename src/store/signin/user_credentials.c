@@ -3,6 +3,7 @@
 
 #include "base/translatable.h"
 #include "store/directory/account_history.h"
+#include "store/directory/subjects.h"
 #include "store/signin/apps.h"
 #include "store/signin/logouts.h"
 #include "store/signin/signin_private.h"
@@ -120,7 +121,7 @@ int note_before(struct store *store, const struct account *account, struct answe
 // The node that verified the factor may not have seen its removal or suspension yet.
 enum outcome factor_meet(struct store *store, const struct change *change, struct err *err) {
     const struct signin_fields *signin = &change->signin;
-    if (signin->factors != 0 && !change->revised) return OUTCOME_DONE;
+    if (signin->factors & FACTOR_PROVIDER || (signin->factors != 0 && !change->revised)) return OUTCOME_DONE;
     if (signin->factors & FACTOR_PASSKEY) {
         struct stored_credential passkey;
         int found = store_credential(store, &signin->passkey, &passkey, err);
@@ -189,6 +190,7 @@ int credentials_follow_password(struct store *store, const struct change *change
     unsigned kinds = KIND(APP_PASSWORD) | (signed_in || link->suspends_passkeys ? 0u : KIND(PASSKEY)) |
                      (link->removes_totp ? KINDS_TOTP : 0u);
     if (!signed_in || change->signin.removes_ssh_keys) kinds |= KIND(SSH_KEY);
+    if (change_connects(change)) kinds = KIND(PASSKEY) | (uuid_is_nil(&change->link) ? 0u : kinds);
     struct str spared = change->signin.spares ? change->value : STR("");
     if (record_removals(store, change, account, kinds, spared, false, err) != 0 ||
         drop_kinds(store, account->created, kinds, spared, err) != 0)
@@ -377,6 +379,8 @@ static enum outcome permit_addition(struct store *store, const struct change *ch
     if (!own && !change->machine)
         return refuse_with(answer, OUTCOME_FORBIDDEN, "only the account itself can add credentials");
     if (own && answer->account.disabled) return OUTCOME_CREDENTIAL;
+    if (answer->account.connected && change->signin.credential_kind == CREDENTIAL_PASSKEY)
+        return refuse_with(answer, OUTCOME_TAKEN, IS_CONNECTED_HINT);
     outcome = once_meet(store, &change->signin.once, answer, err);
     if (outcome == OUTCOME_DONE) outcome = check_app(store, change, answer, err);
     return outcome == OUTCOME_DONE ? has_room(store, change, answer, err) : outcome;

@@ -13,7 +13,19 @@
 #include <cmocka.h>
 
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
+static inline void undo_migrations_after_39(struct store *store) {
+    const char *sql =
+        "DROP TABLE subjects; DROP INDEX accounts_expiring; DROP INDEX signup_requests_subject;"
+        "CREATE INDEX accounts_expiring ON accounts (expires_ms) WHERE expires_ms > 0 AND NOT disabled;"
+        "ALTER TABLE accounts DROP COLUMN connected; ALTER TABLE accounts DROP COLUMN lapsed;"
+        "ALTER TABLE requests DROP COLUMN connected; ALTER TABLE requests DROP COLUMN lapsed;"
+        "ALTER TABLE signup_requests DROP COLUMN issuer; ALTER TABLE signup_requests DROP COLUMN subject;"
+        "ALTER TABLE signup_requests DROP COLUMN verified";
+    assert_int_equal(store_exec(store, sql, NULL), 0);
+}
+
 static inline void undo_migrations_after_38(struct store *store) {
+    undo_migrations_after_39(store);
     assert_int_equal(store_exec(store, "DROP INDEX accounts_not_everybody", NULL), 0);
     const char *sql =
         "DROP INDEX accounts_guest; ALTER TABLE accounts DROP COLUMN guest;"

@@ -127,6 +127,7 @@ static const struct account_table {
     {"imported_authors", NOTHING, DELETES,
      .not_exported = "The author has no account, and each message has the name."},
     {"last_active", DELETES, NOTHING},
+    {"subjects", DELETES, NOTHING},
     {"logouts", UPDATES, NOTHING, .remains = "The UUID stays until the application has got the logout."},
     {"membership", DELETES, NOTHING},
     {"messages", NOTHING, DELETES},
