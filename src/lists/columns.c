@@ -1,8 +1,8 @@
 // Recognizes the columns of an import file by their headings. See columns.h.
 #include "lists/columns.h"
 
-#include "base/glyph.h"
 #include "lists/account_status.h"
+#include "lists/heading_name.h"
 #include "lists/row_doubts.h"
 #include "lists/slack_roles.h"
 
@@ -78,80 +78,26 @@ static const char loose_statuses[] = "state, estado";
 // Herald's exports can have these columns. An import cannot set them, and skips them without a remark.
 static const char read_only[] = "last_active has_password second_factors";
 
-#define NAME_MAX_BYTES 128 // a longer heading matches no column
-
 // --- names ----------------------------------------------------------------------------------------------
-
-struct name {
-    char text[NAME_MAX_BYTES + 1];
-};
-
-// Returns the ASCII equivalent of a fullwidth character, as typed on Japanese and Chinese keyboards, or 0 for
-// any other character.
-static unsigned char narrow(const struct buf *text, size_t at) {
-    const unsigned char *bytes = (const unsigned char *)text->data + at;
-    if (text->len - at < 3 || bytes[0] != 0xef || (bytes[1] != 0xbc && bytes[1] != 0xbd)) return 0;
-    unsigned offset = (bytes[1] - 0xbcu) * 64 + (bytes[2] & 0x3fu); // offset from U+FF00
-    return offset >= 0x01 && offset <= 0x5e ? (unsigned char)(offset + 0x20) : 0;
-}
-
-static bool is_plain(unsigned char byte) {
-    return byte >= 0x80 || (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z');
-}
-
-// Normalizes an ASCII heading without allocating. This fast path matters when each record has its own fields,
-// which takes thousands of comparisons per record.
-static struct name fold_ascii(struct str text) {
-    struct name name;
-    size_t len = 0;
-    for (size_t i = 0; i < text.len && len < NAME_MAX_BYTES; i++) {
-        char byte = text.ptr[i];
-        if (byte >= 'A' && byte <= 'Z') byte = (char)(byte - 'A' + 'a');
-        if (is_plain((unsigned char)byte)) name.text[len++] = byte;
-    }
-    name.text[len] = '\0';
-    return name;
-}
-
-// Normalizes a heading to its case-folded letters and digits.
-static struct name fold(struct str text) {
-    if (normal_is_ascii(text)) return fold_ascii(text);
-    struct name name = {""};
-    struct buf folded = {0};
-    size_t len = 0;
-    if (text_is_utf8(text) && normal_write(text, NORMAL_FOLDED, &folded) == 0) {
-        for (size_t i = 0; i < folded.len && len < NAME_MAX_BYTES; i++) {
-            unsigned char byte = (unsigned char)folded.data[i];
-            bool blank = byte == 0xc2 && i + 1 < folded.len && (unsigned char)folded.data[i + 1] == 0xa0;
-            bool quote = byte == 0xe2 && i + 2 < folded.len && (unsigned char)folded.data[i + 1] == 0x80;
-            unsigned char wide = narrow(&folded, i);
-            i += blank ? 1 : quote || wide ? 2 : 0; // a no-break space; typographic quotes and dashes
-            if (wide) byte = wide;
-            if (!blank && !quote && is_plain(byte)) name.text[len++] = (char)byte;
-        }
-    }
-    buf_free(&folded);
-    return name;
-}
 
 // A heading is matched in three forms: the whole text, the text in brackets, and the text before the
 // brackets.
 #define FORMS 3
-static void forms_of(struct str text, struct name forms[FORMS]) {
+static void forms_of(struct str text, struct heading_name forms[FORMS]) {
     const char *open = text.len > 0 ? memchr(text.ptr, '[', text.len) : NULL;
     size_t before = open ? (size_t)(open - text.ptr) : text.len;
     const char *close = open ? memchr(open, ']', text.len - before) : NULL;
-    forms[0] = fold(text);
-    forms[1] = forms[2] = (struct name){""};
+    forms[0] = heading_fold(text);
+    forms[1] = forms[2] = (struct heading_name){""};
     if (!close) return;
-    forms[1] = fold((struct str){open, (size_t)(close - open)});
-    forms[2] = fold((struct str){text.ptr, before});
+    forms[1] = heading_fold((struct str){open, (size_t)(close - open)});
+    forms[2] = heading_fold((struct str){text.ptr, before});
 }
 
 // The column headings of a file, each with its normalized forms for matching.
 struct headings {
     const struct str *texts;
-    struct name (*forms)[FORMS];
+    struct heading_name (*forms)[FORMS];
     size_t count;
 };
 
@@ -161,29 +107,29 @@ static bool is_inside(const struct headings *all, size_t at, const char *wanted)
     return strcmp(all->forms[at][1].text, wanted) == 0;
 }
 
-static bool has_form(const struct name forms[FORMS], const char *wanted) {
+static bool has_form(const struct heading_name forms[FORMS], const char *wanted) {
     for (size_t i = 0; i < FORMS; i++)
         if (wanted[0] && strcmp(forms[i].text, wanted) == 0) return true;
     return false;
 }
 
 bool columns_is_named(struct str heading, struct str name) {
-    struct name forms[FORMS];
+    struct heading_name forms[FORMS];
     forms_of(heading, forms);
-    return has_form(forms, fold(name).text);
+    return has_form(forms, heading_fold(name).text);
 }
 
 // Takes the next name from a comma-separated list. Returns false at the end.
-static bool next_name(const char **list, struct name *name) {
+static bool next_name(const char **list, struct heading_name *name) {
     size_t len = strcspn(*list, ",");
     if (!**list) return false;
-    *name = fold((struct str){*list, len});
+    *name = heading_fold((struct str){*list, len});
     *list += len + ((*list)[len] == ',');
     return true;
 }
 
 static bool is_listed(const struct headings *all, size_t at, const char *list) {
-    struct name name;
+    struct heading_name name;
     while (at != COLUMN_ABSENT && next_name(&list, &name))
         if (has_form(all->forms[at], name.text)) return true;
     return false;
@@ -208,7 +154,7 @@ static int find(const char *wanted, const struct headings *all, size_t *at, stru
 static int find_chosen(enum column column, const struct columns_choice *args, const struct headings *all,
                        size_t *at, struct err *err) {
     struct str chosen = args->names[column];
-    struct name wanted = fold(chosen);
+    struct heading_name wanted = heading_fold(chosen);
     if (chosen.len == 0) return 0;
     if (find(wanted.text, all, at, err)) return -1;
     if (*at != COLUMN_ABSENT || args->optional & 1u << column) return 0;
@@ -217,7 +163,7 @@ static int find_chosen(enum column column, const struct columns_choice *args, co
 }
 
 static int find_known(const char *list, const struct headings *all, size_t *at, struct err *err) {
-    struct name name;
+    struct heading_name name;
     while (*at == COLUMN_ABSENT && next_name(&list, &name))
         if (find(name.text, all, at, err)) return -1;
     return 0;
@@ -244,13 +190,14 @@ static bool is_numbered(const char *heading, const char *name) {
 static void find_all(enum column column, const struct columns_choice *args, const struct headings *all,
                      struct column_places *columns) {
     const char *list = known[column].names;
-    struct name names[32];
+    struct heading_name names[32];
     size_t count = 0;
     while (count < sizeof names / sizeof *names && next_name(&list, &names[count])) count++;
     for (size_t i = 0; i < all->count; i++) {
-        const struct name *forms = all->forms[i];
+        const struct heading_name *forms = all->forms[i];
         // As a status, any date in a chosen column such as "Disabled on" would disable the user at once.
-        if (args->given[COLUMN_EXPIRES] && has_form(forms, fold(args->names[COLUMN_EXPIRES]).text)) continue;
+        if (args->given[COLUMN_EXPIRES] && has_form(forms, heading_fold(args->names[COLUMN_EXPIRES]).text))
+            continue;
         bool is =
             column != COLUMN_GROUPS && account_status_column(forms[forms[2].text[0] ? 2 : 0].text) == column;
         for (size_t k = 0; k < count && !is; k++)
@@ -276,7 +223,7 @@ static void add_candidate(struct column_places *columns, enum column column, siz
 static size_t add_candidates(const char *list, const struct headings *all, enum column column,
                              struct column_places *columns) {
     size_t before = columns->candidate_count;
-    struct name name;
+    struct heading_name name;
     while (next_name(&list, &name)) {
         size_t at = COLUMN_ABSENT;
         if (find(name.text, all, &at, NULL)) continue;
@@ -324,7 +271,7 @@ static int find_weak_login(const struct columns_choice *args, const struct headi
                            struct column_places *columns, struct err *err) {
     size_t *at = &columns->at[COLUMN_LOGIN];
     const char *list = weak_logins;
-    struct name name;
+    struct heading_name name;
     while (next_name(&list, &name)) {
         size_t other = COLUMN_ABSENT;
         if (find(name.text, all, &other, err)) return -1;
@@ -547,9 +494,10 @@ int columns_tell(const struct column_places *columns, const struct str *names, s
     int status = tell_found(columns, names, &found);
     for (size_t i = 0; i < count && !status; i++) {
         has_dates |= columns->at[COLUMN_EXPIRES] == i;
-        if (columns_is(columns, i) || text_has(read_only, names[i]) || fold(names[i]).text[0] == '\0')
+        if (columns_is(columns, i) || text_has(read_only, names[i]) || heading_fold(names[i]).text[0] == '\0')
             continue;
-        may_have_dates |= strstr(fold(names[i]).text, "expir") || strstr(fold(names[i]).text, "ablauf");
+        may_have_dates |=
+            strstr(heading_fold(names[i]).text, "expir") || strstr(heading_fold(names[i]).text, "ablauf");
         if (told++ < TOLD_MOST)
             status = buf_printf(&unused, "%s\"%.*s\"", told > 1 ? ", " : "", (int)names[i].len, names[i].ptr);
     }

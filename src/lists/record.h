@@ -42,6 +42,8 @@ int record_add_own_group(struct list_record *record, struct str name);
 // Adds the groups listed in `text`. The separator is a semicolon or line break if the text has one, otherwise
 // a vertical bar, otherwise a comma.
 int record_add_groups(struct list_record *record, struct str text);
+// Keeps the first of equal group names. Returns -1 and sets `err` if too many remain.
+int record_drop_duplicate_groups(const struct list *reader, struct buf *groups, struct err *err);
 // Appends a group name so that the functions above read it back unchanged. A name that they would split or
 // change is written in LDAP form: "cn=Sales\3B North".
 int record_write_group(struct buf *out, struct str name);
