@@ -164,8 +164,10 @@ const char *const core_schemas[] = {
     "            type: object",
     "            required: [line, login, why]",
     ("            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: "
-     "string}, code: {type: string, description: \"It is `sub_dropped` if `columns` could keep a "
-     "`sub` as the UUID, `disabled` if a refused line disables "
+     "string}, code: {type: string, description: \"It is `sub_dropped` or `id_dropped` if `columns` could "
+     "keep a "
+     "`sub` or an `id` as the UUID, `factor_dropped` if a second factor is lost, `disabled` if a refused "
+     "line disables "
      "the account, or `status` if the note explains the "
      "status of a guest, a leaver or an expired account.\"}}"),
     "        lines:",

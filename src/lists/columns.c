@@ -354,6 +354,10 @@ static void find_past(const struct columns_choice *args, const struct headings *
     bool settled = ours || args->given[COLUMN_UUID];
     columns->entry_uuid = settled ? COLUMN_ABSENT : find_one("entryUUID", all);
     columns->sub = settled ? COLUMN_ABSENT : find_one("sub", all);
+    columns->keycloak.totp = find_one("totp", all);
+    bool of_keycloak =
+        columns->keycloak.totp != COLUMN_ABSENT || find_one("createdTimestamp", all) != COLUMN_ABSENT;
+    columns->keycloak.id = settled || !of_keycloak ? COLUMN_ABSENT : find_one("id", all);
 }
 
 // Resolves ambiguous status columns. In Microsoft's "Block sign in" column, "yes" means blocked, although the
@@ -389,6 +393,7 @@ static void find_roles(const struct columns_choice *args, const struct headings 
     columns->role_names = columns_ignores(args, COLUMN_GUEST) ? COLUMN_ABSENT : find_one("roles", all);
     columns->user_type = columns_ignores(args, COLUMN_GUEST) ? COLUMN_ABSENT : find_one("user type", all);
     columns->role_status = find_one("status", all);
+    columns->keycloak.client = find_one("serviceAccountClientId", all);
     for (size_t i = 0; i < all->count && columns->role_count < COLUMN_ROLES; i++) {
         enum slack_role role = slack_role_of_heading(all->forms[i][0].text);
         if (role == SLACK_MEMBER || columns_is(columns, i) || columns_ignores(args, slack_role_column(role)))

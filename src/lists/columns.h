@@ -92,11 +92,16 @@ struct column_places {
     size_t secrets[2]; // The password and hash columns by their headings, even if --columns ignores them.
     size_t entry_uuid; // The column entryUUID, unless --columns has a choice for the UUID.
     size_t sub;        // The same for the column sub, which holds the subject of OpenID Connect.
-    bool lone_uuid;    // The column uuid may be another product's, so only its valid values count.
-    bool bare_id;      // The ID column is headed just "id".
-    bool ambiguous;    // Several columns could be the login, and the admin must choose.
-    bool loose;        // the status column may instead hold a state or province
-    bool mixed;        // the password column may also contain hashes
+    struct {
+        size_t id;     // Keycloak sends this column as the sub. It is absent like `entry_uuid`.
+        size_t totp;   // The user has an authenticator app.
+        size_t client; // The user is the service account of the client in this column.
+    } keycloak;
+    bool lone_uuid; // The column uuid may be another product's, so only its valid values count.
+    bool bare_id;   // The ID column is headed just "id".
+    bool ambiguous; // Several columns could be the login, and the admin must choose.
+    bool loose;     // the status column may instead hold a state or province
+    bool mixed;     // the password column may also contain hashes
 };
 
 // The parsed --columns option, which maps fields to headings. An empty heading means that the field is not

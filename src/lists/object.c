@@ -259,16 +259,19 @@ static int take_credential(struct list *reader, const struct value *credential, 
 }
 
 static int take_credentials(struct list *reader, const struct members *members, struct texts *texts) {
-    const struct value *credential;
-    for (size_t i = 0; i < members->count && !reader->chosen->given[COLUMN_HASH]; i++) {
+    const struct value *credential, *password = NULL;
+    for (size_t i = 0; i < members->count; i++) {
         struct value_walk walk = value_walk(members->values[i]);
         if (!members->values[i] || !str_equal_text(members->names[i], "credentials")) continue;
-        while ((credential = value_next(&walk)))
-            if (str_equal_text(value_member_text(credential, "type"), "password") &&
+        while ((credential = value_next(&walk))) {
+            struct str type = value_member_text(credential, "type");
+            texts->drops_factor |= type.len > 0 && text_has("otp webauthn webauthn-passwordless", type);
+            if (!password && str_equal_text(type, "password") &&
                 value_member_text(credential, "secretData").len > 0)
-                return take_credential(reader, credential, texts);
+                password = credential;
+        }
     }
-    return 0;
+    return password && !reader->chosen->given[COLUMN_HASH] ? take_credential(reader, password, texts) : 0;
 }
 
 enum list_result record_take_members(struct list *reader, const struct members *members,

@@ -10,10 +10,10 @@ struct texts {
     char times[2][CLOCK_RFC3339_SIZE]; // storage for normalized timestamps
     bool locked;                       // A password or hash column marks the account as locked.
     bool digest;                       // The clear-text password looks like a digest.
-    bool drops_uuid;                   // The row has an entryUUID that is not imported.
-    bool drops_sub;                    // The row has a sub that is not imported.
-    bool invalid;                      // The caller has already set the error that refuses the row.
-    bool own;                          // The row is a JSON line from `herald export`.
+    bool drops_factor;                 // The row has a second factor.
+    enum list_id dropped_id;
+    bool invalid;         // The caller has already set the error that refuses the row.
+    bool own;             // The row is a JSON line from `herald export`.
     bool exported;        // The row has a value for has_password, or for both uuid and created_at.
     bool has_full_name;   // The full name has its own column, and is not joined from its parts.
     bool drops_attribute; // The row has an invalid first or last name, which is left out.

@@ -2,6 +2,7 @@
 #include "lists/row_doubts.h"
 
 #include "base/uuid.h"
+#include "lists/account_status.h"
 #include "lists/password_field.h"
 
 #include <stdio.h>
@@ -64,14 +65,36 @@ static void check_login(struct list *reader, const struct str *cells, const stru
             (unsigned long long)reader->line, (int)id.len, id.ptr, rivals);
 }
 
+#define ID_DROPPED(field)                                                                                    \
+    "the " field " is not imported, so applications that know users by it will not recognize them; to keep " \
+    "it, create the accounts with --columns uuid=" field
+
+const char *list_id_dropped(enum list_id id) {
+    static const char *const warnings[LIST_ID_COUNT] = {[LIST_ID_ENTRY_UUID] = ID_DROPPED("entryUUID"),
+                                                        [LIST_ID_SUB] = ID_DROPPED("sub"),
+                                                        [LIST_ID_KEYCLOAK] = ID_DROPPED("id")};
+    return warnings[id];
+}
+
+static bool has_uuid(const struct str *cells, size_t at) {
+    struct uuid uuid;
+    return at != COLUMN_ABSENT && uuid_parse(record_trim(cells[at]), &uuid);
+}
+
+// An account keeps only one ID. A directory's export has a sub only if the admin added it for that purpose.
+static enum list_id find_dropped_id(const struct str *cells, const struct column_places *row) {
+    if (has_uuid(cells, row->sub)) return LIST_ID_SUB;
+    if (has_uuid(cells, row->keycloak.id)) return LIST_ID_KEYCLOAK;
+    return row->entry_uuid != COLUMN_ABSENT && cells[row->entry_uuid].len > 0 ? LIST_ID_ENTRY_UUID
+                                                                              : LIST_ID_NONE;
+}
+
 void row_doubts_check(struct list *reader, const struct str *cells, const struct column_places *row,
                       struct texts *texts) {
     check_login(reader, cells, row);
-    // An account keeps only one ID. A directory's export has a sub only if the admin added it for that purpose.
-    struct uuid sub;
-    texts->drops_sub = row->sub != COLUMN_ABSENT && uuid_parse(record_trim(cells[row->sub]), &sub);
-    texts->drops_uuid =
-        !texts->drops_sub && row->entry_uuid != COLUMN_ABSENT && cells[row->entry_uuid].len > 0;
+    texts->dropped_id = find_dropped_id(cells, row);
+    texts->drops_factor = row->keycloak.totp != COLUMN_ABSENT &&
+                          account_status_truth(record_trim(cells[row->keycloak.totp])) == 1;
     // A lock also counts if the admin imports the users without their passwords.
     for (size_t i = 0; i < 2; i++) {
         size_t at = row->secrets[i];

@@ -33,7 +33,9 @@ static struct str cell_at(const struct str *cells, size_t at) {
 }
 
 enum slack_role slack_role_of_row(const struct column_places *columns, const struct str *cells) {
-    if (slack_is_slackbot(cell_at(cells, columns->slack_id))) return SLACK_BOT;
+    if (slack_is_slackbot(cell_at(cells, columns->slack_id)) ||
+        cell_at(cells, columns->keycloak.client).len > 0)
+        return SLACK_BOT;
     enum slack_role role = account_status_role(cell_at(cells, columns->at[COLUMN_STATUS]));
     if (role == SLACK_MEMBER && (account_status_role(cell_at(cells, columns->role_status)) == SLACK_GUEST ||
                                  account_status_role(cell_at(cells, columns->user_type)) == SLACK_GUEST ||

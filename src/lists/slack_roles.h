@@ -1,5 +1,5 @@
-// Recognizes the guests and bots in Slack's member list (CSV) and in its users.json, and the guests in the exports of
-// Mattermost and Microsoft Entra ID.
+// Recognizes the guests and bots in Slack's member list (CSV) and in its users.json, the guests in the exports of
+// Mattermost and Microsoft Entra ID, and Keycloak's service accounts, which count as bots.
 #pragma once
 
 #include "lists/columns.h"

@@ -105,6 +105,7 @@ static enum exits import_file(struct import *import) {
                                           .replace_groups = args->replace_groups,
                                           .disable_missing = args->disable_missing};
     import->still_disabled.names_all = args->dry_run && args->update; // The admin decides who returns.
+    import->lost_factor.names_all = true;
     if (work_open(import, &err)) {
         say("%s", err.text);
         return EXIT_USAGE;

@@ -115,7 +115,8 @@ const sortNotes = (notes) => ({
   disabled: notes.filter(({ code }) => code === "disabled"),
   status: notes.filter(({ code }) => code === "status"),
   moves: notes.filter(({ code }) => code === "rare_move"),
-  other: notes.filter(({ code = "" }) => !["disabled", "status", "rare_move"].includes(code)),
+  factors: notes.filter(({ code }) => code === "factor_dropped"),
+  other: notes.filter(({ code = "" }) => !["disabled", "status", "rare_move", "factor_dropped"].includes(code)),
 });
 
 /** @type {Tab} */
@@ -333,7 +334,7 @@ export const open = (root, page) => {
       ),
       seen.first.length < all && make("div", "foot soft", `First ${seen.first.length} of ${all.toLocaleString()}`),
     );
-    const { disabled, status, moves, other } = sortNotes(seen.notes);
+    const { disabled, status, moves, factors, other } = sortNotes(seen.notes);
     const what = make(
       "div",
       "sheet form",
@@ -357,6 +358,7 @@ export const open = (root, page) => {
         ...countNotes("to disable anyway:", disabled, "disabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
         ...countNotes("with a rare change of groups. Check that these are the same people:", moves, "moves.csv"),
+        ...countNotes("without their second factor:", factors, "second-factors.csv"),
         ...countNotes("to review:", other, "check.csv"),
       ),
     );
@@ -370,6 +372,8 @@ export const open = (root, page) => {
     // A column named "sub" can also hold other values than IDs.
     if (seen.notes.some(({ code }) => code === "sub_dropped"))
       offerIds("sub", "Applications that sign in with OpenID Connect recognize users by their sub.", "Keep each user’s sub");
+    if (seen.notes.some(({ code }) => code === "id_dropped"))
+      offerIds("id", "Applications that signed in with Keycloak recognize users by their id.", "Keep each user’s id");
     offerIds(
       "entryuuid",
       "Applications that used your old directory may recognize users by their entryUUID.",
@@ -540,11 +544,12 @@ export const open = (root, page) => {
           page.about.mail ? "Create passwords or send invitations…" : "Create passwords or invitation links…",
         );
       const heading = make("h2", { tabIndex: -1 }, over ? results : `Stopped: ${results}`);
-      const { disabled, status } = sortNotes(notes);
+      const { disabled, status, factors } = sortNotes(notes);
       const changes = [
         ...countNames(groups.length === 1 ? "new group: " : "new groups: ", groups),
         ...countNotes("disabled anyway:", disabled, "disabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
+        ...countNotes("without their second factor:", factors, "second-factors.csv"),
       ];
       settings.hidden = over;
       // Let the admin choose the same file again after correcting it.

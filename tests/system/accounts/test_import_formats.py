@@ -6,10 +6,11 @@ tests/unit/lists covers the rules for single values. These tests cover what need
 import base64
 import hashlib
 import json
+import re
 import uuid
 
 import pytest
-from herald_harness import Http, new_name
+from herald_harness import Http, keycloak, new_name
 from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.importer import Importer
 from herald_harness.workbooks import archive, inline, ods, paragraphs, xlsx
@@ -229,6 +230,24 @@ def warnings_of(importer, name, text, columns=""):
         preview = http.request("POST", f"/v1/import?{query}", text.encode(), token=importer.token).json
     assert not preview["lines"] and "trouble" not in preview
     return str(preview["notes"])
+
+
+def test_a_keycloak_realm_warns_of_lost_ids_and_second_factors_and_skips_service_accounts(importer):
+    plain, app, key, listed, client = (new_name() for _ in range(5))
+    # A list from the admin API has no credentials.
+    users = [keycloak.user(plain), keycloak.user(app, "otp"), keycloak.service_account(client), keycloak.user(key, "webauthn"),
+             keycloak.user(listed, totp=True, credentials=[])]
+    text = keycloak.realm(*users)
+    for columns in "uuid=id", "uuid=":
+        assert "--columns uuid" not in importer.report(text, "preview", name="realm.json", columns=columns)
+    for options in ["preview"], []:
+        report = importer.report(text, *options, name="realm.json")
+        factors = "".join(line for line in report.splitlines() if "second factor" in line)
+        assert [login in factors for login in (plain, app, key, listed)] == [False, True, True, True]
+        assert report.count("--columns uuid=id") == 1 and f"service-account-{client} is a bot or a service account" in report
+    assert importer.user(f"service-account-{client}") is None and importer.signs_in(app, keycloak.PASSWORD)
+    assert not re.search("second factor|--columns uuid", importer.report(text, name="realm.json")), "existing accounts lose nothing"
+    assert "--columns uuid" not in importer.report(f"id,login\n{uuid.uuid4()},{new_name()}\n", "preview")
 
 
 def test_a_dropped_sub_is_reported_with_the_option_that_keeps_it(importer):

@@ -126,7 +126,7 @@ def test_slacks_guests_are_created_as_guests_and_its_bots_are_left_out(importer,
     text = slack_file(name, logins)
     for preview in ["preview"], []:
         report = importer.report(text, *preview, name=name)
-        assert re.findall(r"(\S+) is a bot in the file and is skipped", report) == bots
+        assert re.findall(r"(\S+) is a bot or a service account in the file", report) == bots
     for options in [], ["update"], YEARLY:
         assert "stay" not in importer.report(text, *options, name=name)
         users = map(importer.user, (member, single, multi))
@@ -175,7 +175,7 @@ def test_the_existing_account_of_a_bot_is_updated(importer):
     old, new = importer.add(), new_name()
     for preview in ["preview"], []:
         report = importer.report(f"login,status,suspended\n{old},Bot,yes\n{new},Bot,yes\n", "update", *preview)
-        assert re.findall(r"(\S+) is a bot in the file and is skipped", report) == [new]
+        assert re.findall(r"(\S+) is a bot or a service account in the file", report) == [new]
     assert importer.user(old)["disabled"] and not importer.user(new)
 
 

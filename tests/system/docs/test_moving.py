@@ -1,4 +1,4 @@
-"""Runs the commands of docs/admin/moving.md on files in the formats that lldap and Authelia export. All names are invented."""
+"""Runs the commands of docs/admin/moving.md on files in the formats that the other programs export. All names are invented."""
 
 import base64
 import csv
@@ -7,6 +7,7 @@ import re
 import subprocess
 
 import pytest
+from herald_harness import keycloak
 from herald_harness.clock import Deadline
 from herald_harness.command import command_environment, herald, herald_run, url
 from herald_harness.foreign_hashes import CHEAP_SCRYPT, PASSWORD
@@ -83,6 +84,21 @@ def test_applications_recognize_the_users_after_the_import(paste, provider, tmp_
         assert (claims["email"], claims["groups"]) == (f"{login}@example.org", ["family"])
         assert not ids or claims["sub"] == ids[login]
     assert (claims["name"], claims["given_name"], claims["family_name"]) == (NAME, "Nora", "van der Veën")
+
+
+def test_applications_recognize_the_users_of_a_keycloak_realm(paste, provider, tmp_path):
+    nora = keycloak.user("nora", "otp", groups=["/family", "/staff/sales"])
+    (tmp_path / "export").mkdir()
+    (tmp_path / "export/acme-realm.json").write_text(
+        keycloak.realm(nora, keycloak.service_account("wiki"), keycloak.user("tim", enabled=False, emailVerified=False)))
+    done = paste("import export/acme-realm.json")
+    assert done.stdout.startswith("created 2, unchanged 0, skipped 1,") and "not imported: nora;" in done.stderr
+    assert "--columns" not in done.stderr and "look like a status" not in done.stderr
+    claims = claims_of(provider, "nora", keycloak.PASSWORD)
+    assert (claims["sub"], claims["email"], claims["name"]) == (nora["id"], "nora@example.org", "Nora Veen")
+    assert provider.manage("GET", "/v1/identities?login=nora&groups=true")["groups"] == ["family", "staff/sales"]
+    tim = provider.manage("GET", "/v1/identities?login=tim")
+    assert tim["disabled"] and not tim.get("email_verified")
 
 
 def test_an_account_that_was_imported_without_its_id_can_be_created_again(paste, provider):

@@ -5,7 +5,7 @@ import csv
 import sqlite3
 
 import pytest
-from herald_harness import Http, admin, eventually, new_name
+from herald_harness import Http, admin, eventually, keycloak, new_name
 from herald_harness.admin_page import ADMIN, ask, fits, load, look, show, signed_in, unfold, user, with_admin
 from herald_harness.browser import Driver
 from herald_harness.cluster import Cluster, needs_etcd
@@ -44,6 +44,23 @@ def test_the_import_asks_about_digests_and_offers_to_keep_the_entry_uuid(window,
     window.press("Import 1 user")
     window.reads("1 user imported")
     assert ask(roll, "GET", f"/v1/identities?login={login}")["uuid"] == old
+
+
+@pytest.mark.long
+def test_the_import_of_a_keycloak_realm_offers_to_keep_the_ids_and_names_lost_second_factors(window, roll, tmp_path):
+    user, file = keycloak.user(new_name(), "otp"), tmp_path / "acme-realm.json"
+    file.write_text(keycloak.realm(user, keycloak.service_account("wiki")))
+    window.press("Users")
+    window.press("Import users")
+    window.type("[type=file]:not([hidden])", str(file))
+    window.reads("without their second factor")
+    window.reads("is a bot or a service account")
+    window.press("Keep each user’s id")
+    window.wait("!document.body.innerText.includes('Keep each user')")
+    window.press("Import 1 user")
+    window.reads("1 user imported")
+    window.reads("without their second factor")
+    assert ask(roll, "GET", f"/v1/identities?login={user['username']}")["uuid"] == user["id"]
 
 
 @pytest.mark.long
