@@ -31,5 +31,5 @@ auth_lib = static_library('herald-auth',
   ) + [common_passwords],
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [base_foreign, cbor, cluster, oauth, serve, tree])
-auth = declare_dependency(link_with: auth_lib, include_directories: src, dependencies: [base_foreign, cbor, cluster, oauth, serve, tree])
+  dependencies: [base_foreign, cbor, cluster, oauth, serve, tree, upstream])
+auth = declare_dependency(link_with: auth_lib, include_directories: src, dependencies: [base_foreign, cbor, cluster, oauth, serve, tree, upstream])

@@ -10,6 +10,7 @@
 #include "net/smtp_settings.h"
 #include "serve/conn_limits.h"
 #include "stream/settings.h"
+#include "upstream/options.h"
 
 #include <stdbool.h>
 
@@ -77,6 +78,9 @@ struct config {
     struct ldap_settings ldap;
     struct smtp_settings smtp; // `password` is the content of smtp_password_file
     char smtp_password_file[CONFIG_PATH_MAX + 1];
+    struct upstream_options provider;
+    char provider_secret_file[CONFIG_PATH_MAX + 1];
+    char provider_secret[UPSTREAM_SECRET_MAX + 1]; // the content of that file
     struct {
         char address[128], join[1001];
         char detected[128]; // the address of config_detect, which applies if `address` is empty

@@ -214,7 +214,8 @@ static void resolve_mail(struct config *config, struct complaints *complaints) {
     if (!mime_address_is_safe(smtp->from))
         complain(complaints, place, "smtp needs mail_from, a plain address such as herald@example.org");
     option_place(config, OPTION_smtp_password_file, place);
-    if (config->smtp_password_file[0] && smtp_password_file_read(config, &err) != 0)
+    if (config->smtp_password_file[0] && password_file_read(config->smtp_password_file, config->smtp.password,
+                                                            sizeof smtp->password, &err) != 0)
         complain(complaints, place, "%s", err.text);
     option_place(config, OPTION_smtp_ca, place);
     if (smtp->ca[0] && access(smtp->ca, R_OK) != 0)
@@ -225,6 +226,62 @@ static void resolve_mail(struct config *config, struct complaints *complaints) {
             "smtp is set but address is not, so links in e-mails name the HTTP listener; set address\n");
     if (config->http.web == WEB_NO)
         buf_printf(&complaints->warnings, "links in e-mails open the web UI, which is off; set web = yes\n");
+}
+
+static void complain_at(const struct config *config, enum option_id id, const char *fault,
+                        struct complaints *complaints) {
+    char place[OPTION_PLACE_SIZE];
+    option_place(config, id, place);
+    if (fault) complain(complaints, place, "%s", fault);
+}
+
+static void check_without_provider(const struct config *config, struct complaints *complaints) {
+    char place[OPTION_PLACE_SIZE];
+    struct config defaults;
+    config_defaults(&defaults);
+    for (unsigned i = 0; i < OPTION_COUNT; i++) {
+        enum option_id id = (enum option_id)i;
+        const char *key = option_of(id)->key;
+        if (!str_starts_with(str_of(key), "provider_") || option_same(config, &defaults, id)) continue;
+        option_place(config, id, place);
+        complain(complaints, place, "%s requires provider: set that too, or remove this option", key);
+    }
+}
+
+// Validates the options of the upstream provider, and reads the client secret.
+static void resolve_provider(struct config *config, struct complaints *complaints) {
+    const struct upstream_options *provider = &config->provider;
+    const struct {
+        const char *value, *fault;
+    } needed[] = {
+        {provider->client_id,
+         "provider needs provider_client_id, which the provider shows for this application"},
+        {config->provider_secret_file, "provider needs provider_secret_file, a file with the client secret"},
+        {provider->require, "provider needs provider_require, such as hd=example.org or groups=staff"},
+        {config->http.address,
+         "provider needs address, because the provider returns users to ADDRESS/signin"},
+    };
+    struct err err;
+    if (!provider->issuer[0]) {
+        check_without_provider(config, complaints);
+        return;
+    }
+    complain_at(config, OPTION_provider, upstream_check_issuer(provider), complaints);
+    for (size_t i = 0; i < sizeof needed / sizeof *needed; i++)
+        if (!needed[i].value[0]) complain_at(config, OPTION_provider, needed[i].fault, complaints);
+    if (provider->require[0])
+        complain_at(config, OPTION_provider_require, upstream_check_require(provider), complaints);
+    complain_at(config, OPTION_provider_subject, upstream_check_subject(provider), complaints);
+    if (config->provider_secret_file[0] &&
+        password_file_read(config->provider_secret_file, config->provider_secret,
+                           sizeof config->provider_secret, &err) != 0) {
+        char fault[sizeof err.text + 32];
+        (void)snprintf(fault, sizeof fault, "provider_secret_file: %s", err.text);
+        complain_at(config, OPTION_provider_secret_file, fault, complaints);
+    }
+    if (config->http.web == WEB_NO)
+        complain_at(config, OPTION_web, "provider needs web = yes, because users sign in through the web UI",
+                    complaints);
 }
 
 static void check_tls(const struct config *config, struct complaints *complaints) {
@@ -346,6 +403,7 @@ static int finish(struct config *config, struct complaints *complaints) {
     lay_cluster(config, complaints);
     resolve_secret(config, complaints);
     resolve_mail(config, complaints);
+    resolve_provider(config, complaints);
     check_together(config, complaints);
     warn(config, complaints);
     warn_backup_dir(config, complaints);

@@ -482,6 +482,7 @@ struct daemon *daemon_open(struct config *config, const struct machine *machine,
     daemon->config = config;
     daemon->machine = machine;
     daemon->lock.fd = -1;
+    upstream_options_set(&config->provider);
     systemd_meet();
     if (make_parents(config, err) == 0 && (daemon->loop = loop_open(err)) &&
         (daemon->mailbox = mailbox_open(daemon->loop, daemon, err)) && watch_signals(daemon, err) == 0 &&

@@ -291,15 +291,12 @@ int secret_file_read(struct config *config, struct err *err) {
     return rc;
 }
 
-int smtp_password_file_read(struct config *config, struct err *err) {
-    char *password = config->smtp.password;
-    size_t most = sizeof config->smtp.password - 1;
+int password_file_read(const char *path, char *password, size_t size, struct err *err) {
     struct buf bytes = {0};
-    int rc = read_secret_line(config->smtp_password_file, most, &bytes, err);
-    if (rc == 0 && (bytes.len == 0 || !str_copy(buf_str(&bytes), password, most + 1) ||
+    int rc = read_secret_line(path, size - 1, &bytes, err);
+    if (rc == 0 && (bytes.len == 0 || !str_copy(buf_str(&bytes), password, size) ||
                     strcspn(password, "\r\n") != bytes.len))
-        rc = err_set(err, ERR_INVALID, "%s must contain one line, 1 to %zu bytes", config->smtp_password_file,
-                     most);
+        rc = err_set(err, ERR_INVALID, "%s must contain one line, 1 to %zu bytes", path, size - 1);
     buf_wipe(&bytes);
     return rc;
 }

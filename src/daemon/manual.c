@@ -31,6 +31,13 @@ static const char *const more[OPTION_COUNT] = {
                     "loopback. Write `%40` "
                     "for an `@` in the user name. Without this option the server sends no e-mail.",
     [OPTION_smtp_ca] = "It replaces the system's CAs, and makes verified TLS mandatory on loopback too.",
+    [OPTION_provider] =
+        "It must equal the `issuer` of the provider's discovery document, including any final "
+        "slash. It needs `provider_client_id`, `provider_secret_file`, `provider_require` and "
+        "`address`. Register `ADDRESS/signin` as the redirect URI. Use the same values on all nodes.",
+    [OPTION_provider_require] =
+        "The claim must equal the value, or be an array that contains it. Use `everybody` "
+        "only with a provider that has nobody but your own users.",
     [OPTION_ldap_base] =
         "It must start with `dc=`, `o=` or `ou=`. Use the same value on all nodes of a cluster.",
     [OPTION_http] =

@@ -75,6 +75,22 @@
       "CA certificates (PEM) for the mail server")                                                           \
     X(mail_from, TEXT, smtp.from, "", "0", "254", NULL, RELOAD, SERVER,                                      \
       "sender's address for e-mail, such as herald@example.org")                                             \
+    X(provider, TEXT, provider.issuer, "", "0", "255", NULL, RESTART, SERVER,                                \
+      "issuer URL of an OpenID provider that signs users in")                                                \
+    X(provider_client_id, TEXT, provider.client_id, "", "0", "255", NULL, RESTART, SERVER,                   \
+      "this server's client ID at the provider")                                                             \
+    X(provider_secret_file, PATH, provider_secret_file, "", "0", "4000", NULL, RELOAD, SERVER,               \
+      "file that contains the client secret; mode 0600")                                                     \
+    X(provider_require, TEXT, provider.require, "", "0", "255", NULL, RESTART, SERVER,                       \
+      "CLAIM=VALUE that every sign-in needs, or everybody")                                                  \
+    X(provider_name, TEXT, provider.name, "", "0", "64", NULL, RESTART, SERVER,                              \
+      "name on the sign-in button; empty: its host")                                                         \
+    X(provider_subject, TEXT, provider.subject, "sub", "1", "255", NULL, RESTART, SERVER,                    \
+      "claim that identifies a user; Entra needs oid")                                                       \
+    X(provider_second_factor, CHOICE, provider.second_factor, "no", "no|yes", NULL, NULL, RESTART, SERVER,   \
+      "the provider enforces a second factor")                                                               \
+    X(provider_lapse, DURATION, provider.lapse_ms, "7d", "10s", "365d", NULL, RESTART, SERVER,               \
+      "how long an account lasts without a sign-in")                                                         \
     X(push_origins, TEXT, http.push_origins, PUSH_ORIGINS_DEFAULT, "0", "1000", NULL, RELOAD, SERVER,        \
       "permitted push services; empty: no push")                                                             \
     X(allow_origin, TEXT, http.allow_origin, "", "0", "1000", NULL, RELOAD, SERVER,                          \

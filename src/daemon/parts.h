@@ -18,8 +18,8 @@ int file_read(const char *path, size_t max, struct buf *bytes, bool *is_exposed,
 
 // file.c: takes the server secret from config->secret_file; refuses a file that others may read.
 int secret_file_read(struct config *config, struct err *err);
-// file.c: reads config->smtp.password from config->smtp_password_file in the same way.
-int smtp_password_file_read(struct config *config, struct err *err);
+// file.c: reads the password for another service in the same way, into `size` bytes.
+int password_file_read(const char *path, char *password, size_t size, struct err *err);
 
 // config.c: sets one option and its origin, or complains at `place`. A list starts afresh with a new kind of origin.
 void config_set(struct config *config, enum option_id id, struct str value, struct config_origin origin,

@@ -22,7 +22,7 @@ from sources import CODE, NAMED, ROOT, changed, files, includes, is_named, lines
 
 # The layer of each folder. A folder may include only its own headers and those of lower layers.
 FLOORS = {"base": 0, "wire": 1, "net": 1, "store": 2, "tree": 2, "etcd": 2, "lists": 2, "serve": 2, "oauth": 2, "render": 2,
-          "cluster": 3, "languages": 3, "auth": 4, "stream": 5, "notify": 6, "http": 7, "ldap": 7, "daemon": 8}
+          "upstream": 2, "cluster": 3, "languages": 3, "auth": 4, "stream": 5, "notify": 6, "http": 7, "ldap": 7, "daemon": 8}
 SIDES = {"client": {"base", "wire", "net"}, "ask": {"base", "net"},
          "cli": {"base", "wire", "net", "store", "lists", "render", "client", "ask"}}
 # The layers within a folder, where "" is the folder itself. main.c may include all of them.
@@ -31,7 +31,7 @@ DRAWERS = {"cli": {"": 0, "local": 1, "connect": 2, "manage": 3, "site_file": 4,
            "cluster": {"": 0, "log": 1, "files": 2, "merge": 3, "members": 4}}
 
 # Folders that must be free of I/O, with the folders that they may include.
-PURE = {"tree": {"base", "wire"}, "oauth": {"base", "wire"}}
+PURE = {"tree": {"base", "wire"}, "oauth": {"base", "wire"}, "upstream": {"base", "wire"}}
 PURE_SYSTEM = set("assert inttypes limits stdarg stdbool stddef stdint stdio stdlib string uthash utlist".split())
 CLOCKS = {"base/clock.h", "base/timing.h"}
 SYSTEM_CALLS = re.compile(r"(?<![\w.>])(?:socket|bind|listen|accept4?|connect|shutdown|send(?:to|m?msg)?|recv(?:from|m?msg)?|"

@@ -12,6 +12,7 @@
 #include "net/tls_certificate.h"
 #include "serve/conn_limits.h"
 #include "store/files/avatars.h"
+#include "upstream/options.h"
 #include "wire/value.h"
 
 #include <inttypes.h>
@@ -52,6 +53,9 @@ void about_get(struct call *call) {
     if (has_logo) rc |= buf_printf(body, ",\"logo\":%" PRIu64, logo.version);
     if (settings->is_private) rc |= buf_append_text(body, ",\"private\":true");
     if (mailer_is_enabled(worker->server->mailer)) rc |= buf_append_text(body, ",\"mail\":true");
+    if (upstream_options()->issuer[0])
+        rc |= buf_append_text(body, ",\"provider\":") |
+              value_write_text(body, str_of(upstream_options()->name));
     if (!proposer_public_stream(worker->proposer)) rc |= buf_append_text(body, ",\"public_stream\":false");
     if (settings->address[0])
         rc |= buf_append_text(body, ",\"address\":") | value_write_text(body, str_of(settings->address));
