@@ -3298,7 +3298,7 @@ paths:
       tags: [sessions]
       summary: Create a challenge
       description: >-
-        Starts a sign-in with a passkey (`sign_in`, without authentication), or the setup of a passkey or an authenticator app. A challenge works once, for five minutes (`totp`: ten).
+        Starts a sign-in with a passkey (`sign_in`) or through the upstream provider (`provider`), which need no authentication, or the setup of a passkey or an authenticator app. A challenge works once, for five minutes (`totp` and `provider`: ten).
       security: [{}, {session: []}]
       parameters:
         - name: Herald-Clock
@@ -8098,6 +8098,56 @@ paths:
           $ref: '#/components/responses/Problem'
         "503":
           $ref: '#/components/responses/Problem'
+  /v1/proofs:
+    post:
+      operationId: createProof
+      tags: [sessions]
+      summary: Redeem a provider's code
+      description: >-
+        Finishes a sign-in at the upstream provider. It keeps the connected account from lapsing, or enables it after a lapse. The proof lasts five minutes, and one challenge opens one session.
+      security: [{}, {session: []}]
+      parameters:
+        - name: Herald-Clock
+          in: header
+          schema: {type: string}
+          description: "A database revision (EPOCH.CLOCK) from an earlier response. The server waits until it has reached this revision."
+        - name: Herald-Consistency
+          in: header
+          schema: {enum: [local, causal, linearizable]}
+          description: "The consistency level for reads."
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewProof'}
+            example: {challenge: q0Zr8yT1, state: k3xw7a, code: 4-0AbCd}
+      responses:
+        "201":
+          description: Created.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Proof'}
+              example: {proof: Zk81pQw2, connected: true, label: alice@example.org, login: alice}
+        "400":
+          $ref: '#/components/responses/Problem'
+        "401":
+          $ref: '#/components/responses/Problem'
+        "403":
+          $ref: '#/components/responses/Problem'
+        "409":
+          $ref: '#/components/responses/Problem'
+        "411":
+          $ref: '#/components/responses/Problem'
+        "413":
+          $ref: '#/components/responses/Problem'
+        "415":
+          $ref: '#/components/responses/Problem'
+        "422":
+          $ref: '#/components/responses/Problem'
+        "429":
+          $ref: '#/components/responses/Problem'
+        "503":
+          $ref: '#/components/responses/Problem'
 components:
   headers:
     Replayed:
@@ -8512,6 +8562,7 @@ components:
         address: {type: string, description: The option `address`. Absent if unset.}
         private: {type: boolean, description: Present if the server is private.}
         mail: {type: boolean, description: Present if the server can send e-mail.}
+        provider: {type: string, description: The name of the upstream OpenID provider. Absent without one.}
         public_stream: {type: boolean, description: Present only while `herald.public_stream` is off.}
         stream_port: {type: integer, format: int32, description: The TCP port of the stream protocol.}
         stream_tls: {type: boolean, description: Whether that port accepts TLS.}
@@ -8937,12 +8988,14 @@ components:
       additionalProperties: false
       required: [kind]
       properties:
-        kind: {enum: [sign_in, passkey, totp]}
+        kind: {enum: [sign_in, passkey, totp, provider]}
+        mode: {enum: [silent, fresh], description: "Asks the provider to show no page, or to authenticate again."}
     Challenge:
       type: object
       required: [challenge]
       properties:
         challenge: {type: string, description: "In base64url. Decode it for the browser's WebAuthn API."}
+        location: {type: string, description: "For `provider`, the address to which the browser goes."}
         rp_id: {type: string, description: "The relying party ID, for `sign_in` and `passkey`."}
         user_handle: {type: string, description: "The `user.id` of a new passkey, in base64url."}
         exclude: {type: array, items: {type: string}, description: "The IDs of the user's passkeys, in base64url."}
@@ -10113,6 +10166,23 @@ components:
         properties:
           uuid: {$ref: '#/components/schemas/Uuid'}
           name: {type: string, description: The name as the text has it.}
+    NewProof:
+      type: object
+      additionalProperties: false
+      required: [challenge, state, code]
+      properties:
+        challenge: {type: string, description: A challenge of the kind `provider`.}
+        state: {type: string, description: From the query with which the provider returned the browser.}
+        code: {type: string, description: From the same query.}
+    Proof:
+      type: object
+      required: [proof, connected, label, login]
+      properties:
+        proof: {type: string}
+        connected: {type: boolean, description: Whether an account is connected to this user.}
+        label: {type: string, description: The user's address or name at the provider.}
+        login: {type: string, description: "That account's login, or else a proposal, which may be empty."}
+        waiting: {const: true, description: The user's sign-up awaits approval.}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object
@@ -10184,6 +10254,7 @@ components:
             - not_mailable
             - mail_failed
             - push_off
+            - provider_off
             - file_incomplete
             - changes_gone
             - length_required
@@ -10203,6 +10274,7 @@ components:
             - busy
             - clock_not_reached
             - storage_unavailable
+            - provider_unavailable
             - upgrade_pending
             - sign_out_pending
             - file_missing

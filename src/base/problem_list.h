@@ -24,6 +24,7 @@
     X(PARENT, "parent", "this federated server has no link to its parent")                                   \
     X(SLOW_DISK, "slow_disk", "the disk of a node is too slow for a cluster")                                \
     X(CERTIFICATE, "certificate", "the TLS certificate needs attention")                                     \
+    X(PROVIDER, "provider", "users cannot sign in through the provider")                                     \
     X(UPLOADS, "uploads", "the server cannot store uploaded files")                                          \
     X(FILES_MISSING, "files_missing", "uploaded files are missing or damaged")                               \
     X(DISK, "disk", "disk space is low")                                                                     \

@@ -34,6 +34,7 @@
 #include "daemon/systemd.h"
 #include "http/ops/startup_responder.h"
 #include "http/server.h"
+#include "http/upstream/client.h"
 #include "ldap/server.h"
 #include "net/inherited_sockets.h"
 #include "serve/input_budget.h"
@@ -121,6 +122,7 @@ static void begin_drain(struct daemon *daemon) {
     backup_schedule_stop(daemon->backups);
     daemon->draining = 2;
     proposer_lift_rates(daemon->proposer);
+    upstream_client_stop();
     http_server_drain(daemon->http, drained, daemon);
     ldap_server_drain(daemon->ldap);
     desk_stop(daemon->on.desk);
@@ -487,11 +489,13 @@ struct daemon *daemon_open(struct config *config, const struct machine *machine,
     if (make_parents(config, err) == 0 && (daemon->loop = loop_open(err)) &&
         (daemon->mailbox = mailbox_open(daemon->loop, daemon, err)) && watch_signals(daemon, err) == 0 &&
         open_tick(daemon, err) == 0 && open_cache(daemon, err) == 0 &&
-        open_storage(daemon, settings, err) == 0 && open_expiry(daemon, err) == 0 &&
-        open_serving(daemon, settings, err) == 0 && open_stream(daemon, settings, err) == 0 &&
-        open_ldap(daemon, settings, err) == 0 && open_http(daemon, settings, err) == 0 &&
-        open_membership(daemon, err) == 0 && open_backups(daemon, err) == 0 &&
-        workers_start(daemon->on.workers, err) == 0 && open_watchdog(daemon, err) == 0) {
+        open_storage(daemon, settings, err) == 0 &&
+        upstream_client_start(settings->http.address, config->provider_secret, err) == 0 &&
+        open_expiry(daemon, err) == 0 && open_serving(daemon, settings, err) == 0 &&
+        open_stream(daemon, settings, err) == 0 && open_ldap(daemon, settings, err) == 0 &&
+        open_http(daemon, settings, err) == 0 && open_membership(daemon, err) == 0 &&
+        open_backups(daemon, err) == 0 && workers_start(daemon->on.workers, err) == 0 &&
+        open_watchdog(daemon, err) == 0) {
         say_listening(daemon, settings);
         inherited_sockets_forget();
         if (!daemon->stopping) systemd_ready();
@@ -528,6 +532,7 @@ static void save_active_users(struct daemon *daemon) {
 void daemon_close(struct daemon *daemon) {
     if (!daemon) return;
     startup_responder_close(daemon->startup.responder);
+    upstream_client_stop();
     workers_stop(daemon->on.workers);
     backup_schedule_close(daemon->backups);
     stream_stop(daemon->stream);

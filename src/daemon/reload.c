@@ -6,6 +6,7 @@
 #include "base/secret.h"
 #include "daemon/option.h"
 #include "daemon/systemd.h"
+#include "http/upstream/client.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -136,6 +137,9 @@ static void reload_configuration(const struct reload_parts *parts) {
     log_lines(LOG_WARN, "configuration", buf_str(&complaints.warnings));
     log_changed(changed);
     apply(parts, fresh, &settings);
+    // The secret for another provider or client ID must not reach the present provider.
+    bool same_client = !changed[OPTION_provider] && !changed[OPTION_provider_client_id];
+    upstream_client_reload(settings.http.address, same_client ? fresh->provider_secret : NULL);
     problem_list_clear(LISTED_RELOAD);
     report_restart(changed);
     log_info(L_MSG("configuration reloaded"));

@@ -389,3 +389,10 @@ bool call_is_expected_account(const struct call *call) {
     struct uuid uuid;
     return expected.len == 0 || (uuid_parse(expected, &uuid) && uuid_equal(&uuid, &call->account.uuid));
 }
+
+struct uuid call_rate_id(const struct call *call, struct uuid id) {
+    struct address_key from = address_key(&call->conn->from);
+    id.bytes[0] ^= from.family;
+    for (size_t i = 0; i < sizeof from.bytes; i++) id.bytes[i + 1] ^= from.bytes[i];
+    return id;
+}

@@ -34,3 +34,6 @@ bool call_parse_clock(struct str text, uint64_t *epoch, uint64_t *clock);
 
 // Parses the Herald-Write-Concern header into call->copies.
 bool call_read_concern(struct call *call);
+
+// Combines an ID, which may be nil, and the client's address into an ID for a rate table.
+struct uuid call_rate_id(const struct call *call, struct uuid id);

@@ -27,6 +27,7 @@
 #include "http/signin/link_check.h"
 #include "http/signup/signup_routes.h"
 #include "http/unix/unix_routes.h"
+#include "http/upstream/upstream_routes.h"
 #include "http/webhooks/incoming.h"
 #include "http/webhooks/webhook_routes.h"
 
@@ -304,7 +305,7 @@ static const struct api_section *const sections[] = {
     &typing_api,       &status_api,      &privacy_api,     &forward_api,         &webhooks_api,
     &incoming_api,     &push_api,        &files_api,       &download_api,        &avatars_api,
     &erasure_api,      &signups_api,     &unix_api,        &account_history_api, &leavers_api,
-    &missed_api,       &user_status_api, &retention_api,   &group_names_api,
+    &missed_api,       &user_status_api, &retention_api,   &group_names_api,     &upstream_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 

@@ -18,6 +18,7 @@
 #include "http/routes.h"
 #include "http/server_private.h"
 #include "http/signup/signup_routes.h"
+#include "http/upstream/proof.h"
 #include "http/webhooks/incoming.h"
 #include "http/write_limit.h"
 #include "notify/logout_transport.h"
@@ -121,11 +122,13 @@ static int start(struct http_server *server, struct err *err) {
     server->avatar_changes = rate_table_open(AVATAR_CHANGES_MAX, AVATAR_CHANGES_WINDOW_MS);
     server->signup_guesses = rate_table_open(SIGNUP_GUESSES_MAX, SIGNUP_WINDOW_MS);
     server->signup_attempts = rate_table_open(SIGNUP_ATTEMPTS_MAX, SIGNUP_WINDOW_MS);
+    server->proof_failures = rate_table_open(PROOF_FAILURES_MAX, PROOF_FAILURES_WINDOW_MS);
     server->account_writes = rate_table_open(WRITE_LIMIT, WRITE_LIMIT_WINDOW_MS);
     if (server->workers == NULL || server->drain_mails == NULL || server->signed_in == NULL ||
         server->mail_limits == NULL || server->webhook_posts == NULL || server->avatar_changes == NULL ||
         server->account_writes == NULL || server->signup_guesses == NULL || server->signup_attempts == NULL ||
-        second_factors_init(&server->second_factors) != 0 || http_server_openapi(&server->document) != 0)
+        server->proof_failures == NULL || second_factors_init(&server->second_factors) != 0 ||
+        http_server_openapi(&server->document) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     server->mailer = mailer_open(err);
     if (server->mailer == NULL || start_sender(server, err) != 0) return -1;
@@ -315,6 +318,7 @@ void http_server_close(struct http_server *server) {
     rate_table_close(server->avatar_changes);
     rate_table_close(server->signup_guesses);
     rate_table_close(server->signup_attempts);
+    rate_table_close(server->proof_failures);
     rate_table_close(server->account_writes);
     buf_free(&server->document);
     free(server->drain_mails);

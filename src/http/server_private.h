@@ -48,6 +48,7 @@ struct http_server {
     struct rate_table *avatar_changes;  // limits the new avatars of each account
     struct rate_table *signup_guesses;  // limits the unknown sign-up links of each address
     struct rate_table *signup_attempts; // limits the unsuccessful sign-ups of each address and link
+    struct rate_table *proof_failures;  // limits the failed proofs of each address
     struct rate_table *account_writes;  // See write_limit.h.
     _Atomic unsigned resets_pending;    // "forgot password" requests whose link is not stored yet
     struct http_worker *workers;

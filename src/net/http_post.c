@@ -100,14 +100,17 @@ static void note_result(struct http_post *post, CURLcode code) {
     long status = 0;
     curl_easy_getinfo(post->handle, CURLINFO_RESPONSE_CODE, &status);
     post->status = status >= 200 ? (unsigned)status : 0;
-    if (post->status == 0)
+    if (post->keeps_body && code != CURLE_OK) post->status = 0;
+    if (post->keeps_body && post->received > HTTP_POST_RESPONSE_MAX)
+        set_error(post, "the receiver's response is longer than 64 KiB");
+    else if (post->status == 0)
         set_error(post, cause_of(code == CURLE_OK ? CURLE_WEIRD_SERVER_REPLY : code));
     else if (status >= 300)
         (void)snprintf(post->error, sizeof post->error, "the receiver responded with status %ld%s", status,
                        status < 400 ? ", and redirects are not followed" : "");
     if (status < 400) return;
     post->retry_after_ms = retry_after_ms(post);
-    if (post->explanation.len == 0)
+    if (post->explanation.len == 0 && !post->keeps_body)
         keep_explanation(post, str_of(header_of(post, "X-WNS-Error-Description")));
 }
 
@@ -136,7 +139,7 @@ static void detach(struct http_post *post) {
 void http_post_cancel(struct http_post *post) {
     if (!http_post_is_pending(post)) return;
     detach(post);
-    buf_free(&post->explanation);
+    buf_wipe(&post->explanation);
 }
 
 static void act(struct http_poster *poster, curl_socket_t fd, int events) {
@@ -150,7 +153,7 @@ static void act(struct http_poster *poster, curl_socket_t fd, int events) {
         detach(post);
         struct buf explanation = post->explanation; // `done` may free or restart the request.
         post->done(post);
-        buf_free(&explanation);
+        buf_wipe(&explanation);
     }
 }
 
@@ -227,9 +230,12 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *context) {
     struct http_post *post = context;
     long status = 0;
     curl_easy_getinfo(post->handle, CURLINFO_RESPONSE_CODE, &status);
-    if (status >= 400) keep_explanation(post, (struct str){bytes, size * count});
+    if (status >= 400 && !post->keeps_body) keep_explanation(post, (struct str){bytes, size * count});
     post->received += size * count;
-    return post->received <= HTTP_POST_RESPONSE_MAX ? size * count : CURL_WRITEFUNC_ERROR;
+    if (post->received > HTTP_POST_RESPONSE_MAX ||
+        (post->keeps_body && buf_append(&post->explanation, bytes, size * count) != 0))
+        return CURL_WRITEFUNC_ERROR;
+    return size * count;
 }
 
 static int add_headers(struct http_post *post) {
@@ -253,6 +259,7 @@ static int set_options(struct http_post *post) {
     SET(HTTPHEADER, post->lines);
     SET(POSTFIELDSIZE_LARGE, (curl_off_t)post->body.len);
     SET(POSTFIELDS, post->body.len > 0 ? post->body.ptr : "");
+    if (post->get) SET(HTTPGET, 1L);
     SET(TIMEOUT_MS, (long)HTTP_POST_TIMEOUT_MS);
     SET(PRIVATE, post);
     SET(WRITEFUNCTION, on_body);

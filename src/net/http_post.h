@@ -1,4 +1,4 @@
-// Concurrent HTTP POST requests to other services, on an event loop. http_client.h is the client for Herald's own API.
+// Concurrent POST and GET requests to other services, on an event loop. http_client.h is the client for Herald's own API.
 //
 //   http_post_start ──► [the origin's queue] ──► a new or reused connection ──► done
 //
@@ -26,6 +26,9 @@ struct http_post {
     const char *url;                            // It can contain a secret, so it appears in no error.
     const char *headers[HTTP_POST_HEADERS + 1]; // "Name: value"; ends with NULL
     struct str body;
+    bool get; // Sends GET without a body.
+    // With this flag, `explanation` has the whole body for every status. An incomplete or too long body gives status 0.
+    bool keeps_body;
     // This optional function is called when a queued request's turn has come, and may replace the URL's path, the
     // headers and the body. If it returns false, the request ends without `done`. It may then free the request.
     bool (*prepare)(struct http_post *post);

@@ -1,6 +1,7 @@
 upstream_lib = static_library('herald-upstream',
   files(
     'options.c',
+    'responses.c',
   ),
   include_directories: src,
   c_args: quick_compile,

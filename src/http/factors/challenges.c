@@ -10,6 +10,7 @@
 #include "http/oauth/provider.h"
 #include "http/qr_code.h"
 #include "http/signin/credentials.h"
+#include "http/upstream/upstream_routes.h"
 #include "store/signin/user_credentials.h"
 #include "wire/json_writer.h"
 
@@ -152,14 +153,12 @@ static void put_totp_seed(struct call *call, struct json_writer *json, const str
 // --- POST /v1/challenges ----------------------------------------------------------------------------------
 
 // Returns false after it has sent an error response.
-static bool read_kind(struct call *call, enum challenge_kind *kind) {
-    struct field field = {.name = "kind", .required = true};
-    if (!fields_read(call, &field, 1)) return false;
+static bool read_kind(struct call *call, struct str name, enum challenge_kind *kind) {
     for (size_t i = 0; i < KINDS; i++) {
         *kind = (enum challenge_kind)i;
-        if (str_equal_text(value_text(field.value), kinds[i].name)) return true;
+        if (str_equal_text(name, kinds[i].name)) return true;
     }
-    return call_refuse(call, PROBLEM_FIELD, "kind must be sign_in, passkey or totp", "kind");
+    return call_refuse(call, PROBLEM_FIELD, "kind must be sign_in, passkey, totp or provider", "kind");
 }
 
 // Refuses a new credential before the user has scanned a code or touched a key in vain.
@@ -201,7 +200,14 @@ static void issue(struct call *call, enum challenge_kind kind, const struct weba
 static enum step_result step_issue(struct call *call) {
     struct webauthn_party party = {0};
     enum challenge_kind kind;
-    if (!read_kind(call, &kind) || (kind != CHALLENGE_TOTP && !passkey_party(call, &party))) return STEP_OVER;
+    struct field fields[] = {{.name = "kind", .required = true}, {.name = "mode"}};
+    if (!fields_read(call, fields, 2)) return STEP_OVER;
+    struct str name = value_text(fields[0].value);
+    if (str_equal_text(name, "provider")) return upstream_issue_challenge(call, fields[1].value);
+    if (fields[1].value != NULL)
+        return step_refuse(call, PROBLEM_FIELD, "only the kind provider has a mode", "mode");
+    if (!read_kind(call, name, &kind) || (kind != CHALLENGE_TOTP && !passkey_party(call, &party)))
+        return STEP_OVER;
     if (kind != CHALLENGE_SIGN_IN && steps_catch_up(call)) return STEP_WAITING;
     if (kind != CHALLENGE_SIGN_IN && !permit_enrolment(call, kind)) return STEP_OVER;
     enum step_result result = step_encryption_key(call);

@@ -157,9 +157,11 @@ static const struct step change_steps[] = {
 static const struct route routes[] = {
     {METHOD_POST, "/v1/challenges", WHO_VISITOR, TAKES_JSON, JSON_MAX, .steps = challenge_steps,
      .operation = "createChallenge", .tag = "sessions", .summary = "Create a challenge",
-     .about =
-         "Starts a sign-in with a passkey (`sign_in`, without authentication), or the setup of a passkey or "
-         "an authenticator app. A challenge works once, for five minutes (`totp`: ten).",
+     .about = "Starts a sign-in with a passkey (`sign_in`) or through the upstream provider (`provider`), "
+              "which need no "
+              "authentication, or the setup of a passkey or an authenticator app. A challenge works once, "
+              "for five "
+              "minutes (`totp` and `provider`: ten).",
      .body = "NewChallenge", .gives = "201 Challenge,401,403,409,422"},
     {METHOD_GET, CREDENTIALS, WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = list_credentials, .guests = true,
      .operation = "listCredentials", .tag = "sessions", .summary = "List a user's credentials",
@@ -202,12 +204,15 @@ static const char *const schemas[] = {
     "      additionalProperties: false",
     "      required: [kind]",
     "      properties:",
-    "        kind: {enum: [sign_in, passkey, totp]}",
+    "        kind: {enum: [sign_in, passkey, totp, provider]}",
+    ("        mode: {enum: [silent, fresh], description: \"Asks the provider to show no page, or to "
+     "authenticate again.\"}"),
     "    Challenge:",
     "      type: object",
     "      required: [challenge]",
     "      properties:",
     ("        challenge: " TEXT "\"In base64url. Decode it for the browser's WebAuthn API.\"}"),
+    ("        location: " TEXT "\"For `provider`, the address to which the browser goes.\"}"),
     ("        rp_id: " TEXT "\"The relying party ID, for `sign_in` and `passkey`.\"}"),
     ("        user_handle: " TEXT "\"The `user.id` of a new passkey, in base64url.\"}"),
     ("        exclude: " STRINGS "\"The IDs of the user's passkeys, in base64url.\"}"),

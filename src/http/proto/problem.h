@@ -59,6 +59,7 @@
     X(NOT_MAILABLE, "not_mailable", 409, "Cannot send this e-mail to the user")                              \
     X(MAIL_FAILED, "mail_failed", 409, "The e-mail was not sent")                                            \
     X(PUSH_OFF, "push_off", 409, "This server does not send push notifications")                             \
+    X(PROVIDER_OFF, "provider_off", 409, "This server has no sign-in provider")                              \
     X(FILE_INCOMPLETE, "file_incomplete", 409, "The upload is not complete")                                 \
     X(GONE, "changes_gone", 410, "The requested changes are no longer available")                            \
     X(LENGTH, "length_required", 411, "Content length required")                                             \
@@ -78,6 +79,7 @@
     X(BUSY, "busy", 503, "Service unavailable")                                                              \
     X(CLOCK, "clock_not_reached", 503, "This server has not reached the requested revision")                 \
     X(STORAGE, "storage_unavailable", 503, "Storage unavailable")                                            \
+    X(PROVIDER, "provider_unavailable", 503, "The sign-in provider is unavailable")                          \
     X(UPGRADE_PENDING, "upgrade_pending", 503, "An older node does not support this change")                 \
     X(SIGN_OUT_PENDING, "sign_out_pending", 503, "The sign-out is not stored yet")                           \
     X(FILE_MISSING, "file_missing", 503, "The file is missing or damaged")                                   \

@@ -5,6 +5,7 @@
 #include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
+#include "http/call_read.h"
 #include "http/directory/edit.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
@@ -66,17 +67,9 @@ static enum step_result refuse_link(struct call *call, enum signup_state state) 
     return STEP_OVER;
 }
 
-// Combines a link's ID and the client's address into an ID for a rate table.
-static struct uuid rate_id(const struct call *call, struct uuid id) {
-    struct address_key from = address_key(&call->conn->from);
-    id.bytes[0] ^= from.family;
-    for (size_t i = 0; i < sizeof from.bytes; i++) id.bytes[i + 1] ^= from.bytes[i];
-    return id;
-}
-
 // Guesses do not block a known link, so that one client cannot lock out the others behind its address.
 static void refuse_guess(struct call *call) {
-    struct uuid id = rate_id(call, (struct uuid){0});
+    struct uuid id = call_rate_id(call, (struct uuid){0});
     uint64_t wait_ms = rate_table_take(call->worker->server->signup_guesses, &id, clock_monotonic_ms());
     if (wait_ms > 0) {
         call_problem_wait(
@@ -163,7 +156,7 @@ static enum step_result step_name_link(struct call *call) {
 // Counts the sign-up until it has succeeded. Otherwise a single use could test any number of logins, and concurrent
 // requests for it could fill the queue of password hashes. Returns false after it has sent an error response.
 static bool count_attempt(struct call *call) {
-    struct uuid id = rate_id(call, call->target);
+    struct uuid id = call_rate_id(call, call->target);
     uint64_t wait_ms = rate_table_take(call->worker->server->signup_attempts, &id, clock_monotonic_ms());
     if (wait_ms > 0)
         return call_refuse_wait(
@@ -220,7 +213,7 @@ static enum step_result refuse_inactive(struct call *call) {
 
 static enum step_result step_respond(struct call *call) {
     const struct answer *answer = &call->edit->proposal.answer;
-    struct uuid id = rate_id(call, call->target);
+    struct uuid id = call_rate_id(call, call->target);
     if (answer->outcome == OUTCOME_DONE) rate_table_refund(call->worker->server->signup_attempts, &id);
     if (answer->outcome == OUTCOME_CREDENTIAL) return refuse_inactive(call);
     if (answer->outcome != OUTCOME_DONE && answer->outcome != OUTCOME_REPEATED)

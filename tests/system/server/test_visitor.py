@@ -19,7 +19,7 @@ PUBLIC = {
               /oauth/response /oauth/userinfo /oauth/logout /forward/{app} /forward/{app}/auth-request /unsubscribe/{token}""",
     "POST": """/v1/sessions /v1/challenges /v1/authorizations /v1/resets /v1/links/check /v1/signups/check /v1/signups/verify
                /oauth/authorize /oauth/token /oauth/userinfo /oauth/introspect /oauth/revoke /oauth/logout /hooks/{secret}
-               /unsubscribe/{token}"""}
+               /unsubscribe/{token} /v1/proofs"""}
 # The server validates a body before it checks permissions, so each route gets a valid one.
 BODIES = {"NewIdentity": {"login": "visitor", "password": "long enough"}, "IdentityPatch": {"name": "Visitor"},
           "SignIn": {"login": "visitor", "password": "long enough"}, "NewGroup": {"name": "visitors"},
