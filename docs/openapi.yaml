@@ -18,7 +18,7 @@ paths:
       tags: [identities]
       summary: Create a user
       description: >-
-        Creates a user account. If the account has no password, only an admin can change it later. With `signup`, the link replaces all credentials, and the status is 202 if an admin must approve.
+        Creates a user account. If the account has no password, only an admin can change it later. `signup` or `proof` replaces all credentials, and the status is 202 if an admin must approve.
       security: [{}, {session: []}, {admin: []}]
       parameters:
         - name: Idempotency-Key
@@ -127,7 +127,7 @@ paths:
         - name: guest
           in: query
           schema: {type: boolean}
-          description: "Return only the guests, or with `false` only the other users. Admins only."
+          description: "Admins only. A list has only the guests, or with `false` only the other users. An approval creates a guest."
         - name: begins
           in: query
           schema: {type: string}
@@ -7196,6 +7196,10 @@ paths:
           required: true
           schema: {$ref: '#/components/schemas/Uuid'}
           description: "The `id` of the link or the request."
+        - name: guest
+          in: query
+          schema: {type: boolean}
+          description: "Admins only. A list has only the guests, or with `false` only the other users. An approval creates a guest."
         - name: Idempotency-Key
           in: header
           schema: {type: string, minLength: 1, maxLength: 255}
@@ -8270,7 +8274,10 @@ components:
         guest: {type: boolean, description: Only admins can create a guest.}
         signup:
           type: string
-          description: A sign-up link's secret. It needs `password`, and allows `name` and `email`.
+          description: A sign-up link's secret. It needs `password` or `proof`.
+        proof:
+          type: string
+          description: From `POST /v1/proofs`. The account gets its subject and address, and no password.
         uuid:
           type: string
           description: "The UUID of an account migrated from another server. Setting `uuid`, `created_at`, `modified_at` or `created_from` requires an admin token."
@@ -8370,10 +8377,16 @@ components:
     SignIn:
       type: object
       additionalProperties: false
-      oneOf: [{required: [login, password]}, {required: [link, password]}, {required: [passkey]}]
+      oneOf:
+        - {required: [login, password]}
+        - {required: [link, password]}
+        - {required: [passkey]}
+        - {required: [proof]}
       properties:
         login: {$ref: '#/components/schemas/Login'}
-        link: {type: string, description: "The text after `#link=` in a password reset link. The request then sets the password."}
+        link: {type: string, description: "The text after `#link=` in a password reset link. The request then sets the password, or with `proof` connects the account."}
+        proof: {type: string, description: From `POST /v1/proofs`. It opens one session.}
+        connect: {type: boolean, description: "With `proof`, first connects the account of the session cookie, which removes its password and passkeys."}
         password: {type: string}
         code: {type: string, description: "A code from the authenticator app, or a recovery code."}
         passkey: {$ref: '#/components/schemas/Passkey'}
@@ -9897,16 +9910,20 @@ components:
         receipt: {type: string}
     SignupRequest:
       type: object
-      required: [id, login, name, email, groups, signup, created_from, created_at, expires_at]
+      required: [id, login, name, email, groups, created_from, created_at, expires_at]
       properties:
         id: {$ref: '#/components/schemas/Uuid'}
         login: {$ref: '#/components/schemas/Login'}
         name: {type: string}
-        email: {type: string, description: The address is not verified. It may be empty.}
+        email: {type: string, description: It may be empty.}
+        email_verified: {type: boolean, description: Only the provider verifies a request's address.}
+        provider_subject: {type: string, description: Only a newcomer from the provider has this field.}
         groups: {$ref: '#/components/schemas/SignupGroups'}
         guest: {$ref: '#/components/schemas/SignupGuest'}
         rooms: {$ref: '#/components/schemas/SignupRooms'}
-        signup: {$ref: '#/components/schemas/Uuid'}
+        signup:
+          $ref: '#/components/schemas/Uuid'
+          description: The link. A newcomer from the provider may have come without a link.
         created_from: {type: string}
         created_at: {$ref: '#/components/schemas/Time'}
         expires_at: {$ref: '#/components/schemas/Time'}
@@ -10026,7 +10043,7 @@ components:
         detail:
           type: object
           properties:
-            method: {type: string, x-extensible-enum: [password, totp, recovery_code, passkey]}
+            method: {type: string, x-extensible-enum: [password, totp, recovery_code, passkey, provider]}
             kind: {type: string, description: The kind of a credential.}
             label: {type: string}
             app: {type: string}

@@ -122,7 +122,8 @@ static void audit_account(enum audit_event event, const struct change *change, c
         add_detail(&what, flag_field("admin", change->is_admin));
     if (change->disabled || sets & CHANGE_SETS_DISABLED)
         add_detail(&what, flag_field("disabled", change->disabled));
-    if (change->verified) add_detail(&what, flag_field("email_verified", true));
+    if (change->kind == CHANGE_SIGNUP_USE ? account->verified : change->verified)
+        add_detail(&what, flag_field("email_verified", true));
     if (change->is_bot) add_detail(&what, flag_field("bot", true));
     if (change->extension.sets_guest || (event == AUDIT_account_made && account->guest))
         add_detail(&what, flag_field("guest", account->guest));
@@ -130,7 +131,7 @@ static void audit_account(enum audit_event event, const struct change *change, c
     if (change->extension.sets_expiry || change->extension.expired || sets & CHANGE_SETS_EXPIRY)
         add_detail(&what, L_STR("expires_at", expiry_format(account->expires_ms, date)));
     if (change->extension.sets_subject || (event == AUDIT_account_made && account->connected))
-        add_detail(&what, flag_field("connected", account->connected));
+        add_detail(&what, flag_field("connected", account->connected || change_connects(change)));
     if (change->extension.expired) event = AUDIT_account_expired;
     if (sets & CHANGE_SETS_LAPSE) event = change->disabled ? AUDIT_account_lapsed : AUDIT_account_returned;
     audit(event, &what);
@@ -159,7 +160,7 @@ static void audit_signup_use(const struct change *change, const struct answer *a
     struct uuid id = signup_used_link(change);
     char link[UUID_TEXT_SIZE];
     what.via = "signup";
-    add_detail(&what, uuid_field("signup", &id, link));
+    if (!uuid_is_nil(&id)) add_detail(&what, uuid_field("signup", &id, link));
     audit_account(answer->account.created > 0 ? AUDIT_account_made : AUDIT_signup_requested, change, answer,
                   what);
 }

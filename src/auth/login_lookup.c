@@ -63,7 +63,7 @@ void desk_look_up_signup(struct desk *desk, struct request *request) {
     request->of_signup =
         request->opens_session &&
         store_signup_password(desk->store, request->login.fold, clock_wall_ms(), &password, NULL) == 1 &&
-        !request->looked_up;
+        !request->looked_up && password.hash[0] != '\0';
     if (request->of_signup) request->credential = password;
     secret_wipe(&password, sizeof password);
 }

@@ -30,6 +30,7 @@ void call_audit(const struct call *call, enum audit_event event, struct audit wh
 }
 
 static const char *sign_in_method(const struct call *call) {
+    if (call->account.connected) return sign_in_method_name(FACTOR_PROVIDER);
     return call->credentials.kind == CREDENTIALS_LINK ? "link" : sign_in_method_name(call->principal.factors);
 }
 

@@ -62,7 +62,8 @@ const struct openapi_parameter core_parameters[] = {
     {"admin", "query", "{type: boolean}",
      "Return only the admins, or with `false` only the other users. Admins only."},
     {"guest", "query", "{type: boolean}",
-     "Return only the guests, or with `false` only the other users. Admins only."},
+     "Admins only. A list has only the guests, or with `false` only the other users. An approval creates a "
+     "guest."},
     {"inactive", "query", "{type: string, example: 90d}",
      "Return only users with no recorded activity today or in this many days before, such as `90d`. "
      "Admins only."},

@@ -59,9 +59,8 @@ static const struct route routes[] = {
     {METHOD_POST, IDENTITIES, WHO_CREATOR, TAKES_JSON, JSON_MAX, .prepare = identities_create,
      .steps = create_identity_steps, .headers = "Idempotency-Key", .operation = "createIdentity",
      .tag = "identities", .summary = "Create a user",
-     .about =
-         "Creates a user account. If the account has no password, only an admin can change it later. "
-         "With `signup`, the link replaces all credentials, and the status is 202 if an admin must approve.",
+     .about = "Creates a user account. If the account has no password, only an admin can change it later. "
+              "`signup` or `proof` replaces all credentials, and the status is 202 if an admin must approve.",
      .body = "NewIdentity", .gives = "201 Identity,202 SignupReceipt,409,422"},
     {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
      .room = ROOM_NOT_NEEDED, .scopes = TOKEN_SCOPE_ACT_AS,

@@ -104,7 +104,11 @@ const char *const core_schemas[] = {
     "        guest: {type: boolean, description: Only admins can create a guest.}",
     "        signup:",
     "          type: string",
-    "          description: A sign-up link's secret. It needs `password`, and allows `name` and `email`.",
+    "          description: A sign-up link's secret. It needs `password` or `proof`.",
+    "        proof:",
+    "          type: string",
+    "          description: From `POST /v1/proofs`. The account gets its subject and address, and no "
+    "password.",
     "        uuid:",
     "          type: string",
     ("          description: \"The UUID of an account migrated from another server. Setting `uuid`, "
@@ -228,11 +232,19 @@ const char *const core_schemas[] = {
     "    SignIn:",
     "      type: object",
     "      additionalProperties: false",
-    "      oneOf: [{required: [login, password]}, {required: [link, password]}, {required: [passkey]}]",
+    "      oneOf:",
+    "        - {required: [login, password]}",
+    "        - {required: [link, password]}",
+    "        - {required: [passkey]}",
+    "        - {required: [proof]}",
     "      properties:",
     "        login: {$ref: '#/components/schemas/Login'}",
     ("        link: {type: string, description: \"The text after `#link=` in a password reset link. The "
-     "request then sets the password.\"}"),
+     "request then sets the password, or with `proof` connects the account.\"}"),
+    "        proof: {type: string, description: From `POST /v1/proofs`. It opens one session.}",
+    ("        connect: {type: boolean, description: \"With `proof`, first connects the account of the "
+     "session "
+     "cookie, which removes its password and passkeys.\"}"),
     "        password: {type: string}",
     "        code: {type: string, description: \"A code from the authenticator app, or a recovery code.\"}",
     "        passkey: {$ref: '#/components/schemas/Passkey'}",

@@ -47,10 +47,13 @@ void oauth_put_user_claims(struct json_writer *json, const struct oauth_user *us
     if (user->rule_claims.len > 0) json_put_raw(json, NULL, user->rule_claims);
 }
 
-// Returns the authentication method references for `amr`, as IANA has registered them.
-static const char *methods_of(unsigned factors) {
-    if ((factors & FACTOR_PASSKEY) != 0) return "pop mfa";
-    return factors != 0 ? "pwd otp mfa" : "pwd";
+// Returns the authentication method references for `amr`, as IANA has registered them. Herald does not know how the
+// provider has authenticated a user.
+static const char *methods_of(const struct oauth_id_token *token) {
+    if ((token->factors & FACTOR_PASSKEY) != 0) return "pop mfa";
+    if ((token->factors & FACTORS_CODE) != 0) return token->by_provider ? "otp mfa" : "pwd otp mfa";
+    if ((token->factors & FACTOR_PROVIDER) != 0) return "mfa";
+    return token->by_provider ? "" : "pwd";
 }
 
 static int write_claims(const struct oauth_id_token *token, struct buf *out) {
@@ -67,7 +70,7 @@ static int write_claims(const struct oauth_id_token *token, struct buf *out) {
     json_put_int(&json, "exp", (token->now_ms + OAUTH_ACCESS_MS) / 1000);
     json_put_int(&json, "auth_time", token->auth_ms / 1000);
     json_put_uuid(&json, "sid", &token->session);
-    json_put_words(&json, "amr", methods_of(token->factors));
+    json_put_words(&json, "amr", methods_of(token));
     if (token->nonce[0] != '\0') json_put_text(&json, "nonce", token->nonce);
     json_put_str(&json, "at_hash", buf_str(&access_hash));
     oauth_put_user_claims(&json, token->user, token->scopes);

@@ -45,6 +45,7 @@ struct oauth_id_token {
     struct str access_token;
     const struct oauth_user *user;
     unsigned scopes, factors;
+    bool by_provider; // The user has signed in through the upstream provider.
     int64_t now_ms, auth_ms;
 };
 

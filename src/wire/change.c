@@ -516,6 +516,8 @@ static void fields(struct coder *coder, struct change *change) {
     code_attributes(coder, change, flags & FLAG_ATTRIBUTES);
     if (first & EXTENDED) change_extension_code(coder, change);
     coder_require(coder, change->kind != CHANGE_MODIFY || change_modifies_account(change));
+    coder_require(coder,
+                  change->kind != CHANGE_SIGNUP_USE || change_connects(change) == !change->secret_hash[0]);
     coder_require(coder, change->kind != CHANGE_GROUP_MODIFY || change->sets || change->room.sets ||
                              change->extension.sets_rooms);
     coder_require(coder, coder->status != 0 || later == change_is_later(change));

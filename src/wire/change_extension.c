@@ -156,7 +156,7 @@ static void code_rooms(struct coder *coder, struct change *change) {
 
 static void code_borrowed_text(struct coder *coder, struct str *text, size_t max) {
     code_value(coder, text, max);
-    coder_require(coder, text->len == 0 || memchr(text->ptr, '\0', text->len) == NULL);
+    coder_require(coder, coder->status != 0 || text->len == 0 || memchr(text->ptr, '\0', text->len) == NULL);
 }
 
 static void code_subject(struct coder *coder, struct change *change) {
@@ -164,6 +164,7 @@ static void code_subject(struct coder *coder, struct change *change) {
     code_borrowed_text(coder, &extension->issuer, CHANGE_ISSUER_MAX);
     code_borrowed_text(coder, &extension->subject, CHANGE_SUBJECT_MAX);
     coder_require(coder, (extension->issuer.len > 0) == (extension->subject.len > 0));
+    if (change->kind == CHANGE_SIGNUP_USE) change->verified = code_flag(coder, change->verified);
     coder_require(coder, change->kind == CHANGE_MODIFY
                              ? change->sets & CHANGE_SETS_SECRET
                              : change_connects(change) &&
@@ -225,7 +226,7 @@ void change_extension_code(struct coder *coder, struct change *change) {
     coder_require(coder, !extension->stays_out || change->kind == CHANGE_ROOM_MEMBER_LEAVE);
     if (extension->sets_guest) {
         coder_require(coder, change->kind == CHANGE_CREATE || change->kind == CHANGE_MODIFY ||
-                                 change->kind == CHANGE_SIGNUP_ADD);
+                                 change->kind == CHANGE_SIGNUP_ADD || change->kind == CHANGE_SIGNUP_APPROVE);
         extension->guest = code_flag(coder, extension->guest);
     }
     code_provider(coder, change);

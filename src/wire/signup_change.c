@@ -73,7 +73,7 @@ static void code_use(struct coder *coder, struct change *change) {
     if (change->email.text[0]) CODE_TEXT(coder, change->email.fold, 1);
     CODE_TEXT(coder, change->created_from, 0);
     code_bytes(coder, change->secret_key.bytes, sizeof change->secret_key.bytes);
-    CODE_TEXT(coder, change->secret_hash, 1);
+    CODE_TEXT(coder, change->secret_hash, 0);
 }
 
 void signup_change_code(struct coder *coder, struct change *change) {

@@ -10,7 +10,9 @@
 //   SIGNUP_USE      value (the bytes of the link's ID), and of the new account uuid, login, name, email, created_from,
 //                   secret_key and secret_hash. It creates the account, or a request whose ID is the account's future
 //                   UUID. CREDENTIAL: the link is not active. TAKEN and FORBIDDEN: as for CREATE. FULL.
-//   SIGNUP_APPROVE  uuid. Turns the request into an account. ABSENT, TAKEN, FORBIDDEN, FULL.
+//                   With the extension `sets_subject`, it has `verified` instead of a password, and the link's ID may be
+//                   nil. It then always creates a request. TAKEN: the subject has an account or a request.
+//   SIGNUP_APPROVE  uuid. Turns the request into an account, with `sets_guest` into a guest. ABSENT, TAKEN, FORBIDDEN, FULL.
 //   SIGNUP_REJECT   uuid. Deletes the request. ABSENT.
 //
 // A new account and its memberships get the usual events CREATE, ROOM_MEMBER_SET and MEMBER_ADD, within the same write.

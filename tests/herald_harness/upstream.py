@@ -261,3 +261,8 @@ def get_proof(server: Server, provider: MockProvider, subject: str, **claims: An
     response = ask_proof(server, provider, subject, **claims)
     assert response.status == 201, response
     return dict(response.json)
+
+
+def sign_in(server: Server, provider: MockProvider, subject: str, **fields: Any) -> Answer:
+    """Returns the response of POST /v1/sessions for a new proof and these further fields."""
+    return post(server, "/v1/sessions", {"proof": get_proof(server, provider, subject)["proof"]} | fields)

@@ -35,6 +35,7 @@ enum {
     FIELD_FROM,
     FIELD_BOT,
     FIELD_SIGNUP,
+    FIELD_PROOF,
     FIELDS
 };
 enum { FIELD_REMOVE_SSH_KEYS = FIELDS_OF_CHANGE, FIELDS_OF_PATCH };
@@ -198,8 +199,8 @@ static bool take_fields(struct call *call, struct field *fields, size_t count, u
     struct change *change = &call->edit->proposal.change;
     *sets = 0;
     if (!fields_read(call, fields, count)) return false;
-    if (count == FIELDS && fields[FIELD_SIGNUP].value != NULL &&
-        !signup_begin_use(call, fields, count, value_text(fields[FIELD_SIGNUP].value)))
+    if (count == FIELDS && (fields[FIELD_SIGNUP].value != NULL || fields[FIELD_PROOF].value != NULL) &&
+        !signup_begin_use(call, fields, count, fields[FIELD_SIGNUP].value, fields[FIELD_PROOF].value))
         return false;
     if (fields[FIELD_LOGIN].value != NULL) {
         *sets |= CHANGE_SETS_LOGIN;
@@ -243,7 +244,8 @@ bool identities_create(struct call *call) {
                                    [FIELD_MODIFIED] = {.name = "modified_at"},
                                    [FIELD_FROM] = {.name = "created_from"},
                                    [FIELD_BOT] = {.name = "bot", .is_bool = true},
-                                   [FIELD_SIGNUP] = {.name = "signup"}};
+                                   [FIELD_SIGNUP] = {.name = "signup"},
+                                   [FIELD_PROOF] = {.name = "proof"}};
     unsigned sets;
     if (!edit_new(call, CHANGE_CREATE) || !take_fields(call, fields, FIELDS, &sets)) return false;
     struct change *change = &call->edit->proposal.change;

@@ -85,6 +85,12 @@ static const struct wording approval = {
     "#verify=",
 };
 
+static const struct wording approval_without_password = {
+    TRANSLATABLE("Your account at {site} has been approved"),
+    TRANSLATABLE("Hello,\n\nAn admin has approved your account at {site}. You can sign in now:\n\n{link}\n"),
+    "",
+};
+
 static const struct wording *wording_of(enum email_kind kind, const struct account *account) {
     switch (kind) {
     case EMAIL_RESET: return &reset;
@@ -95,7 +101,8 @@ static const struct wording *wording_of(enum email_kind kind, const struct accou
 }
 
 static bool announces_account(const struct wording *wording) {
-    return wording == &welcome || wording == &approval || wording == &invitation;
+    return wording == &welcome || wording == &approval || wording == &approval_without_password ||
+           wording == &invitation;
 }
 
 int email_write(struct mailer *mailer, struct outgoing_email *email, const char *site,
@@ -173,5 +180,7 @@ struct outgoing_email *email_compose(struct http_worker *worker, enum email_kind
 
 struct outgoing_email *email_compose_welcome(struct http_worker *worker, bool approved,
                                              const struct account *account, const char *token) {
+    if (account->connected)
+        return compose(worker, EMAIL_VERIFICATION, &approval_without_password, account, token);
     return compose(worker, EMAIL_VERIFICATION, approved ? &approval : &welcome, account, token);
 }

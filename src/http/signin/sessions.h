@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/translatable.h"
-#include "http/call.h"
+#include "http/steps.h"
 
 // Looks up the session or reset link in call->credentials.token. If it exists and has the given kind, this
 // sets *found and authenticates the request as its user. The caller is a step, and passes on any result other
@@ -14,6 +14,13 @@ bool sessions_permit_setting(struct call *call);
 // Returns whether the request signs in or out, which this server can handle locally while the database is not
 // writable.
 bool sessions_may_be_held(const struct call *call);
+
+// These parts of POST /v1/sessions also serve proof_sign_in.c.
+step_function step_has_link;  // Jumps if the body has a password link.
+step_function step_find_link; // Authenticates the request as that link's user.
+step_function
+    step_password_set; // Jumps if the password was not set or removed. Otherwise it clears the write.
+extern const struct step new_session_steps[];
 
 enum session_ending {
     ENDING_FAILED,
@@ -30,6 +37,10 @@ enum session_ending sessions_ended(struct call *call, enum outcome outcome);
 // Sends the response after a database write that creates or ends a session. Returns false without responding
 // if the write does not concern a session or was rejected.
 bool sessions_changed(struct call *call, enum outcome outcome);
+
+// --- password_links.c --------------------------------------------------------------------------------------
+// Like sessions_changed, for the write that creates a link.
+bool link_changed(struct call *call, enum outcome outcome);
 
 #define LINK_ADDRESS_SIZE 300
 // Returns the URL with which a link starts: the option `address`, or else a URL from the Host header in `storage`.

@@ -82,17 +82,30 @@ static enum step_result store_link(struct call *call, const struct account *acco
     return STEP_WAITING;
 }
 
+// Takes ownership of the e-mail, and returns whether it was queued.
+static bool submit(struct call *call, const struct account *account, struct outgoing_email *email) {
+    if (!mailer_submit(call->worker->server->mailer, email)) return false;
+    call_audit(call, AUDIT_mail_queued,
+               (struct audit){.uuid = &account->uuid,
+                              .details = {L_STR("kind", email_kind_name(EMAIL_VERIFICATION)),
+                                          L_STR("to", account->email)}});
+    return true;
+}
+
 static enum step_result queue_email(struct call *call, const struct account *account) {
     struct welcome *welcome = call->kept;
     if (welcome->proposal.answer.outcome != OUTCOME_DONE)
         return skip_email(account, "the link was not stored");
-    welcome->queued = mailer_submit(call->worker->server->mailer, welcome->email);
+    welcome->queued = submit(call, account, welcome->email);
     welcome->email = NULL;
-    if (welcome->queued)
-        call_audit(call, AUDIT_mail_queued,
-                   (struct audit){.uuid = &account->uuid,
-                                  .details = {L_STR("kind", email_kind_name(EMAIL_VERIFICATION)),
-                                              L_STR("to", account->email)}});
+    return STEP_DONE;
+}
+
+// A connected account needs no link, because it has no password to reset.
+static enum step_result announce_approval(struct call *call, const struct account *account) {
+    struct outgoing_email *email = email_compose_welcome(call->worker, true, account, "");
+    if (email == NULL) return skip_email(account, "out of memory");
+    (void)submit(call, account, email);
     return STEP_DONE;
 }
 
@@ -101,10 +114,12 @@ enum step_result step_welcome(struct call *call) {
     const struct account *account = &answer->account;
     if (call->kept != NULL) return queue_email(call, account);
     if (answer->outcome != OUTCOME_DONE || account->created == 0 || account->email[0] == '\0' ||
-        !mailer_is_enabled(call->worker->server->mailer) || call->worker->settings.web != WEB_YES)
+        !mailer_is_enabled(call->worker->server->mailer) || call->worker->settings.web != WEB_YES ||
+        (account->connected && !is_approval(call)))
         return STEP_DONE;
     const char *obstacle = find_obstacle(call, account->email);
-    return obstacle != NULL ? skip_email(account, obstacle) : store_link(call, account);
+    if (obstacle != NULL) return skip_email(account, obstacle);
+    return account->connected ? announce_approval(call, account) : store_link(call, account);
 }
 
 // --- the receipt -------------------------------------------------------------------------------------------
@@ -125,7 +140,8 @@ void signup_add_verification(struct call *call) {
     struct buf *body = &call->worker->body;
     char receipt[RECEIPT_SIZE];
     if (call->conn->doomed || is_approval(call) || call->edit->proposal.answer.outcome != OUTCOME_DONE ||
-        change->email.text[0] == '\0' || !mailer_is_enabled(call->worker->server->mailer))
+        change->email.text[0] == '\0' || change_connects(change) ||
+        !mailer_is_enabled(call->worker->server->mailer))
         return;
     derive_receipt(&change->secret_key, change->secret_hash, change->email.text, receipt);
     body->len--; // Removes the closing brace.

@@ -18,9 +18,10 @@ extern const struct api_section signups_api;
 extern const struct step signup_check_steps[];
 extern const struct step create_identity_steps[]; // POST /v1/identities, with or without a link
 
-// Turns the CREATE in call->edit into a SIGNUP_USE. `fields` are those of the body, and `secret` is one of them. Returns
-// false after it has sent an error response.
-bool signup_begin_use(struct call *call, const struct field *fields, size_t count, struct str secret);
+// Turns the CREATE in call->edit into a SIGNUP_USE. `fields` are those of the body. They include the link's `secret` and
+// the `proof`, one of which may be NULL. Returns false after it has sent an error response.
+bool signup_begin_use(struct call *call, const struct field *fields, size_t count, const struct value *secret,
+                      const struct value *proof);
 // Responds with the account that a SIGNUP_USE or a SIGNUP_APPROVE has created.
 void signup_respond_account(struct call *call);
 // Keeps the user of an account from a link from taking a login such as "admin" later. Returns false after it has sent an

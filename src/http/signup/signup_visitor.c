@@ -7,8 +7,10 @@
 #include "http/call_audit.h"
 #include "http/call_read.h"
 #include "http/directory/edit.h"
+#include "http/factors/challenges.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "http/signin/proof_sign_in.h"
 #include "http/signup/signup_mail.h"
 #include "http/signup/signup_routes.h"
 #include "store/directory/privacy.h"
@@ -126,26 +128,41 @@ const struct step signup_check_steps[] = {STEP(step_read_secret), STEP(step_star
 
 // --- signing up --------------------------------------------------------------------------------------------
 
-bool signup_begin_use(struct call *call, const struct field *fields, size_t count, struct str secret) {
+bool signup_begin_use(struct call *call, const struct field *fields, size_t count, const struct value *secret,
+                      const struct value *proof) {
+    const char *allowed = proof != NULL ? "signup proof login name" : "signup login password name email";
     for (size_t i = 0; i < count; i++) {
-        if (fields[i].value == NULL || text_has("signup login password name email", str_of(fields[i].name)))
-            continue;
-        return call_refuse(call, PROBLEM_FIELD,
-                           "a sign-up can set only login, password, name and email; leave this field out",
-                           fields[i].name);
+        if (fields[i].value == NULL || text_has(allowed, str_of(fields[i].name))) continue;
+        return call_refuse(
+            call, PROBLEM_FIELD,
+            proof != NULL ? "a sign-up with a proof can set only login and name; leave this field out"
+                          : "a sign-up can set only login, password, name and email; leave this field out",
+            fields[i].name);
     }
-    // The link alone authorizes the request, whichever user is signed in on that device.
+    // The link or the proof alone authorizes the request, whichever user is signed in on that device.
     call->asker = ASKER_NOBODY;
     call->credentials.kind = CREDENTIALS_NONE;
-    token_digest(secret, &call->credentials.token);
+    call->edit->has_signup_link = secret != NULL;
+    token_digest(value_text(secret), &call->credentials.token);
     call->edit->proposal.change.kind = CHANGE_SIGNUP_USE;
-    return true;
+    return proof == NULL || proof_keep(call, value_text(proof));
+}
+
+// Herald copies the name and the address once.
+static enum step_result step_copy_claims(struct call *call) {
+    struct change *change = &call->edit->proposal.change;
+    const struct upstream_proof *proof = call->edit->proof;
+    proof_connect(call);
+    if (change->name[0] == '\0') (void)str_copy(str_of(proof->name), change->name, sizeof change->name);
+    change->verified = proof->email[0] != '\0' &&
+                       email_parse(str_of(proof->email), &change->email, NULL) == 0 && proof->email_verified;
+    return STEP_DONE;
 }
 
 static enum step_result step_name_link(struct call *call) {
     struct edit *edit = call->edit;
-    struct signup_link link;
-    enum step_result result = find_link(call, &link);
+    struct signup_link link = {0};
+    enum step_result result = edit->has_signup_link ? find_link(call, &link) : STEP_DONE;
     if (result != STEP_DONE) return result;
     call->target = link.id;
     edit->proposal.change.value = (struct str){(const char *)call->target.bytes, sizeof call->target.bytes};
@@ -172,7 +189,7 @@ static enum step_result step_check_use(struct call *call) {
     struct proposal *proposal = &call->edit->proposal;
     const struct login *login = &proposal->change.login;
     struct err err;
-    if (!call->edit->hashes)
+    if (!call->edit->hashes && call->edit->proof == NULL)
         return step_refuse(call, PROBLEM_FIELD, "a sign-up needs a password", "password");
     if (text_has(PRIVILEGED_LOGINS, str_of(login->fold)))
         return step_refuse(call, PROBLEM_FIELD, LOGIN_IS_PRIVILEGED, "login");
@@ -239,7 +256,10 @@ static const struct step use_steps[] = {
     STEP_GOTO(result_steps),
 };
 
-static enum step_result step_has_link(struct call *call) {
+static const struct step proof_steps[] = {STEP(step_current_keys), STEP(step_open_proof),
+                                          STEP(step_copy_claims), STEP_GOTO(use_steps)};
+
+static enum step_result step_signs_up(struct call *call) {
     return call->edit->proposal.change.kind == CHANGE_SIGNUP_USE ? STEP_JUMP : STEP_DONE;
 }
 
@@ -249,7 +269,8 @@ const struct step create_identity_steps[] = {
     STEP(step_clock),
     STEP(step_session),
     STEP(step_change),
-    STEP_OR(step_has_link, use_steps),
+    STEP_OR(step_has_proof, proof_steps),
+    STEP_OR(step_signs_up, use_steps),
     STEP_GOTO(prepared_write_steps),
 };
 

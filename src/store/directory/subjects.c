@@ -113,15 +113,14 @@ int subjects_write(struct store *store, const struct change *change, const struc
         return STORE_RUN(store, STATEMENT_SUBJECT_PUT, err, AS_NATURAL(after->created),
                          AS_STR(extension->issuer), AS_STR(extension->subject), AS_NUMBER(confirmed_ms));
     }
-    if (before == NULL) return 0;
+    if (before == NULL || !before->connected) return 0;
     if (!after->connected) return subjects_drop(store, before, err);
     bool confirms = before->disabled && !after->disabled && (extension->lapse || !extension->merged);
     return confirms ? confirm(store, after, confirmed_ms, err) : 0;
 }
 
 int subjects_drop(struct store *store, const struct account *account, struct err *err) {
-    return account->connected ? STORE_RUN(store, STATEMENT_SUBJECT_DROP, err, AS_NATURAL(account->created))
-                              : 0;
+    return STORE_RUN(store, STATEMENT_SUBJECT_DROP, err, AS_NATURAL(account->created));
 }
 
 enum outcome apply_confirm(struct store *store, const struct change *change, struct answer *answer,

@@ -2,6 +2,7 @@
 //
 // A refused change is not rolled back, so every check precedes the first write.
 #include "store/directory/account_history.h"
+#include "store/directory/subjects.h"
 #include "store/signin/signups_private.h"
 
 #include "base/translatable.h"
@@ -14,8 +15,10 @@
 static int next_request(struct row *row, struct signup_request *request, struct err *err) {
     int found = row_next(row, err);
     if (found != 1) return found;
-    *request = (struct signup_request){
-        .created = row_natural(row, 0), .created_ms = row_number(row, 3), .guest = row_number(row, 13) != 0};
+    *request = (struct signup_request){.created = row_natural(row, 0),
+                                       .created_ms = row_number(row, 3),
+                                       .guest = row_number(row, 13) != 0,
+                                       .verified = row_number(row, 17) != 0};
     bool whole = row_id(row, 1, &request->id) && row_id(row, 2, &request->link) &&
                  row_signup_list(row, 4, &request->groups) &&
                  row_text(row, 5, request->login.name, sizeof request->login.name) &&
@@ -24,7 +27,9 @@ static int next_request(struct row *row, struct signup_request *request, struct 
                  row_text(row, 8, request->email.text, sizeof request->email.text) &&
                  row_text(row, 9, request->email.fold, sizeof request->email.fold) &&
                  row_text(row, 10, request->created_from, sizeof request->created_from) &&
-                 row_signup_list(row, 14, &request->rooms);
+                 row_signup_list(row, 14, &request->rooms) &&
+                 row_text(row, 15, request->issuer, sizeof request->issuer) &&
+                 row_text(row, 16, request->subject, sizeof request->subject);
     return whole ? 1 : row_damaged(row, err);
 }
 
@@ -111,6 +116,7 @@ int signup_requests_age(struct store *store, int64_t elapsed_ms, struct err *err
 // --- creating the account ----------------------------------------------------------------------------------
 
 // The change has no admin behind it, also after an approval, so it can create only an ordinary account or a guest.
+// It borrows the subject from the request.
 static struct change creation_of(const struct signup_request *request, int64_t at_ms) {
     struct change create = {.kind = CHANGE_CREATE,
                             .at_ms = at_ms,
@@ -119,7 +125,11 @@ static struct change creation_of(const struct signup_request *request, int64_t a
                             .login = request->login,
                             .email = request->email,
                             .creator = CREATOR_LINK,
-                            .extension = {.sets_guest = request->guest, .guest = request->guest}};
+                            .extension = {.sets_guest = request->guest,
+                                          .guest = request->guest,
+                                          .sets_subject = request->subject[0] != '\0',
+                                          .issuer = str_of(request->issuer),
+                                          .subject = str_of(request->subject)}};
     memcpy(create.name, request->name, sizeof create.name);
     memcpy(create.created_from, request->created_from, sizeof create.created_from);
     return create;
@@ -189,6 +199,11 @@ static enum outcome create_account(struct store *store, const struct signup_requ
                                    struct answer *answer, struct err *err) {
     struct answer step;
     struct change create = creation_of(request, cause->at_ms);
+    // An address that another account has verified stays unverified, and gives no access to that account.
+    int is_taken =
+        request->verified ? store_find_verified(store, request->email.fold, &(struct account){0}, err) : 0;
+    if (is_taken < 0) return OUTCOME_FAILED;
+    create.verified = request->verified && is_taken == 0;
     create.secret_key = *key;
     memcpy(create.secret_hash, hash, sizeof create.secret_hash);
     enum outcome outcome = store_apply(store, &create, &step, err);
@@ -230,6 +245,30 @@ static enum outcome check_login(struct store *store, const struct signup_request
     return outcome_of(taken < 0 ? -1 : !taken, OUTCOME_TAKEN);
 }
 
+static enum outcome check_subject(struct store *store, const struct change *use, struct answer *answer,
+                                  struct err *err) {
+    const struct change_extension *extension = &use->extension;
+    if (!extension->sets_subject) return OUTCOME_DONE;
+    int taken = store_find_subject(store, extension->issuer, extension->subject, &(struct account){0}, err);
+    if (taken == 1)
+        return answer_refuse(answer, OUTCOME_TAKEN,
+                             TRANSLATABLE("you already have an account here; sign in instead"));
+    if (taken == 0) taken = store_subject_is_waiting(store, extension->issuer, extension->subject, err);
+    if (taken == 1)
+        return answer_refuse(answer, OUTCOME_TAKEN,
+                             TRANSLATABLE("you have already signed up; wait for an admin's approval"));
+    return taken < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
+}
+
+// A newcomer from the provider who has no link gets nothing but the account, and only after an approval.
+static int find_terms(struct store *store, const struct change *use, struct signup_link *link,
+                      struct err *err) {
+    const struct uuid id = signup_used_link(use);
+    if (!uuid_is_nil(&id)) return store_signup(store, &id, link, err);
+    *link = (struct signup_link){.terms = {.uses = 1, .expires_ms = INT64_MAX, .approval = APPROVAL_ALWAYS}};
+    return use->extension.sets_subject;
+}
+
 static enum outcome check_use(struct store *store, const struct change *use, struct signup_link *link,
                               struct signup_request *request, bool *waits, struct answer *answer,
                               struct err *err) {
@@ -237,10 +276,13 @@ static enum outcome check_use(struct store *store, const struct change *use, str
                                        .link = signup_used_link(use),
                                        .created_ms = use->at_ms,
                                        .login = use->login,
-                                       .email = use->email};
+                                       .email = use->email,
+                                       .verified = use->verified};
+    (void)str_copy(use->extension.issuer, request->issuer, sizeof request->issuer);
+    (void)str_copy(use->extension.subject, request->subject, sizeof request->subject);
     memcpy(request->name, use->name, sizeof request->name);
     memcpy(request->created_from, use->created_from, sizeof request->created_from);
-    int found = store_signup(store, &request->link, link, err);
+    int found = find_terms(store, use, link, err);
     if (found < 0) return OUTCOME_FAILED;
     if (found == 0 || signup_state_at(link, use->at_ms) != SIGNUP_ACTIVE) return OUTCOME_CREDENTIAL;
     request->groups = link->terms.groups;
@@ -254,7 +296,8 @@ static enum outcome check_use(struct store *store, const struct change *use, str
             answer, OUTCOME_FULL,
             TRANSLATABLE("too many sign-ups await approval; ask an admin to approve or reject them"));
     *waits = approval == 1;
-    enum outcome outcome = check_login(store, request, answer, err);
+    enum outcome outcome = check_subject(store, use, answer, err);
+    if (outcome == OUTCOME_DONE) outcome = check_login(store, request, answer, err);
     if (outcome == OUTCOME_DONE) outcome = check_groups(store, &request->groups, answer, err);
     return outcome == OUTCOME_DONE ? settle_rooms(store, &request->rooms, link->created, answer, err)
                                    : outcome;
@@ -278,7 +321,8 @@ static enum outcome add_request(struct store *store, const struct signup_request
         AS_TEXT(request->login.name), AS_TEXT(request->login.fold), AS_TEXT(request->name),
         AS_TEXT(request->email.text), AS_TEXT(request->email.fold), AS_TEXT(request->created_from),
         AS_BYTES(use->secret_key.bytes, sizeof use->secret_key.bytes), AS_TEXT(use->secret_hash),
-        AS_NUMBER(store->ages_signups), AS_NUMBER(request->guest), AS_SIGNUP_LIST(&request->rooms));
+        AS_NUMBER(store->ages_signups), AS_NUMBER(request->guest), AS_SIGNUP_LIST(&request->rooms),
+        AS_TEXT(request->issuer), AS_TEXT(request->subject), AS_NUMBER(request->verified));
     return rc == 0 ? OUTCOME_DONE : OUTCOME_FAILED;
 }
 
@@ -314,6 +358,7 @@ enum outcome apply_signup_decision(struct store *store, const struct change *cha
     enum outcome outcome = outcome_of(
         store_signup_request(store, &change->uuid, change->at_ms, &request, &password, err), OUTCOME_ABSENT);
     if (outcome == OUTCOME_DONE) name_request(&request, answer);
+    request.guest |= change->extension.guest;
     if (outcome == OUTCOME_DONE && approves) outcome = check_groups(store, &request.groups, answer, err);
     if (outcome == OUTCOME_DONE && approves)
         outcome = settle_rooms(store, &request.rooms, request.created, answer, err);

@@ -60,11 +60,14 @@ enum outcome store_check_signup(struct store *store, const struct change *use, s
                                 struct err *err);
 
 struct signup_request {
-    uint64_t created; // revision
-    struct uuid id, link;
+    uint64_t created;     // revision
+    struct uuid id, link; // A request with a subject may have no link.
     int64_t created_ms;
     struct signup_list groups, rooms;
     bool guest;
+    char issuer[CHANGE_ISSUER_MAX + 1],
+        subject[CHANGE_SUBJECT_MAX + 1]; // They are empty if there is a password.
+    bool verified;                       // The provider has verified the address.
     struct login login;
     char name[CHANGE_NAME_MAX + 1];
     struct email email;

@@ -62,7 +62,7 @@
     "FROM signup_requests WHERE (until_ms IS NOT NULL OR created_ms > " SIGNUP_CUTOFF ") "
 #define SIGNUP_REQUEST_ROW                                                                                   \
     "SELECT created, id, signup, created_ms, groups, login, fold, name, email, email_fold, created_from, "   \
-    "secret_key, secret_hash, guest, rooms " SIGNUP_REQUESTS_WAITING
+    "secret_key, secret_hash, guest, rooms, issuer, subject, verified " SIGNUP_REQUESTS_WAITING
 
 #define SIGNUP_STATEMENTS(X)                                                                                 \
     X(SIGNUP, true, SIGNUP_ROW "WHERE id = ?1")                                                              \
@@ -86,7 +86,7 @@
     X(SIGNUP_REQUESTS_COUNT, true, "SELECT count(*) " SIGNUP_REQUESTS_WAITING)                               \
     X(SIGNUP_REQUEST_ADD, false,                                                                             \
       "INSERT OR REPLACE INTO signup_requests VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, "   \
-      "?13, iif(?14, 0, NULL), ?15, ?16, '', '', 0)")                                                        \
+      "?13, iif(?14, 0, NULL), ?15, ?16, ?17, ?18, ?19)")                                                    \
     X(SIGNUP_REQUEST_DELETE, false, "DELETE FROM signup_requests WHERE id = ?1")                             \
     X(SIGNUP_REQUESTS_EXPIRE, false,                                                                         \
       "DELETE FROM signup_requests WHERE until_ms IS NULL AND created_ms <= " SIGNUP_CUTOFF)                 \

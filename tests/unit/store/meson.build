@@ -2,7 +2,7 @@ foreach name : ['account_search', 'annotations', 'query_plans', 'apply', 'attrib
   test('store ' + name, executable('store_' + name, name + '.c', dependencies: [store, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 step_fault = declare_dependency(compile_args: '-DSTEP_FAULT', link_args: '-Wl,--wrap=sqlite3_step')
-foreach name : ['account_expiry', 'account_history', 'follows', 'former_logins', 'guests_migration', 'habits', 'last_active', 'lifetimes', 'logouts', 'missed_mail', 'push_subscriptions', 'revoked_secrets', 'signin', 'signin_refusals', 'signups', 'threads']
+foreach name : ['account_expiry', 'account_history', 'follows', 'former_logins', 'guests_migration', 'habits', 'last_active', 'lifetimes', 'logouts', 'missed_mail', 'push_subscriptions', 'revoked_secrets', 'signin', 'signin_refusals', 'signups', 'subjects', 'threads']
   test('store ' + name, executable('store_' + name, name + '.c', dependencies: [store, cmocka, step_fault]), suite: 'unit', timeout: 120)
 endforeach
 message_index = executable('store_message_index', 'message_index.c', dependencies: [store, cmocka])
