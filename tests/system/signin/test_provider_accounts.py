@@ -90,7 +90,7 @@ def test_a_proof_opens_one_session_of_its_subjects_account(site):
     site.sign_out(cookie_of(responses[0]))
     assert refusal(site.session(proof=proof)) == WRONG_PROOF
     assert refusal(site.sign_up(proof)) == WRONG_PROOF
-    assert {event["detail"]["method"] for event in site.events(user.uuid) if event["kind"] == "signed_in"} == {"password", "provider"}
+    assert {event["detail"]["method"] for event in site.events(user.uuid) if event["event"] == "signed_in"} == {"password", "provider"}
     site.server.wait_log(f"event=signed_in .*login={user.login} .*method=provider")
 
 
