@@ -11,7 +11,7 @@ const REWORDINGS = [
   // Users and groups
   [/ask an admin to run herald app release LOGIN/, "release it under Applications"],
   [/ \(herald user modify LOGIN --expires never\)/, ""],
-  [/check the name with herald group list, or create it with herald group add/, "check the name, or create it under Groups"],
+  [/\bcheck the name with herald group list, or create it with herald group add/, "check the name, or create it under Groups"],
   [/repeat --group for each group, and see herald group list for their names/, "check the name under Groups"],
   [/with herald user add/, "under Users"],
   // Applications and webhooks
@@ -19,7 +19,7 @@ const REWORDINGS = [
   [/ in the web UI,? or with herald .*/, ""],
   [/first run herald app modify NAME --unset public/, "change that in its settings"],
   [/with herald app modify NAME .*/, "in its settings"],
-  [/\bherald webhook list/, "the list of webhooks"],
+  [/herald webhook list/, "the list of webhooks"],
   [/as an admin user, join with herald room join .*/, "join the room in Chat, and try again"],
   // The access that a former admin keeps
   [/\. On the server, run herald admin token list.*/, ", under Applications › Admin tokens."],
