@@ -1,8 +1,10 @@
-// The rules for new passwords. See policy.h.
+// The rules for new passwords and logins. See policy.h.
 #include "auth/policy.h"
 
 #include "base/glyph.h"
 #include "base/translatable.h"
+
+#include <string.h>
 
 // One case-folded password per line, and a final NUL. common_passwords.py generates the array during the build.
 extern const unsigned char policy_common_passwords[];
@@ -71,4 +73,10 @@ int policy_check_guessable(struct str password, const char *login, const char *e
     buf_free(&folded_login);
     buf_free(&folded_email);
     return rc;
+}
+
+// HTTP Basic ends the login at its first colon, so such a user could not use an app password.
+const char *policy_refuse_new_login(const struct login *login) {
+    if (strchr(login->name, ':') == NULL) return NULL;
+    return TRANSLATABLE("a user name must not contain a colon; choose another name");
 }

@@ -1,4 +1,4 @@
-// The rules for new passwords: their length (option password_min), and that they are not easy to guess.
+// The rules for new logins, and for new passwords: their length (option password_min), and that they are not easy to guess.
 #pragma once
 
 #include "base/err.h"
@@ -11,3 +11,6 @@ int policy_check_password(struct str password, unsigned least, struct err *err);
 // returns -1 with a message for the user in `err`, whose code is ERR_MEMORY if the check itself failed. All texts must be
 // UTF-8, and `email` may be empty.
 int policy_check_guessable(struct str password, const char *login, const char *email, struct err *err);
+
+// Returns why an account cannot get this login from now on, or NULL. Accounts that already have such a login keep it.
+const char *policy_refuse_new_login(const struct login *login);

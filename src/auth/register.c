@@ -57,6 +57,10 @@ void desk_register(struct desk *desk, struct request *request) {
         desk_answer(request, VERDICT_TAKEN, "", refusal);
         return;
     }
+    if ((refusal = policy_refuse_new_login(&request->login)) != NULL) {
+        desk_answer(request, VERDICT_TAKEN, "", refusal);
+        return;
+    }
     if (request->secret.len == 0) {
         desk_answer(request, VERDICT_TAKEN, "", "the password is empty; choose a password");
         return;

@@ -4,6 +4,7 @@
 #include "auth/desk_private.h"
 
 #include "auth/audit.h"
+#include "auth/policy.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "store/journal.h"
@@ -34,6 +35,11 @@ static void settle_end(struct settle *settle, enum outcome result) {
         audit(AUDIT_account_made, &(struct audit){.address = change->created_from,
                                                   .login = str_of(change->login.name),
                                                   .uuid = &change->uuid});
+    // Refusing it would lock the user out after a redirect to this server.
+    if (result == OUTCOME_DONE && policy_refuse_new_login(&change->login) != NULL)
+        log_warn(L_MSG("a federated server has registered a login with a colon"),
+                 L_STR("login", change->login.name),
+                 L_STR("why", "HTTP Basic cannot carry this login; rename the user if it needs HTTP"));
     desk->settled(desk, settle->lock, result);
     if (settle->background) desk->settling_ripe = false;
     desk->settling--;

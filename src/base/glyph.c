@@ -8,7 +8,8 @@
 #include <string.h>
 #include <utf8proc.h>
 
-#define REPLACEMENT 0xFFFD
+#define REPLACEMENT   0xFFFD
+#define BRAILLE_BLANK 0x2800
 
 // Format characters that belong to honest text: the joiners (emoji, Persian, Indic scripts) and the marks of
 // direction, which turn nothing around but neutral characters beside them.
@@ -76,6 +77,17 @@ uint32_t glyph_capital(uint32_t character) {
 bool glyph_is_punctuation(uint32_t character) {
     utf8proc_category_t category = utf8proc_category((utf8proc_int32_t)character);
     return category >= UTF8PROC_CATEGORY_PC && category <= UTF8PROC_CATEGORY_PO;
+}
+
+struct str glyph_unless_blank(struct str text) {
+    for (size_t at = 0; at < text.len;) {
+        struct glyph glyph = glyph_next((struct str){text.ptr + at, text.len - at});
+        bool is_invisible = glyph.character == BRAILLE_BLANK ||
+                            utf8proc_get_property((utf8proc_int32_t)glyph.character)->ignorable;
+        if (glyph.kind == GLYPH_BROKEN || (glyph.kind != GLYPH_SPACE && !is_invisible)) return text;
+        at += glyph.len;
+    }
+    return (struct str){text.ptr, 0};
 }
 
 bool glyph_is_reordered(uint32_t character) {

@@ -29,6 +29,8 @@ unsigned glyph_encode(uint32_t character,
 // Returns the form that a character has at the start of a sentence.
 uint32_t glyph_capital(uint32_t character);
 bool glyph_is_punctuation(uint32_t character);
+// Returns the text, or cuts it to length 0 if it has only white space and invisible characters.
+struct str glyph_unless_blank(struct str text);
 
 // --- text in one normal form, so that what looks the same is the same --------------------------------------
 

@@ -19,7 +19,7 @@ const char *const core_schemas[] = {
     "      minLength: 1",
     "      description: >-",
     "        1 to 64 characters without white space, control or invisible characters; stored as NFC.",
-    "        Unique, ignoring case. \"anonymous\" is reserved.",
+    "        Unique, ignoring case. \"anonymous\" is reserved. A new login has no colon.",
     "    ImageVersion:",
     "      type: integer",
     "      format: int64",

@@ -133,6 +133,11 @@ static unsigned find_unmet(const struct line_user *user, const struct line_accou
 struct line_plan line_gate(const struct line_plan *plan, const struct line_user *user,
                            const struct line_account *account, const struct line_options *options) {
     if (plan->action == LINE_REFUSE || plan->action == LINE_SKIP) return *plan;
+    if (plan->action == LINE_CREATE && memchr(user->login.ptr, ':', user->login.len) != NULL)
+        return (struct line_plan){.action = LINE_REFUSE,
+                                  .refusal = LINE_FORBIDDEN,
+                                  .why =
+                                      "a new login must not contain a colon; give this user another login"};
     unsigned unlisted = find_effects(plan, user, account), needs = 0;
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
         if (unlisted & rules[i].effect) needs |= rules[i].needs;

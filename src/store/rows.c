@@ -1,5 +1,6 @@
 // One run of a prepared statement: bind, step, read, reset. A statement is reset as soon as its rows are
 // read: a reader that dawdles on a row would keep the write-ahead log from being emptied.
+#include "base/glyph.h"
 #include "store/internal.h"
 
 #include <assert.h>
@@ -164,8 +165,12 @@ bool row_account(struct row *row, struct account *account) {
     account->has_had_avatar = sqlite3_column_type(row->statement, ACCOUNT_AVATAR) != SQLITE_NULL;
     account->avatar = account->has_had_avatar ? row_natural(row, ACCOUNT_AVATAR) : 0;
 #define TAKE(type, name) &&TAKE_##type(row, ACCOUNT_##name, account->name)
-    return TAKE_TEXT(row, ACCOUNT_ATTRIBUTES, account->attributes) ACCOUNT_FIELDS(TAKE);
+    if (!(TAKE_TEXT(row, ACCOUNT_ATTRIBUTES, account->attributes) ACCOUNT_FIELDS(TAKE))) return false;
 #undef TAKE
+    // Earlier releases stored blank names. A write sees them unchanged, because all nodes must apply it alike.
+    bool is_applying = row->store->writer && !sqlite3_get_autocommit(row->store->db);
+    if (!is_applying && glyph_unless_blank(str_of(account->name)).len == 0) account->name[0] = '\0';
+    return true;
 }
 
 int row_damaged(struct row *row, struct err *err) {

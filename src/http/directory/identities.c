@@ -1,6 +1,7 @@
 // The routes that create, change and delete accounts. identity_read.c has those that read them.
 #include "base/clock.h"
 #include "base/expiry_date.h"
+#include "base/glyph.h"
 #include "base/hash_text.h"
 #include "base/imported_hash.h"
 #include "base/translatable.h"
@@ -61,7 +62,7 @@ static bool take_login(struct call *call, const struct value *value, struct chan
 // A line of text: what is shown beside the login.
 static bool take_name(struct call *call, const struct value *value, struct change *change) {
     struct str name = value_text(value); // of null: empty
-    bool fits = str_copy(name, change->name, sizeof change->name);
+    bool fits = str_copy(glyph_unless_blank(name), change->name, sizeof change->name);
     for (size_t i = 0; i < name.len; i++) fits &= (unsigned char)name.ptr[i] >= 0x20 && name.ptr[i] != 0x7f;
     if (!fits)
         return call_refuse(
@@ -76,7 +77,7 @@ static bool take_attributes(struct call *call, const struct field *fields, unsig
     struct edit *edit = call->edit;
     bool creates = edit->proposal.change.kind == CHANGE_CREATE;
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
-        struct str value = user_value_trim(value_text(fields[each].value));
+        struct str value = glyph_unless_blank(user_value_trim(value_text(fields[each].value)));
         if (fields[each].value == NULL || (creates && value.len == 0)) continue;
         if (!user_value_is_valid(value))
             return call_refuse(call, PROBLEM_FIELD,

@@ -15,6 +15,7 @@
 #include "http/internal/control.h"
 
 #include "auth/audit.h"
+#include "auth/policy.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "http/internal/control_private.h"
@@ -257,7 +258,9 @@ enum link_effect control_link_effect(struct talk *talk, const struct value *line
         return LINK_REFUSED;
     }
     int found = find_account(talk, line, login, account);
-    if (found <= 0) return found == 0 ? LINK_CREATES : LINK_REFUSED;
+    const char *refusal = found == 0 ? policy_refuse_new_login(login) : NULL;
+    if (refusal != NULL) talk_refuse(talk, "invalid", refusal);
+    if (found <= 0) return found == 0 && refusal == NULL ? LINK_CREATES : LINK_REFUSED;
     return account->admin || account->disabled ? LINK_ONLY
                                                : LINK_PROMOTES; // The link to a disabled account is refused.
 }

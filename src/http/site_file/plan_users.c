@@ -3,6 +3,7 @@
 
 #include "auth/policy.h"
 #include "base/expiry_date.h"
+#include "base/glyph.h"
 #include "base/password.h"
 #include "http/directory/edit.h"
 #include "http/server_private.h"
@@ -43,12 +44,12 @@ static bool read_names(struct site_entry *entry, struct user *user) {
     struct change *change = &user->change;
     if (name != NULL) {
         if (!check_text(entry, "name", value_text(name))) return false;
-        (void)str_copy(value_text(name), change->name, sizeof change->name);
-        (void)str_copy(value_text(name), user->after.name, sizeof user->after.name);
+        (void)str_copy(glyph_unless_blank(value_text(name)), change->name, sizeof change->name);
+        (void)str_copy(str_of(change->name), user->after.name, sizeof user->after.name);
     }
     for (enum user_attribute each = 0; each < USER_ATTRIBUTE_COUNT; each++) {
         const struct value *value = value_member(entry->body, user_attributes[each].field);
-        struct str text = user_value_trim(value_text(value));
+        struct str text = glyph_unless_blank(user_value_trim(value_text(value)));
         if (value == NULL || (!user->exists && text.len == 0)) continue;
         if (!check_text(entry, user_attributes[each].field, text)) return false;
         user_list_add(user->attributes, each, text);
