@@ -8191,7 +8191,7 @@ components:
       minLength: 1
       description: >-
         1 to 64 characters without white space, control or invisible characters; stored as NFC.
-        Unique, ignoring case. "anonymous" is reserved.
+        Unique, ignoring case. "anonymous" is reserved. A new login has no colon.
     ImageVersion:
       type: integer
       format: int64
@@ -8830,6 +8830,7 @@ components:
                 type: string
                 x-extensible-enum: [second_factor, unix_account]
                 description: What the user still needs to open it. Present only with all.
+        has_grants: {const: true, description: The user is signed in to an application. Tokens do not get it.}
         public_messages:
           type: boolean
           description: Present if the public stream has messages. The web UI then starts in the chat.

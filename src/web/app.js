@@ -107,7 +107,7 @@ function showSession(page, left) {
       else fill(byId("me"), make("button", { className: "main", onclick: page.signIn }, t("Sign in")));
     }
     shownUser = user;
-    byId("me").classList.toggle("has-apps", !!herald.hasApps);
+    byId("me").classList.toggle("has-apps", herald.hasApps || herald.hasGrants);
     if (state === shownState) return;
     shownState = state;
     for (const part of document.querySelectorAll("#page, #tabs, #me, dialog"))
@@ -122,7 +122,13 @@ function showSession(page, left) {
     }
     const { signal } = (asking = new AbortController());
     if (state === "ended") signInAgain(page, signal);
-    if (state === "confirming") signInAgain(page, signal).then(() => signal.aborted || herald.decline());
+    if (state === "confirming")
+      import("./account/account_dialogs.js")
+        .then(
+          ({ confirmSession }) => confirmSession(page, signal),
+          () => signal.aborted || signInAgain(page, signal),
+        )
+        .then(() => signal.aborted || herald.decline());
   };
   herald.on("change", draw, left);
   draw();
@@ -189,7 +195,8 @@ function watchApps(left) {
  * Returns whether the navigation bar offers a tab. Users who have applications are not offered a chat that is off.
  * @param {string} id @param {ChatUse} chat
  */
-const isOffered = (id, chat) => (id === "my-apps" ? herald.hasApps : herald.me?.admin || !herald.hasApps || chat !== "off");
+const isOffered = (id, chat) =>
+  id === "my-apps" ? herald.hasApps || herald.hasGrants : herald.me?.admin || !herald.hasApps || chat !== "off";
 
 // Whether the user has typed into a form. The chat stores its drafts, but other forms do not.
 let edited = false;

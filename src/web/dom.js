@@ -276,8 +276,22 @@ export function when(whole, ready) {
 
 // --- dialogs and toasts ---------------------------------------------------------------------------------
 
+const toasts = byId("toasts");
+
+// Opens a dialog, which is removed from the DOM when it closes. It covers and disables all else, so the toasts move into it.
+/** @param {HTMLDialogElement} dialog */
+export function showModal(dialog) {
+  dialog.addEventListener("close", () => {
+    dialog.remove();
+    ([...document.querySelectorAll("dialog[open]")].pop() ?? document.body).append(toasts);
+  });
+  document.body.append(dialog);
+  dialog.showModal();
+  dialog.append(toasts);
+}
+
 /**
- * Opens a modal dialog, which is removed from the DOM when it closes.
+ * Opens a modal dialog with a title.
  * @param {string} title @param {Content} content @returns {HTMLDialogElement}
  */
 export function box(title, ...content) {
@@ -287,9 +301,7 @@ export function box(title, ...content) {
     { "aria-labelledby": heading.id, lang: isAdminView() ? "en" : undefined },
     make("div", "form", heading, ...content),
   );
-  dialog.addEventListener("close", () => dialog.remove());
-  document.body.append(dialog);
-  dialog.showModal();
+  showModal(dialog);
   return dialog;
 }
 
@@ -349,7 +361,7 @@ export function shortcutLetter({ key, code, ctrlKey, metaKey, altKey, shiftKey }
 /** @param {Content} content */
 export function toast(...content) {
   const one = make("div", {}, ...content);
-  byId("toasts").append(one);
+  toasts.append(one);
   setTimeout(() => one.remove(), 10_000);
   return one;
 }

@@ -3,6 +3,10 @@ import { Herald, Refused } from "./herald.js";
 import { known, language } from "./language.js";
 import { isAdminView, t } from "./view_language.js";
 
+// Returns whether the server may have carried out a request that failed.
+/** @param {unknown} why */
+export const isOutcomeUnknown = (why) => !(why instanceof Refused) || why.status >= 500;
+
 const unavailable = () => t("The server cannot do this at the moment. Try again later.");
 
 // The API's refusals name options, headers and nodes for admins and programs. Members get these texts instead.
@@ -23,7 +27,9 @@ const rewordings = () => [
   [/must (first )?set the|--app-passwords/, t("This is not set up for you on this site. Ask an admin.")],
   [/within the last ten minutes/, t("This needs a recent sign-in. Sign in again.")],
   [/\((Bearer|Basic|\/v1\/rooms)\)|registration is disabled/, t("You do not have permission to do this. Ask an admin.")],
-  [/herald app release/, t("This username is taken. Choose another.")],
+  [/herald app release|another account has this login/, t("This username is taken. Choose another.")],
+  [/^field_invalid the (full name|label|password) must be/, t("This is too long, or has characters that are not allowed.")],
+  [/e-mail address must look/, t("Enter an address like name@example.org.")],
   [/send one emoji/, t("Choose a single emoji.")],
   [
     /the passkey('s (client|challenge|authenticator|flags|ID)| is malformed)/,
@@ -39,6 +45,11 @@ const withoutTerms = (text) =>
     .replace(/ \((\S+ )?(\w+_\w+|herald\.\w+|directory)\)|check the UUID(;|, or) | or UUID/g, "")
     .replace("UUID", "ID")
     .replace("wait for the time in Retry-After", "try again later");
+
+// The API's texts start in lower case and have no full stop. An option's name stays as it is, and so does a command after a colon.
+/** @param {string} text */
+const asSentence = (text) =>
+  text.replace(/^\p{Ll}(?!\w*[_.]\w)/u, (first) => first.toUpperCase()).replace(/^[^:]*\p{L}$/u, "$&.");
 
 // Translates a sentence whose key may have placeholders for the values in it. The key with the most text of its own wins.
 /** @param {string} detail */
@@ -78,7 +89,7 @@ function explain(why, isAdmin) {
     // If a proxy has responded in place of the server, users get the cause instead of a status code.
     detail = refused && why.status >= 502 && !why.code ? "The server cannot be reached." : why.message;
   Object.assign(why, { detail, message: adminWording.of(detail) });
-  if (!isAdminView()) why.message = refused ? wordRefusal(detail, why, isAdmin) : (translation(detail) ?? detail);
+  if (!isAdminView()) why.message = refused ? asSentence(wordRefusal(detail, why, isAdmin)) : (translation(detail) ?? detail);
   throw why;
 }
 

@@ -49,8 +49,19 @@ static bool put_app(const struct app *app, void *context) {
     return !listing->failed;
 }
 
+static bool is_live(const struct grant *grant, int64_t now_ms) {
+    return now_ms < grant->refreshed_ms + grant->lasts_ms;
+}
+
+static bool find_live_grant(const struct grant *grant, void *context) {
+    bool *found = context;
+    *found = is_live(grant, clock_wall_ms());
+    return !*found;
+}
+
 void user_apps_list(struct call *call) {
     struct app_listing listing = {.store = worker_store(call->worker)};
+    bool has_grants = false;
     if (!identity_admin_switch(call, "all", &listing.all)) return;
     int found = store_find_uuid(listing.store, &call->target, &listing.account, NULL, &listing.err);
     if (found == 0) {
@@ -60,11 +71,13 @@ void user_apps_list(struct call *call) {
     listing.json = call_begin_json(call);
     json_begin_array(&listing.json, "apps");
     if (found < 0 || store_apps(listing.store, 0, APPS_MOST, put_app, &listing, &listing.err) < 0 ||
-        listing.failed) {
+        listing.failed ||
+        store_grants(listing.store, &call->target, find_live_grant, &has_grants, &listing.err) < 0) {
         call_broken(call, &listing.err);
         return;
     }
     json_end_array(&listing.json);
+    if (has_grants && call->asker == ASKER_ACCOUNT) json_put_bool(&listing.json, "has_grants", true);
     // A subscription cannot tell the web UI this, because nothing marks the end of its replay.
     if (stream_has_public_messages(call->worker->stream))
         json_put_bool(&listing.json, "public_messages", true);
@@ -86,7 +99,8 @@ static bool put_grant(const struct grant *grant, void *context) {
     int64_t until_ms = grant->refreshed_ms + grant->lasts_ms;
     char scope[OAUTH_SCOPE_TEXT_SIZE];
     struct app app;
-    if (listing->now_ms >= until_ms || store_app(listing->store, &grant->app, &app, NULL) != 1) return true;
+    if (!is_live(grant, listing->now_ms) || store_app(listing->store, &grant->app, &app, NULL) != 1)
+        return true;
     oauth_scope_format(grant->scopes | app.settings.scopes, scope);
     json_begin_object(json, NULL);
     json_put_uuid(json, "id", &grant->id);

@@ -17,9 +17,8 @@ const readOnlyAvatar = (user) =>
 
 // There is no section while uploads are off, unless the user has an avatar.
 /** @param {import("./account_section.js").AccountState} state */
-export async function ownAvatar({ page: { herald } }) {
-  const user = await herald.request("GET", `/v1/identities/${herald.me?.uuid}`),
-    editor = await avatarEditor(herald, user),
+export async function ownAvatar({ page: { herald }, user }) {
+  const editor = await avatarEditor(herald, user),
     mayChange = (await mayEditProfile(herald)) || (await herald.supports("own_avatar"));
   return editor && section(t("Avatar"), mayChange ? editor : readOnlyAvatar(user));
 }

@@ -1,13 +1,15 @@
 // The sections of the account page for the authenticator app, passkeys and app passwords.
-import { isSecondFactor, keyRemovalFields, LABEL, section } from "./account_section.js";
+import { confirmSession } from "./account_dialogs.js";
+import { isSecondFactor, keyRemovalFields, LABEL, section, untilKnown } from "./account_section.js";
 import { confirmRemoval, listOf } from "./credential_list.js";
 import { box, button, closer, focusedCloser, form, inRow, make, name, siteName, toast } from "../dom.js";
 import { blobLink } from "../download.js";
 import { date } from "../list.js";
 import { lockDialog } from "../panel.js";
 import { qrCode } from "../qr_code.js";
+import { isOutcomeUnknown } from "../refusals.js";
 import { createPasskey } from "./passkey.js";
-import { explainPasskey, hasPasskeys, signInAgain, signInWithPasskey } from "./signin.js";
+import { explainPasskey, hasPasskeys, signInWithPasskey } from "./signin.js";
 import { once } from "../admin/user.js";
 import { t, tn, withNodes } from "../language.js";
 
@@ -29,7 +31,7 @@ export function adminNotice({ page, credentials }) {
         ? t("Sign in with yours to use your admin rights.")
         : t("Set up an authenticator app or a passkey to use your admin rights."),
     ),
-    ready && inRow(button(t("Sign in again"), async () => (await signInAgain(page)) && location.reload(), { className: "main" })),
+    ready && inRow(button(t("Sign in again"), async () => (await confirmSession(page)) && location.reload(), { className: "main" })),
   );
 }
 
@@ -65,6 +67,11 @@ function showRecoveryCodes({ herald, about }, codes) {
   return dialog;
 }
 
+// The old codes may have stopped working although the response was lost, so the request is repeated.
+/** @param {SessionClient} herald @param {string} path @returns {Promise<string[]>} */
+const createRecoveryCodes = async (herald, path) =>
+  (await untilKnown(herald, "POST", path, { kind: "recovery_codes" })).recovery_codes;
+
 /** @param {AccountState} state */
 async function setUpTotp({ page, path, refresh }) {
   const { challenge, secret, qr_code: rows } = await page.herald.request("POST", "/v1/challenges", { kind: "totp" });
@@ -76,6 +83,22 @@ async function setUpTotp({ page, path, refresh }) {
     hint: t(
       "Turning this on signs you out of this site on all other devices. Programs that use your password will need an app password.",
     ),
+  };
+  let wasLost = false;
+  // Returns the recovery codes. The server does not store those of a lost response, so it must create new ones.
+  /** @param {string} code @returns {Promise<string[]>} */
+  const turnOn = async (code) => {
+    try {
+      return (await page.herald.request("POST", path, { kind: "totp", challenge, code })).recovery_codes;
+    } catch (why) {
+      wasLost ||= isOutcomeUnknown(why);
+      /** @type {Pick<AccountState, "credentials"> | false} */
+      const now = wasLost && (await untilKnown(page.herald, "GET", path));
+      if (now && now.credentials.some(({ kind }) => kind === "totp")) return createRecoveryCodes(page.herald, path);
+      // Another tab may have set up an app, which the page behind the dialog must show.
+      page.herald.recover();
+      throw why;
+    }
   };
   const dialog = box(
     t("Set up an authenticator app"),
@@ -90,7 +113,7 @@ async function setUpTotp({ page, path, refresh }) {
       [field],
       t("Turn on"),
       async ({ code }) => {
-        const { recovery_codes: codes } = await page.herald.request("POST", path, { kind: "totp", challenge, code });
+        const codes = await turnOn(code);
         dialog.close();
         // This session now has a second factor, so an admin gets the admin tabs back.
         showRecoveryCodes(page, codes).addEventListener("close", () =>
@@ -111,7 +134,7 @@ function renewRecoveryCodes({ page, path, refresh }) {
       [],
       t("Create codes"),
       async () => {
-        const { recovery_codes: codes } = await page.herald.request("POST", path, { kind: "recovery_codes" });
+        const codes = await createRecoveryCodes(page.herald, path);
         dialog.close();
         showRecoveryCodes(page, codes).addEventListener("close", refresh);
       },
@@ -312,9 +335,12 @@ export function changePasswordWithFactor(page, hasKeys) {
       ],
       t("Save"),
       async ({ password, removeKeys }) => {
-        await herald.request("PATCH", `/v1/identities/${herald.me?.uuid}`, {
-          password,
-          ...(removeKeys && { remove_ssh_keys: true }),
+        const body = { password, ...(removeKeys && { remove_ssh_keys: true }) };
+        await herald.request("PATCH", `/v1/identities/${herald.me?.uuid}`, body).catch(async (why) => {
+          // The change ends the session, which reveals whether a lost request has arrived.
+          if (!isOutcomeUnknown(why)) throw why;
+          await herald.check();
+          if (herald.state !== "ended") throw why;
         });
         dialog.close();
         await herald.check(); // The end of the session removes all earlier toasts.

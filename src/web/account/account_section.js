@@ -1,5 +1,6 @@
 // Building blocks for the sections of the account page.
 import { make } from "../dom.js";
+import { isOutcomeUnknown } from "../refusals.js";
 import { t } from "../language.js";
 
 /**
@@ -8,6 +9,7 @@ import { t } from "../language.js";
  * @typedef {object} AccountState What each section receives.
  * @property {AppPage} page
  * @property {string} path The API path of the credentials.
+ * @property {Person & Record<string, any>} user The user's own identity.
  * @property {StoredCredential[]} credentials
  * @property {number} recoveryCodes The number of unused recovery codes.
  * @property {string} unixName It is empty if the user has no Unix account.
@@ -37,3 +39,18 @@ export const keyRemovalFields = (hasKeys) =>
 
 /** @param {string} title @param {Content} content */
 export const section = (title, ...content) => make("section", "sheet form", make("h2", {}, title), ...content);
+
+/**
+ * Repeats a request until its outcome is known. Unlike persist(), it gives up if the user declines to sign in again.
+ * @param {SessionClient} herald @param {Parameters<Herald["request"]>} request
+ */
+export async function untilKnown(herald, ...request) {
+  const { result, refusal } = await herald.persist(() =>
+    herald.request(...request).then(
+      (result) => ({ result, refusal: null }),
+      (refusal) => (isOutcomeUnknown(refusal) ? Promise.reject(refusal) : { result: null, refusal }),
+    ),
+  );
+  if (refusal) throw refusal;
+  return result;
+}

@@ -9,6 +9,10 @@ import { t } from "../view_language.js";
  *   refresh: () => Promise<void>}} ListState
  */
 
+// Deletes a credential, a session or a grant. It may be gone already, for example after a lost response.
+/** @param {Herald} herald @param {string} path */
+export const remove = (herald, path) => herald.request("DELETE", path).catch((why) => why.status === 404 || Promise.reject(why));
+
 /** @param {ListState} state @param {StoredCredential} credential @param {string} title @param {string} consequence */
 export function confirmRemoval({ page, path, refresh }, credential, title, consequence) {
   const dialog = box(
@@ -19,7 +23,7 @@ export function confirmRemoval({ page, path, refresh }, credential, title, conse
         [],
         t("Remove"),
         async () => {
-          await page.herald.request("DELETE", `${path}/${credential.id}`);
+          await remove(page.herald, `${path}/${credential.id}`);
           dialog.close();
           await refresh();
         },

@@ -1,6 +1,6 @@
 // The dialog behind "Forgot password?" on the sign-in page.
 import { box, closer, form, inRow, make } from "../dom.js";
-import { leaveApplication } from "./detours.js";
+import { leaveApplication, waitingApplication } from "./detours.js";
 import { t } from "../language.js";
 
 /** @param {string} title @param {string[]} paragraphs */
@@ -12,7 +12,12 @@ export function inform(title, ...paragraphs) {
 
 /** @param {Page} page @param {string} [app] The application that the user is signing in to. */
 export function forgotPassword({ herald, about }, app) {
-  if (app) leaveApplication("reset", app);
+  if (app) {
+    leaveApplication("reset", app);
+    // The link in the e-mail opens another tab. This tab continues only when the user returns, because the computer may be shared.
+    const resume = () => document.hidden || waitingApplication("reset") || location.reload();
+    for (const type of ["focus", "visibilitychange"]) addEventListener(type, resume);
+  }
   if (!about.mail) return inform(t("Forgot password?"), t("Ask an admin for a link to choose a new password."));
   const typed = /** @type {HTMLInputElement | null} */ (document.querySelector(".gate [name=login]"))?.value;
   const dialog = box(

@@ -1,4 +1,5 @@
 // The list of a user's sessions, for the account menu and for the admin's page of that user.
+import { remove } from "./credential_list.js";
 import { box, button, day, focusedCloser, form, hour, inRow, make } from "../dom.js";
 import { locale } from "../language.js";
 import { t } from "../view_language.js";
@@ -21,7 +22,7 @@ export async function signedIn(herald, uuid) {
     const since = Date.parse(one.since),
       start = { day: day(since), time: hour(since) };
     const end = async () => {
-      await herald.request("DELETE", `${collection}/${one.id}`);
+      await remove(herald, `${collection}/${one.id}`);
       await draw();
     };
     return make(

@@ -19,6 +19,7 @@ import {
 import { forgetApplication, forgetLink, waitingApplication } from "./detours.js";
 import { forgotPassword } from "./forgot_password.js";
 import { languageMenu } from "../language_menu.js";
+import { isOutcomeUnknown } from "../refusals.js";
 import { inUserLanguage } from "../view_language.js";
 import { t, withNodes } from "../language.js";
 
@@ -101,7 +102,9 @@ function signInForm(fields, action, send, ...more) {
         if (why.code === "credentials_wrong" && why.field === "password")
           why.message = values.login?.includes("@")
             ? t("Incorrect username or password. If your e-mail address is not verified yet, enter your username.")
-            : t("Incorrect username or password.");
+            : values.login
+              ? t("Incorrect username or password.")
+              : t("Incorrect password.");
         if (why.code !== "code_required" || !label.hidden) throw why;
         label.hidden = false;
         code.focus();
@@ -230,6 +233,16 @@ export function gate(page, secret, owner, app, prompt) {
       }
       if (content.querySelector("[minlength]")) serverOptions(herald);
     };
+    let wasLost = false;
+    // A request that saves a password may have succeeded without a response, or may have used up its link in that way.
+    /** @param {Refused} why @param {Record<string, any>} values */
+    const trySavedPassword = (why, { login, password, keep, code }) => {
+      wasLost ||= isOutcomeUnknown(why);
+      if (!wasLost && why.field !== "link") throw why;
+      return herald
+        .signIn(login, password, keep, code)
+        .catch((refused) => Promise.reject(refused.field === "password" ? why : refused));
+    };
     const ways = () => [
       link(t("Forgot password?"), () => forgotPassword(page, app?.name)),
       make("span", "grow"),
@@ -263,8 +276,10 @@ export function gate(page, secret, owner, app, prompt) {
           newAccountFields(),
           t("Create account"),
           async ({ login, password, name, keep }) => {
-            await herald.request("POST", "/v1/identities", { login, password, name });
-            await herald.signIn(login, password, keep);
+            await herald.request("POST", "/v1/identities", { login, password, name }).then(
+              () => herald.signIn(login, password, keep),
+              (why) => trySavedPassword(why, { login, password, keep }),
+            );
             done();
           },
           link(t("Already have an account? Sign in"), signIn),
@@ -278,7 +293,9 @@ export function gate(page, secret, owner, app, prompt) {
           [NEW_PASSWORD, CODE, keepField()],
           t("Sign in"),
           async ({ password, code, keep }) => {
-            const me = await herald.openSession({ link: secret, password, code, keep });
+            const me = await herald
+              .openSession({ link: secret, password, code, keep })
+              .catch((why) => trySavedPassword(why, { login: owner, password, keep, code }));
             about.has_admin ||= me.admin;
             forgetLink("link");
             if (hasPasskeys(about) && (await hasSuspendedPasskey(herald))) reactivate(password);
@@ -304,20 +321,20 @@ export function gate(page, secret, owner, app, prompt) {
           link(t("Not now"), finishReset),
         ),
       );
-    // The user decides, because on a shared computer somebody else may have begun the sign-in to the application.
-    const finishReset = () => {
-      const waiting = waitingApplication("reset");
-      if (!waiting) return done();
+    // An application can keep the state of its sign-in in the first tab, so this tab can only start a new one.
+    const finishReset = async () => {
+      const application = waitingApplication("reset")?.name;
+      if (!application) return done();
       forgetApplication();
+      /** @type {{apps?: UserApp[]}} */
+      const { apps } = await herald.request("GET", `/v1/identities/${herald.me?.uuid}/apps`).catch(() => ({})),
+        url = apps?.find((one) => one.display_name === application)?.url;
       show(
         t("Password saved"),
-        t("You were signing in to {application}.", { application: waiting.name }),
-        form(
-          [],
-          t("Continue to {application}", { application: waiting.name }),
-          async () => location.assign(waiting.href),
-          link(t("Go to the chat"), done),
-        ),
+        t("To continue to {application}, return to the tab in which you were signing in, or open it again.", { application }),
+        url
+          ? form([], t("Open {application}", { application }), async () => location.assign(url), link(t("Go to the chat"), done))
+          : form([], t("Go to the chat"), async () => done()),
       );
     };
     if (secret) choose();
@@ -384,7 +401,6 @@ export function signInAgain(page, signal) {
           { username: name(login) },
         ),
       ),
-      hasPasskeys(page.about) && !ended && make("p", "soft", t("If you have a second factor, changes to your account need it.")),
       again,
     );
     if (ended) preventEscape(dialog);

@@ -4,7 +4,7 @@ import { byteSize } from "../byte_size.js";
 import { downloadLink, fileLabel, visibleName } from "./chat_download.js";
 import { loadImage } from "./chat_files.js";
 import { iconButton } from "./chat_message.js";
-import { closeOnNavigation, fill, icon, make } from "../dom.js";
+import { closeOnNavigation, fill, icon, make, showModal } from "../dom.js";
 import { t } from "../language.js";
 
 // Returns the button of an image in the timeline, or null if the image is no longer there.
@@ -44,7 +44,6 @@ export class Viewer {
       { hash } = location;
     this.#dialog.onkeydown = (event) => this.#pressed(event);
     this.#dialog.onclose = () => {
-      this.#dialog.remove();
       if (location.hash !== hash) return;
       // The row may have been drawn again or deleted since the dialog opened.
       const fallback = document.querySelector(`.timeline [data-key="${key}"]`) ?? document.querySelector(".timeline-scroller");
@@ -55,8 +54,7 @@ export class Viewer {
       else if (target === this.#stage.firstChild) this.#dialog.close();
     };
     this.#show(first);
-    document.body.append(this.#dialog);
-    this.#dialog.showModal();
+    showModal(this.#dialog);
     closeOnNavigation(this.#dialog);
   }
 
@@ -76,7 +74,6 @@ export class Viewer {
       { preview } = image,
       hadFocus = [this.#stage, this.#download, this.#preview].some((part) => part.contains(document.activeElement));
     this.#image = image;
-    // The dialog covers the toasts.
     /** @param {StoredFile} _ @param {Refused} why @param {() => void} retry */
     const failed = (_, why, retry) => {
       const onclick = () => (fill(this.#problem), this.#close.focus(), retry());

@@ -89,3 +89,14 @@ def test_responses_have_the_display_name_if_it_is_set_and_the_destination(provid
         logout = provider.pending(provider.visit("/oauth/logout", cookie, client_id=app.name, post_logout_redirect_uri=uri))
         assert destination(logout).json.get("destination") == expected
     assert destination(request, "perhaps").status == 400
+
+
+def test_the_list_says_whether_the_user_is_signed_in_to_an_application(provider):
+    user, app = provider.add_user(), provider.add_app()
+    cookie = provider.sign_in(user)
+    provider.tokens(app, cookie)
+    assert listed(provider, user, Cookie=cookie).json == {"apps": [], "has_grants": True}
+    assert listed(provider, user).json == {"apps": []}
+    grant, = provider.manage("GET", f"/v1/identities/{user.uuid}/grants")["grants"]
+    provider.manage("DELETE", f"/v1/identities/{user.uuid}/grants/{grant['id']}")
+    assert listed(provider, user, Cookie=cookie).json == {"apps": []}

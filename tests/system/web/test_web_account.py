@@ -132,7 +132,7 @@ def test_a_user_sets_up_each_kind_of_credential_and_signs_in_with_it(site, windo
     window.type("[name=code]", app.wrong_code())
     check_screen(window, "sign-in")
     window.press("Sign in")
-    window.reads("the code is wrong")
+    window.reads("The code is wrong")
     window.run("document.querySelector('[name=code]').value = arguments[0]", app.next_code())
     window.press("Sign in")
     choose(window, "Change password…")

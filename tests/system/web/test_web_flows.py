@@ -56,7 +56,8 @@ def continues_to(window, app):
 
 def test_a_password_reset_survives_a_reload_and_leads_back_to_the_application(driver, site, smtp):
     user = add_user(site)
-    app, window = open_login_page(driver, site)
+    app, window = open_login_page(driver, site, url=f"{site.issuer}/health/ready")
+    first_tab = window.ask("GET", "/window")
     window.type("[name=login]", user.login)
     window.press("Forgot password?")
     window.press("Send link")
@@ -70,8 +71,15 @@ def test_a_password_reset_survives_a_reload_and_leads_back_to_the_application(dr
     window.press("Sign in")
     window.reads("Password saved")
     look(window, "reset-continue")
+    assert window.barriers() == []
     assert window.run("return sessionStorage.length") == 0
-    continues_to(window, app)
+    # Only the first tab has the state that the application may have stored for its sign-in.
+    window.press(f"Open {app.name}")
+    eventually(lambda: window.ask("GET", "/url").endswith("/health/ready"), "the new tab opens the application afresh")
+    window.ask("POST", "/window", {"handle": first_tab})
+    window.run("dispatchEvent(new Event('focus'))")
+    eventually(lambda: window.ask("GET", "/url").startswith(f"{app.redirect}?code="), "the application gets a code")
+    window.close()
 
 
 @pytest.mark.long

@@ -46,6 +46,7 @@ def test_a_user_verifies_an_address_and_later_resets_a_forgotten_password(driver
     sign_in(window, login, there="#me button")
     window.press("Add address…")
     window.type("dialog [name=email]", address)
+    window.type("dialog [name=repeated]", address)
     window.press("Save")
     window.reads("Not verified")
     look(window, "mail-account")

@@ -4,7 +4,7 @@ from contextlib import closing
 
 import pytest
 from herald_harness import eventually
-from herald_harness.admin_page import ADMIN, fits, look, sign_in
+from herald_harness.admin_page import ADMIN, check_screen, fits, look, sign_in
 from herald_harness.browser import Driver
 from herald_harness.openid import Provider
 
@@ -34,6 +34,7 @@ def driver():
 def provider(start):
     provider = Provider(start())
     provider.user = provider.add_user(ADMIN[0], password=ADMIN[1])
+    provider.user.password = ADMIN[1]
     return provider
 
 
@@ -207,3 +208,22 @@ def test_an_admin_searches_many_applications_on_any_screen(window, provider):
     shows(window, LINKS, [["Board 17", "https://board17.example/"]])
     window.keys("z")
     window.reads("No matching applications.")
+
+
+@pytest.mark.long
+def test_a_user_revokes_the_sign_ins_to_an_application_without_an_address(window, provider):
+    lobby, wiki = provider.add_app(display_name="<b>Lobby</b>"), provider.add_app(display_name="Wiki")
+    *revoked, kept = (provider.tokens(app, provider.sign_in(provider.user)) for app in (lobby, lobby, wiki))
+    visit(window, provider)
+    sign_in(window, there=".composer")
+    window.press("My applications")
+    window.reads("<b>Lobby</b>")
+    assert "no applications" not in window.text() and window.text().count("Lobby") == 1
+    check_screen(window, "my-apps-signed-in")
+    window.click("[aria-label='Revoke: <b>Lobby</b>']")
+    window.wait("document.querySelectorAll('.sign-ins li').length === 1")
+    assert [provider.accepts(tokens) for tokens in (*revoked, kept)] == [False, False, True]
+    provider.manage("DELETE", f"/v1/identities/{provider.user.uuid}/grants/"
+                    + provider.manage("GET", f"/v1/identities/{provider.user.uuid}/grants")["grants"][0]["id"])
+    window.click("[aria-label='Revoke: Wiki']")
+    window.reads("You have no applications yet.")

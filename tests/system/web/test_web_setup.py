@@ -156,6 +156,7 @@ def test_a_server_with_mail_asks_for_an_address_and_offers_emails_about_missed_m
     window.press("Go to your address")
     window.press("Add address…")
     window.type("dialog [name=email]", "admin@example.org")
+    window.type("dialog [name=repeated]", "admin@example.org")
     window.keys("Enter")
     link = smtp.wait("admin@example.org").link
     window.go("about:blank")

@@ -48,7 +48,8 @@ def new_link(site, **terms):
 def shows(page, beginning, screen=""):
     """Waits for the translation of the text with this beginning."""
     [english] = [text for text in page.texts if text.startswith(beginning)]
-    page.window.reads(page.translate(english).format(address=EMAIL, reason="", username="ann"))
+    text = page.translate(english).format(address=EMAIL, reason="", username="ann")
+    page.window.reads(text[0].upper() + text[1:])
     if screen:
         check_screen(page.window, screen)
 
@@ -202,7 +203,7 @@ def test_refusals_are_translated_and_a_taken_username_leads_to_the_sign_in(site,
     for fields, refusal in [({"login": EMAIL}, "only an admin can create a login"),
                             ({"login": "anonymous"}, 'the login "anonymous"'),
                             ({"login": "a\u200bb"}, "a user name must not contain invisible formatting"),
-                            ({"login": "bob", "password": "x" * 1025}, "the password must be 1 to")]:
+                            ({"login": "bob", "password": "x" * 1025}, "This is too long, or has")]:
         page.submit(**fields)
         shows(page, refusal)
     page.submit(login="ann", password=PASSWORD)
@@ -223,7 +224,7 @@ def test_a_member_corrects_a_mistyped_address_until_it_is_verified(site, page):
     shows(page, "Change address…", "address-unverified")
     page.press("Change address…")
     page.window.click("dialog [name=email]")
-    page.window.keys("Control+a", EMAIL, "Enter")
+    page.window.keys("Control+a", EMAIL, "Tab", EMAIL, "Enter")
     page.window.go(site.smtp.wait(EMAIL).link)
     page.press("Continue")
     page.window.go(f"{site.issuer}/#account")

@@ -52,7 +52,7 @@ def test_refusals_and_network_errors_are_translated(visit):
     window.type("[name=login]", "ann")
     window.type("[name=password]", "wrong")
     assert refused(window, 403, "it is closed") == "<b>geschlossen</b>"
-    assert refused(window, 409, "$& {count} has more than 12 (the limit)") == "mehr als 12 hat $& {count}"
+    assert refused(window, 409, "$& {count} has more than 12 (the limit)") == "Mehr als 12 hat $& {count}"
     assert refused(window, 409, "the code was already used") == "Fehler: the code was already used"
     assert refused(window, 502, "") == "Nicht erreichbar."
     assert refused(window, 0, "") == "Keine Antwort."
