@@ -8403,6 +8403,10 @@ components:
         until: {$ref: '#/components/schemas/Time'}
         id: {$ref: '#/components/schemas/Uuid'}
         kept: {type: boolean, description: "Whether the session was created with `keep`."}
+        connected: {const: true, description: The account signs in through the provider.}
+        lapses_at: {$ref: '#/components/schemas/Time'}
+        renew: {const: true, description: A new proof would postpone `lapses_at`.}
+        lapses_soon: {const: true, description: At most a quarter of `provider_lapse` is left.}
         from_signup: {const: true, description: The account was created through a sign-up link.}
         signup_requests:
           description: For admins, the number of sign-ups that await approval. Omitted if 0.
@@ -9583,6 +9587,14 @@ components:
             next:
               description: Null while the database has no accounts.
               oneOf: [{$ref: '#/components/schemas/Time'}, {type: 'null'}]
+        provider:
+          type: object
+          description: The connected accounts. It is absent without any, unless there is a provider.
+          required: [connected, lapsed]
+          properties:
+            connected: {type: integer, format: int64, description: Includes the lapsed accounts.}
+            lapsed: {type: integer, format: int64}
+            next_lapse: {$ref: '#/components/schemas/Time'}
         saved_databases:
           type: array
           description: The old databases that this node saved before it installed the cluster's.

@@ -441,6 +441,8 @@ static void audit_silent_change(const struct change *change, const struct answer
     case CHANGE_MISSED_DROP:
     case CHANGE_LAST_ACTIVE:
     case CHANGE_CONFIRM:
+    case CHANGE_LAPSE_HEARTBEAT:
+    case CHANGE_LAPSE_REMIND:
     case CHANGE_LOGOUTS_FINISH:
     case CHANGE_SESSIONS_MERGE:
     case CHANGE_SECRET_REVOKE:

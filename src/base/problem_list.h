@@ -41,6 +41,7 @@
     X(CLOCK, "clock", "the system clock seems to be wrong")                                                  \
     X(CLOCK_SKEW, "clock_skew", "the clocks of the nodes differ")                                            \
     X(EXPIRY, "expiry", "the disabling of expired accounts is delayed")                                      \
+    X(OTHER_PROVIDER, "other_provider", "accounts are connected to a provider that is not configured")       \
     X(GUESTS, "guests", "the limits of guests have no effect on an open server")                             \
     X(SETTINGS, "settings", "a setting has an invalid value")                                                \
     X(RELOAD, "reload", "the server rejected its changed configuration")                                     \
@@ -67,7 +68,7 @@ enum listed_id {
     (LISTED_BIT(LISTED_QUORUM) | LISTED_BIT(LISTED_OFFLINE) | LISTED_BIT(LISTED_EVICTION) |                  \
      LISTED_BIT(LISTED_HISTORY) | LISTED_BIT(LISTED_SETTINGS) | LISTED_BIT(LISTED_WEBHOOK_FAILING) |         \
      LISTED_BIT(LISTED_WEBHOOK_PAUSED) | LISTED_BIT(LISTED_FILE_SPACE) | LISTED_BIT(LISTED_LOGOUT) |         \
-     LISTED_BIT(LISTED_QUOTA) | LISTED_BIT(LISTED_GUESTS))
+     LISTED_BIT(LISTED_QUOTA) | LISTED_BIT(LISTED_GUESTS) | LISTED_BIT(LISTED_OTHER_PROVIDER))
 
 #define LISTED_TEXT_SIZE 640
 // In a remedy, this follows each command that needs an admin's credentials.

@@ -282,6 +282,7 @@ static int open_http(struct daemon *daemon, const struct settings *settings, str
     daemon->http = http_server_open(&daemon->on, &settings->http, daemon->stream, daemon->member, err);
     if (!daemon->http || http_server_configure_mail(daemon->http, &daemon->config->smtp, err) != 0) return -1;
     http_server_add_metrics(daemon->http, write_metrics, daemon);
+    expiry_schedule_use_http(daemon->expiry, daemon->http);
     if (settings->serves_http && listen_for_http(daemon, err) != 0) return -1;
     http_server_send_logouts(daemon->http);
     return 0;

@@ -1,4 +1,4 @@
-// Blocks and disables expired accounts. Rule numbers refer to expiry_schedule.h.
+// Blocks and disables expired accounts, and runs the plan of lapses. Rule numbers refer to expiry_schedule.h.
 #include "daemon/expiry_schedule.h"
 
 #include "auth/audit.h"
@@ -7,6 +7,7 @@
 #include "base/expiry_date.h"
 #include "base/problem_list.h"
 #include "cluster/members/member_clock.h"
+#include "daemon/lapse_plan.h"
 #include "store/directory/account_expiry.h"
 
 #include <stdio.h>
@@ -30,6 +31,8 @@ struct expiry_schedule {
 
     uint64_t commits; // proposer_commits when `next_ms` was read
     int64_t next_ms;  // the earliest date of an enabled account, or 0
+    int64_t due_ms;   // the earlier of that date and the next lapse, or 0
+    struct lapse_plan lapses;
 
     int64_t trusted_ms; // the latest reading of the clock that was not in doubt
     int64_t jumped_ms;  // the reading at which the current wait began, or 0
@@ -49,7 +52,7 @@ struct expiry_schedule {
     bool stopped;
 };
 
-struct disabling {
+struct own_proposal {
     struct proposal proposal;
     struct expiry_schedule *schedule;
 };
@@ -61,7 +64,7 @@ struct disabling {
 static int64_t ask_peers(const struct expiry_schedule *schedule, int64_t now_ms) {
     if (schedule->member == NULL) return CLOCK_ALONE;
     bool asks =
-        !schedule->peers_agree || schedule->jumped_ms != 0 || expiry_has_passed(schedule->next_ms, now_ms);
+        !schedule->peers_agree || schedule->jumped_ms != 0 || expiry_has_passed(schedule->due_ms, now_ms);
     return asks ? member_confirmed_time(schedule->member) : 0;
 }
 
@@ -95,7 +98,7 @@ static void watch_clock(struct expiry_schedule *schedule, int64_t now_ms, int64_
 }
 
 static bool keeps_time(const struct expiry_schedule *schedule) {
-    return schedule->member != NULL || schedule->next_ms != 0;
+    return schedule->member != NULL || schedule->due_ms != 0;
 }
 
 // Without the file, as after a restore, the last change is the only evidence.
@@ -107,7 +110,7 @@ static void load_time(struct expiry_schedule *schedule) {
     struct str rest = buf_str(&text), line;
     if (status == 0 && text_line(&rest, &line) && clock_parse(line, &saved_ms))
         schedule->trusted_ms = schedule->saved_ms = saved_ms;
-    else if (schedule->next_ms != 0 && store_meta(schedule->store, &meta, NULL) == 0)
+    else if (schedule->due_ms != 0 && store_meta(schedule->store, &meta, NULL) == 0)
         schedule->trusted_ms = meta.at_ms;
     buf_free(&text);
 }
@@ -180,20 +183,17 @@ static void report_jump(const struct expiry_schedule *schedule, bool is_alone) {
 }
 
 // Returns the time up to which accounts are to be disabled now, or 0.
-static int64_t choose_time(struct expiry_schedule *schedule, int64_t now_ms, int64_t peers_ms) {
-    bool confirmed = true;
-    bool leads = schedule->member == NULL || member_coordinator_term(schedule->member, &confirmed) != 0;
-    bool is_due = leads && expiry_has_passed(schedule->next_ms, now_ms);
+static int64_t choose_time(struct expiry_schedule *schedule, int64_t now_ms, int64_t peers_ms, bool leads) {
+    bool is_due = leads && expiry_has_passed(schedule->due_ms, now_ms);
     int64_t until_ms = is_due ? peers_ms : 0;
     if (until_ms > now_ms) until_ms = now_ms;
     if (until_ms > schedule->trusted_ms) until_ms = schedule->trusted_ms;
     bool waits = now_ms - schedule->jumped_ms < WAIT_MS;
     bool lacks_quorum = peers_ms == 0 && problem_list_has(LISTED_QUORUM);
     bool is_alone = !schedule->jump_confirmed && (peers_ms == CLOCK_ALONE || lacks_quorum);
-    if ((leads || lacks_quorum) && schedule->next_ms != 0 && schedule->jumped_ms != 0 &&
-        (waits || is_alone)) {
+    if ((leads || lacks_quorum) && schedule->due_ms != 0 && schedule->jumped_ms != 0 && (waits || is_alone)) {
         report_jump(schedule, is_alone);
-        return confirmed && !waits ? until_ms : 0;
+        return waits ? 0 : until_ms;
     }
     if (until_ms != 0 || !is_due) schedule->lead_ms = is_due ? now_ms - until_ms : 0;
     if (schedule->lead_ms >= CLOCK_WRONG_MS)
@@ -209,7 +209,7 @@ static int64_t choose_time(struct expiry_schedule *schedule, int64_t now_ms, int
             "their logouts");
     else
         problem_list_clear(LISTED_EXPIRY);
-    return confirmed ? until_ms : 0;
+    return until_ms;
 }
 
 // --- disabling ---------------------------------------------------------------------------------------------
@@ -228,9 +228,9 @@ static int read_expiring(struct expiry_schedule *schedule, int64_t until_ms,
     return count;
 }
 
-static void on_disabled(struct proposal *proposal, void *context) {
+static void on_result(struct proposal *proposal, void *context) {
     (void)context;
-    struct expiry_schedule *schedule = ((struct disabling *)proposal)->schedule;
+    struct expiry_schedule *schedule = ((struct own_proposal *)proposal)->schedule;
     enum outcome outcome = proposal->answer.outcome;
     // A refusal only means that the account has changed in the meantime.
     if (outcome == OUTCOME_FAILED || outcome == OUTCOME_UNKNOWN)
@@ -239,53 +239,69 @@ static void on_disabled(struct proposal *proposal, void *context) {
         audit_change(&proposal->change, &proposal->answer, (struct audit){0});
     else
         schedule->retry_ms = clock_monotonic_ms() + RETRY_MS;
+    if (outcome == OUTCOME_DONE && !schedule->stopped) lapse_plan_follow(&schedule->lapses, proposal);
     free(proposal);
     if (--schedule->outstanding == 0) expiry_schedule_tick(schedule);
 }
 
 // After a failure, a later tick finds the same accounts again.
+static void submit(void *context, const struct change *change) {
+    struct expiry_schedule *schedule = context;
+    struct own_proposal *own = malloc(sizeof *own);
+    if (own == NULL) return;
+    *own = (struct own_proposal){{.home = schedule->home, .done = on_result, .change = *change}, schedule};
+    schedule->outstanding++;
+    propose(schedule->proposer, &own->proposal);
+}
+
 static void disable_due(struct expiry_schedule *schedule, int64_t until_ms) {
     struct expiring_account due[ROUND];
     int count = read_expiring(schedule, until_ms, due, ROUND);
-    for (int i = 0; i < count; i++) {
-        struct disabling *disabling = malloc(sizeof *disabling);
-        if (disabling == NULL) return;
-        disabling->schedule = schedule;
-        disabling->proposal =
-            (struct proposal){.home = schedule->home,
-                              .done = on_disabled,
-                              .change = {.kind = CHANGE_MODIFY,
-                                         .at_ms = until_ms,
-                                         .machine = true,
-                                         .uuid = due[i].uuid,
-                                         .sets = CHANGE_SETS_DISABLED,
-                                         .disabled = true,
-                                         .extension = {.expired = true, .expires_ms = due[i].expires_ms}}};
-        schedule->outstanding++;
-        propose(schedule->proposer, &disabling->proposal);
-    }
+    for (int i = 0; i < count; i++)
+        submit(schedule, &(struct change){.kind = CHANGE_MODIFY,
+                                          .at_ms = until_ms,
+                                          .machine = true,
+                                          .uuid = due[i].uuid,
+                                          .sets = CHANGE_SETS_DISABLED,
+                                          .disabled = true,
+                                          .extension = {.expired = true, .expires_ms = due[i].expires_ms}});
 }
 
 static void find_next(struct expiry_schedule *schedule) {
     struct expiring_account first = {0};
+    struct err err;
     uint64_t commits = proposer_commits(schedule->proposer);
     if (commits == schedule->commits || read_expiring(schedule, INT64_MAX, &first, 1) < 0) return;
-    schedule->commits = commits;
+    if (lapse_plan_read(&schedule->lapses, &err) == 0)
+        schedule->commits = commits;
+    else
+        warn_of_failure(schedule, err.text);
     schedule->next_ms = first.expires_ms;
+    schedule->due_ms = expiry_earlier(first.expires_ms, lapse_plan_next(&schedule->lapses));
 }
 
 void expiry_schedule_tick(struct expiry_schedule *schedule) {
+    struct err err;
     if (schedule->stopped) return;
     int64_t now_ms = clock_wall_ms();
     find_next(schedule);
     int64_t peers_ms = ask_peers(schedule, now_ms);
     watch_clock(schedule, now_ms, peers_ms);
     block_due(schedule, now_ms, peers_ms);
-    int64_t until_ms = choose_time(schedule, now_ms, peers_ms);
+    bool confirmed = true;
+    bool leads = schedule->member == NULL || member_coordinator_term(schedule->member, &confirmed) != 0;
+    int64_t until_ms = choose_time(schedule, now_ms, peers_ms, leads);
     save_time(schedule, save_interval(schedule));
-    if (expiry_has_passed(schedule->next_ms, until_ms) && schedule->outstanding == 0 &&
-        clock_monotonic_ms() >= schedule->retry_ms)
+    if (!leads || !confirmed || schedule->outstanding > 0 || clock_monotonic_ms() < schedule->retry_ms)
+        return;
+    if (expiry_has_passed(schedule->next_ms, until_ms))
         disable_due(schedule, until_ms);
+    else if (lapse_plan_run(&schedule->lapses, schedule->jumped_ms == 0 ? now_ms : 0, until_ms, &err) != 0)
+        warn_of_failure(schedule, err.text);
+}
+
+void expiry_schedule_use_http(struct expiry_schedule *schedule, struct http_server *http) {
+    schedule->lapses.http = http;
 }
 
 bool expiry_schedule_is_busy(const struct expiry_schedule *schedule) {
@@ -304,12 +320,14 @@ struct expiry_schedule *expiry_schedule_open(const char *directory, struct propo
         (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
-    *schedule = (struct expiry_schedule){.proposer = proposer,
-                                         .member = member,
-                                         .home = home,
-                                         .store = store,
-                                         .commits = UINT64_MAX,
-                                         .trusted_ms = clock_wall_ms()};
+    *schedule = (struct expiry_schedule){
+        .proposer = proposer,
+        .member = member,
+        .home = home,
+        .store = store,
+        .commits = UINT64_MAX,
+        .lapses = {.store = store, .proposer = proposer, .submit = submit, .context = schedule},
+        .trusted_ms = clock_wall_ms()};
     (void)snprintf(schedule->path, sizeof schedule->path, "%s/last_running", directory);
     find_next(schedule);
     if (keeps_time(schedule)) load_time(schedule); // Otherwise the file was not kept current.

@@ -1,4 +1,5 @@
 // Blocks and disables the accounts whose expiry date has passed (store/directory/account_expiry.h). It runs on the main thread.
+// Rules 1 to 5 also cover the lapses of connected accounts (lapse_plan.h).
 //
 // Rules:
 //  1. Only a single server or the coordinator proposes. A single server begins before it serves any client.
@@ -18,6 +19,7 @@
 #include "cluster/members/member.h"
 
 struct expiry_schedule;
+struct http_server;
 
 // `home` belongs to the main thread's loop, and `member` is NULL on a single server. Everything is borrowed. Returns
 // NULL with `err` on failure.
@@ -25,6 +27,8 @@ struct expiry_schedule *expiry_schedule_open(const char *directory, struct propo
                                              struct member *member, struct mailbox *home, struct err *err);
 // Call this every second. It reads the database only after a commit, or while an account is due.
 void expiry_schedule_tick(struct expiry_schedule *schedule);
+// Lends the HTTP server to the plan of lapses, until expiry_schedule_stop.
+void expiry_schedule_use_http(struct expiry_schedule *schedule, struct http_server *http);
 // Returns true until the accounts that were due at the last tick are disabled, or a write has failed.
 bool expiry_schedule_is_busy(const struct expiry_schedule *schedule);
 

@@ -32,6 +32,13 @@ bool view_allocated(struct view *view, int rc) {
     return rc == 0;
 }
 
+bool view_sees_person(struct view *view, const struct account *account) {
+    if (!account->lapsed || view->app == NULL) return view_sees_account(view, account);
+    struct account enabled = *account;
+    enabled.disabled = false;
+    return view_sees_account(view, &enabled);
+}
+
 bool view_sees_account(struct view *view, const struct account *account) {
     if (account_is_blocked(account)) return false;
     if (view->app != NULL)
@@ -49,7 +56,7 @@ bool entry_is_visible(struct view *view, const struct entry *entry) {
     case DN_ROOT: return true;
     case DN_PEOPLE:
     case DN_GROUPS: return view->sees_people;
-    case DN_USER: return view->sees_people && view_sees_account(view, &entry->account);
+    case DN_USER: return view->sees_people && view_sees_person(view, &entry->account);
     case DN_GROUP: return view->sees_people && sees_group(view, &entry->group);
     case DN_UNIX:
     case DN_UNIX_USERS:

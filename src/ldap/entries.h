@@ -34,6 +34,8 @@ struct view {
 void view_free(struct view *view);
 bool view_is_anonymous(const struct view *view);
 bool view_sees_account(struct view *view, const struct account *account);
+// The same for ou=people and ou=groups, where an application also sees lapsed users, so that their mail does not bounce.
+bool view_sees_person(struct view *view, const struct account *account);
 // Records the failure of a store function, and returns whether its result is positive.
 bool view_found(struct view *view, int result);
 // Records a lack of memory unless `rc` is 0, and returns whether it is 0.

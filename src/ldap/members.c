@@ -21,15 +21,16 @@ static void list_member(const struct member_reader *reader, struct str name) {
     (void)view_allocated(reader->view, rc | buf_append(names, "\n", 1));
 }
 
-static bool sees_account_at(struct view *view, uint64_t key) {
+static bool sees_account_at(const struct member_reader *reader, uint64_t key) {
     struct entry user;
-    return entry_at(view, DN_USER, key, &user) && view_sees_account(view, &user.account);
+    if (!entry_at(reader->view, DN_USER, key, &user)) return false;
+    return (reader->is_unix ? view_sees_account : view_sees_person)(reader->view, &user.account);
 }
 
 static bool on_member(const struct member_name *member, void *context) {
     struct member_reader *reader = context;
     reader->list->after = member->key;
-    if ((member->qualifies && !blocked_any_overdue()) || sees_account_at(reader->view, member->key))
+    if ((member->qualifies && !blocked_any_overdue()) || sees_account_at(reader, member->key))
         list_member(reader, member->name);
     return --reader->left > 0 && !reader->view->failed;
 }

@@ -46,14 +46,10 @@ void outgoing_email_free(struct outgoing_email *email) {
 }
 
 const char *email_kind_name(enum email_kind kind) {
-    static const char *const names[] = {[EMAIL_TEST] = "test",
-                                        [EMAIL_RESET] = "reset",
-                                        [EMAIL_NOTICE] = "notice",
-                                        [EMAIL_PROBLEM] = "problem",
-                                        [EMAIL_SIGNUPS] = "signups",
-                                        [EMAIL_VERIFICATION] = "verification",
-                                        [EMAIL_INVITATION] = "invitation",
-                                        [EMAIL_MISSED] = "missed"};
+    static const char *const names[] = {
+        [EMAIL_TEST] = "test",       [EMAIL_RESET] = "reset",           [EMAIL_NOTICE] = "notice",
+        [EMAIL_PROBLEM] = "problem", [EMAIL_SIGNUPS] = "signups",       [EMAIL_VERIFICATION] = "verification",
+        [EMAIL_LAPSE] = "lapse",     [EMAIL_INVITATION] = "invitation", [EMAIL_MISSED] = "missed"};
     return names[kind];
 }
 

@@ -23,6 +23,7 @@ enum email_kind {
     EMAIL_PROBLEM,
     EMAIL_SIGNUPS,
     EMAIL_VERIFICATION,
+    EMAIL_LAPSE,
     EMAIL_INVITATION,
     EMAIL_MISSED // Its failures pause only the e-mails of this kind.
 };

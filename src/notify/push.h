@@ -27,6 +27,11 @@ const char *push_remedy(struct push *push, const char *error);
 // Only the step of a transport that was added later may call this.
 int push_reaches(struct push *push, struct store *store, const struct uuid *account, struct err *err);
 
+// Tells each device of the account that the user must sign in by `lapses_ms`. The pushes are retried like those of
+// messages. Any thread of the coordinator may call this, with its own connection to the database.
+void push_warn_of_lapse(struct push *push, struct store *store, const struct uuid *account,
+                        int64_t lapses_ms);
+
 // A test notification. Any node sends it at once, even before a Retry-After, and does not retry it.
 struct push_test {
     // The caller sets these fields and zeroes the others. `done` is posted to `home` with the result.

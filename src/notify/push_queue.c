@@ -28,6 +28,7 @@
 
 // Retry-After covers all pushes to a device (RFC 8030, 8.4). A FINISHED entry for this room has its end in `due_ms`.
 #define THROTTLE_ROOM INT64_MAX
+#define WARNING_ROOM  (INT64_MAX - 1) // the entry of push_queue_warn
 
 struct push_service {
     char origin[PUSH_ORIGIN_MAX + 1];
@@ -184,6 +185,13 @@ static bool has_lapsed(const struct push_subscription *subscription) {
     return clock_wall_ms() >= subscription->until_ms;
 }
 
+// Returns 1 after writing the payload, and -1 on error.
+static int write_notice(struct push_queue *queue, struct store *store, const char *text, struct err *err) {
+    return push_payload_of_notice(&queue->payload, store, "sign-in", text, queue->settings->address) == 0
+               ? 1
+               : err_set(err, ERR_MEMORY, "out of memory");
+}
+
 // Returns 1 after writing the payload, 0 if the device is not to be reminded now, and -1 on error.
 static int write_reminder(const struct push_entry *entry, struct store *store,
                           const struct push_subscription *subscription, struct err *err) {
@@ -195,10 +203,7 @@ static int write_reminder(const struct push_entry *entry, struct store *store,
         return 0;
     }
     if (now_ms < subscription->reminded_ms + REMINDER_GAP_MS) return 0;
-    return push_payload_of_notice(&queue->payload, store, "sign-in",
-                                  TRANSLATABLE("Sign in to see new messages"), queue->settings->address) == 0
-               ? 1
-               : err_set(err, ERR_MEMORY, "out of memory");
+    return write_notice(queue, store, TRANSLATABLE("Sign in to see new messages"), err);
 }
 
 // Returns 1 after writing the payload, 0 if the push is no longer wanted, and -1 on error.
@@ -207,6 +212,9 @@ static int write_payload(const struct push_entry *entry, struct store *store,
     struct push_queue *queue = entry->queue;
     const struct push_message *message = &queue->reader.message;
     struct push_recipient recipient;
+    if (entry->key.room == WARNING_ROOM)
+        return write_notice(queue, store,
+                            TRANSLATABLE("Your sign-in ends soon. Open the chat to stay signed in."), err);
     int paused = store_is_paused(store, &subscription->account, clock_wall_ms(), err);
     if (paused != 0) return paused < 0 ? -1 : 0;
     int wanted = push_reader_read(&queue->reader, store, entry->message, err);
@@ -300,19 +308,34 @@ static struct push_entry *add_entry(struct push_queue *queue, const struct entry
     return entry;
 }
 
+// Finds or adds the entry. Returns NULL after counting the push as dropped.
+static struct push_entry *entry_for(struct push_queue *queue, const struct entry_key *key,
+                                    const struct push_subscription *subscription) {
+    struct str origin = push_origins_match(queue->settings->origins, str_of(subscription->device.endpoint));
+    struct push_entry *entry = find_entry(queue, key);
+    if (entry == NULL && origin.len > 0) entry = add_entry(queue, key, origin);
+    if (entry == NULL) queue->counters.dropped++;
+    return entry;
+}
+
+bool push_queue_warn(const struct push_subscription *subscription, void *queue) {
+    struct push_entry *entry =
+        entry_for(queue, &(struct entry_key){subscription->id, WARNING_ROOM, 0}, subscription);
+    if (entry == NULL || entry->state != FINISHED) return true;
+    entry->queue->counters.pending++;
+    entry->retries = 0;
+    post_entry(entry);
+    return true;
+}
+
 void push_queue_offer(const struct push_offer *offer, void *context) {
     struct push_queue *queue = context;
     const struct push_subscription *subscription = offer->subscription;
     struct entry_key key = {subscription->id, offer->room, offer->conversation};
     if (has_lapsed(subscription)) key = (struct entry_key){subscription->id, REMINDER_ROOM, 0};
-    struct str origin = push_origins_match(queue->settings->origins, str_of(subscription->device.endpoint));
     uint64_t now_ms = clock_monotonic_ms();
-    struct push_entry *entry = find_entry(queue, &key);
-    if (entry == NULL && origin.len > 0) entry = add_entry(queue, &key, origin);
-    if (entry == NULL) {
-        queue->counters.dropped++;
-        return;
-    }
+    struct push_entry *entry = entry_for(queue, &key, subscription);
+    if (entry == NULL) return;
     // An earlier offer has already covered the due message, or the device has just been reminded.
     if (entry->message >= offer->due_id || (entry->state == FINISHED && entry->due_ms > now_ms)) return;
     entry->message = offer->newest_id;

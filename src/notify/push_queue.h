@@ -38,6 +38,8 @@ struct push_queue {
 };
 
 push_offer_callback push_queue_offer; // Its context is the queue.
+// Queues the warning that the device's account will lapse. It is a callback for store_push_of_account, and returns true.
+bool push_queue_warn(const struct push_subscription *subscription, void *queue);
 // Starts the retries that are due, and frees the finished entries that the selector at `position` cannot offer again.
 void push_queue_sweep(struct push_queue *queue, uint64_t position);
 bool push_queue_needs_sweep(const struct push_queue *queue);

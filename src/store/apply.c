@@ -8,6 +8,7 @@
 //                   ▼                  ▼                ▼
 //               REPEATED          CREDENTIAL     TAKEN, ABSENT, VERSION, ...: nothing has happened
 #include "base/expiry_date.h"
+#include "store/directory/lapses.h"
 #include "store/directory/last_active.h"
 #include "store/directory/subjects.h"
 #include "store/files/files_private.h"
@@ -59,6 +60,8 @@ static apply_function *function_of_silent_kind(enum change_kind kind) {
     case CHANGE_MISSED_DROP: return apply_missed_drop;
     case CHANGE_LAST_ACTIVE: return apply_last_active;
     case CHANGE_CONFIRM: return apply_confirm;
+    case CHANGE_LAPSE_HEARTBEAT: return apply_lapse_heartbeat;
+    case CHANGE_LAPSE_REMIND: return apply_lapse_remind;
     case CHANGE_LOGOUTS_FINISH: return apply_logouts_finish;
     case CHANGE_SEND_PROGRESS: return apply_send_progress;
     case CHANGE_GRANT_ADD: return apply_grant_add;

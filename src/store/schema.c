@@ -413,6 +413,8 @@ static const struct {
     {39, NOT_EVERYBODY_MIGRATION},
     // The state behind batch level 35.
     {40, SUBJECTS_MIGRATION},
+    {40, "CREATE INDEX accounts_lapsed ON accounts (created) WHERE lapsed;"},
+    {40, LAPSES_MIGRATION},
 };
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 

@@ -8,6 +8,7 @@
 #include "store/directory/groups_sql.h"
 #include "store/directory/guests_sql.h"
 #include "store/directory/index_lists_sql.h"
+#include "store/directory/lapses_sql.h"
 #include "store/directory/last_active_sql.h"
 #include "store/directory/privacy_sql.h"
 #include "store/directory/subjects_sql.h"
@@ -107,6 +108,7 @@ enum {
     GROUP_STATEMENTS(X)                                                                                      \
     GUEST_STATEMENTS(X)                                                                                      \
     SUBJECT_STATEMENTS(X)                                                                                    \
+    LAPSE_STATEMENTS(X)                                                                                      \
     INDEX_LIST_STATEMENTS(X)                                                                                 \
     JOURNAL_STATEMENTS(X)                                                                                    \
     MESSAGE_STATEMENTS(X)                                                                                    \

@@ -8,6 +8,7 @@
 // replicas that hold the same changes hold the same bytes. Either form can end with an extension (change_extension.h).
 #include "wire/change.h"
 
+#include "base/expiry_date.h"
 #include "wire/avatar_change.h"
 #include "wire/change_cases.h"
 #include "wire/coder.h"
@@ -385,6 +386,16 @@ static void code_silent_kind(struct coder *coder, struct change *change) {
     case CHANGE_CONFIRM:
         code_uuid(coder, &change->uuid);
         change->credential = code_natural(coder, change->credential, 8);
+        break;
+    case CHANGE_LAPSE_HEARTBEAT:
+        change->lasts_ms = (uint32_t)code_natural(coder, change->lasts_ms, 4);
+        change->disabled = code_flag(coder, change->disabled);
+        coder_require(coder, change->at_ms >= 0 && change->at_ms <= EXPIRY_MAX_MS);
+        break;
+    case CHANGE_LAPSE_REMIND:
+        code_uuid(coder, &change->uuid);
+        change->extension.confirmed_ms =
+            (int64_t)code_natural(coder, (uint64_t)change->extension.confirmed_ms, 8);
         break;
     case CHANGE_LOGOUTS_FINISH: logouts_finish_code(coder, &change->value); break;
     case CHANGE_SEND_PROGRESS: send_progress_code(coder, &change->value); break;

@@ -121,6 +121,9 @@
     X(LAST_ACTIVE,       66, "last_active",       CURSOR,     20, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* The provider has confirmed a connected account (store/directory/subjects.h). */                       \
     X(CONFIRM,          117, "confirm",           CURSOR,     35, ACCOUNTS, NO_EVENT, INTERNAL)              \
+    /* store/directory/lapses.h describes the next two kinds. */                                             \
+    X(LAPSE_HEARTBEAT,  120, "lapse_heartbeat",   CURSOR,     35, ACCOUNTS, NO_EVENT, INTERNAL)              \
+    X(LAPSE_REMIND,     121, "lapse_remind",      CURSOR,     35, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* logout_change.h describes this kind. */                                                               \
     X(LOGOUTS_FINISH,    67, "logouts_finish",    CURSOR,     21, ACCOUNTS, NO_EVENT, INTERNAL)              \
     /* user_room_change.h describes the next seven kinds. */                                                 \

@@ -7,6 +7,7 @@
 #include "base/shell_word.h"
 #include "lists/same_name.h"
 #include "store/directory/directory.h"
+#include "store/directory/subjects.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -117,7 +118,7 @@ static int say_mismatch(const struct comparison *found, struct err *err) {
 static int assign(struct author *user, const struct account *account, struct err *err) {
     user->uuid = account->uuid;
     user->has_account = true;
-    user->is_enabled = !account->disabled;
+    user->is_enabled = !account_is_shut(account);
     user->is_guest = account->guest;
     buf_truncate(&user->login, 0);
     return buf_append_text(&user->login, account->login) == 0 ? 0 : err_set(err, ERR_MEMORY, "out of memory");
@@ -160,7 +161,7 @@ int accounts_match(struct history_job *job) {
         bool is_active = user->kind == AUTHOR_ACTIVE;
         if (!is_active && user->kind != AUTHOR_DEACTIVATED) continue;
         if (compare(job->database.store, &found, &job->err) != 0) return -1;
-        if (found.result == MATCHES && (is_active || found.account.disabled) &&
+        if (found.result == MATCHES && (is_active || account_is_shut(&found.account)) &&
             assign(user, &found.account, &job->err) != 0)
             return -1;
         if (user->has_account || !is_active) continue;

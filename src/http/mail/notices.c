@@ -148,7 +148,7 @@ static void send_notice(struct notice *notice) {
     const struct answer *answer = notice->answer;
     const char *to = answer->before.verified_email;
     struct mailer_status status;
-    if (answer->outcome != OUTCOME_DONE || to[0] == '\0') return;
+    if (answer->outcome != OUTCOME_DONE || to[0] == '\0' || answer->account.lapsed) return;
     notice->address = describe_address(notice->change, answer);
     notice->credential = describe_credential(notice->change, answer);
     if (notice->address == NULL && notice->credential == NULL) return;

@@ -6,6 +6,7 @@
 #include "http/list_page.h"
 #include "http/messaging/online.h"
 #include "http/messaging/user_status.h"
+#include "store/directory/subjects.h"
 #include "store/messages/room_members.h"
 
 #define NAMED_USERS_MAX 100u // in the parameter `users`
@@ -85,7 +86,7 @@ static bool add_if_member(const struct account *account, void *context) {
     int found =
         store_member_of(members->call->worker->store, &members->room, account, &membership, &members->err);
     members->failed = found < 0;
-    if (found == 0 && members->with_guests) found = account->guest && !account->disabled;
+    if (found == 0 && members->with_guests) found = account->guest && !account_is_shut(account);
     if (members->searches) members->page.last = account->created;
     return found == 1 ? add_member(account, &membership, members) : found == 0;
 }

@@ -1,6 +1,7 @@
 // GET /v1/status. See status.h.
 #include "http/ops/status.h"
 
+#include "auth/lapse.h"
 #include "base/clock.h"
 #include "base/problem_list.h"
 #include "cluster/log/propose.h"
@@ -16,6 +17,7 @@
 #include "store/files/file_volume.h"
 #include "store/messages/message_index.h"
 #include "store/messages/retention.h"
+#include "upstream/options.h"
 #include "wire/json_writer.h"
 
 #include <stdio.h>
@@ -115,6 +117,18 @@ static void put_usage(struct json_writer *json, struct store *store) {
     json_end_object(json);
 }
 
+static void put_provider(struct json_writer *json, struct store *store) {
+    struct lapse_counts counts;
+    if (store_lapse_counts(store, &counts, NULL) != 0 ||
+        (counts.connected == 0 && upstream_options()->issuer[0] == '\0'))
+        return;
+    json_begin_object(json, "provider");
+    json_put_int(json, "connected", counts.connected);
+    json_put_int(json, "lapsed", counts.lapsed);
+    if (counts.oldest_ms != 0) json_put_time(json, "next_lapse", lapse_time(counts.oldest_ms));
+    json_end_object(json);
+}
+
 static bool put_saved(const char *path, void *json) {
     json_begin_object(json, NULL);
     json_put_text(json, "directory", path);
@@ -152,6 +166,7 @@ int status_write(const struct http_server *server, const struct http_settings *s
     if (view != NULL) put_node(&json, server, view);
     put_usage(&json, store);
     backups_put_status(&server->backups, &json);
+    put_provider(&json, store);
     put_saved_databases(&json, server->on.directory);
     json_begin_array(&json, "problems");
     for (size_t i = 0; i < count; i++) {
@@ -248,6 +263,14 @@ static const char *const schemas[] = {
     "            next:",
     "              description: Null while the database has no accounts.",
     "              oneOf: [{$ref: '#/components/schemas/Time'}, {type: 'null'}]",
+    "        provider:",
+    "          type: object",
+    "          description: The connected accounts. It is absent without any, unless there is a provider.",
+    "          required: [connected, lapsed]",
+    "          properties:",
+    "            connected: {type: integer, format: int64, description: Includes the lapsed accounts.}",
+    "            lapsed: {type: integer, format: int64}",
+    "            next_lapse: {$ref: '#/components/schemas/Time'}",
     "        saved_databases:",
     "          type: array",
     "          description: The old databases that this node saved before it installed the cluster's.",

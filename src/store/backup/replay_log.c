@@ -84,7 +84,7 @@ static void name_setting(struct reading *reading) {
 // A kind without an event is not in the change log. Those that exist change only data, or sessions, which a restore ends,
 // or the list of revoked secrets, which the replay copies.
 #define MARK_SILENT(kind, byte, name, family, level, queue, audience, traits) CHOOSE_FOR_##audience(, ".")
-_Static_assert(sizeof(CHANGE_KINDS(MARK_SILENT)) - 1 == 41,
+_Static_assert(sizeof(CHANGE_KINDS(MARK_SILENT)) - 1 == 43,
                "give a new kind an event if it can end access, and otherwise raise this number");
 
 // clang-format off

@@ -5,6 +5,7 @@
 #include "base/atomic_file.h"
 #include "store/backup/image.h"
 #include "store/directory/directory.h"
+#include "store/directory/lapses.h"
 #include "store/internal.h"
 #include "store/journal.h"
 #include "store/messages/messages.h"
@@ -285,6 +286,7 @@ static int begin_anew(const struct restoring *restoring, struct store *store, st
     if (restoring->restored->paused_webhooks >= 0 && sessions_forget(store, err) == 0 &&
         STORE_RUN(store, STATEMENT_LOGOUTS_FORGET, err) == 0 && missed_skip_restored(store, err) == 0 &&
         STORE_RUN(store, STATEMENT_SIGNUPS_END, err) == 0 &&
+        lapses_note_restore(store, restoring->how->now_ms, err) == 0 &&
         STORE_RUN(store, STATEMENT_UNIX_SKIP_RESTORED, err) == 0 &&
         store_exec(store, "PRAGMA secure_delete = ON; DELETE FROM keys; DELETE FROM deleted_files", err) ==
             0 &&

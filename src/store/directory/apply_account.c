@@ -4,6 +4,7 @@
 #include "store/directory/account_history.h"
 #include "store/directory/attributes.h"
 #include "store/directory/guests.h"
+#include "store/directory/lapses.h"
 #include "store/directory/last_active.h"
 #include "store/directory/subjects.h"
 #include "store/messages/room_joins.h"
@@ -120,6 +121,7 @@ enum outcome apply_create(struct store *store, const struct change *change, stru
     if (sqlite3_changes(store->db) == 0) return OUTCOME_TAKEN;
     if (attributes_write(store, account.created, "", account.attributes, err) != 0 ||
         subjects_write(store, change, NULL, &account, err) != 0 ||
+        lapses_follow(store, change, NULL, &account, err) != 0 ||
         account_history_compare(store, change, NULL, &account, err) != 0)
         return OUTCOME_FAILED;
     answer->account = account;
@@ -241,8 +243,9 @@ static int modify_account(struct store *store, const struct change *change, cons
                   AS_PASSWORD(&holding->credential.key, holding->credential.hash)) != 0 ||
         keep_rights(store, change, account, err) != 0 ||
         account_expiry_write(store, before, account, err) != 0 ||
-        guests_write(store, before, account, err) != 0 ||
         subjects_write(store, change, before, account, err) != 0 ||
+        guests_write(store, before, account, err) != 0 ||
+        lapses_follow(store, change, before, account, err) != 0 ||
         attributes_write(store, account->created, before->attributes, account->attributes, err) != 0)
         return -1;
     if ((change->sets & (CHANGE_SETS_LOGIN | CHANGE_SETS_NAME)) == 0 &&

@@ -26,7 +26,8 @@ enum outcome guests_permit(const struct account *account, struct answer *answer)
 
 int guests_write(struct store *store, const struct account *before, const struct account *after,
                  struct err *err) {
-    if (before->guest == after->guest && (!after->guest || before->disabled == after->disabled)) return 0;
+    if (before->guest == after->guest && (!after->guest || account_is_shut(before) == account_is_shut(after)))
+        return 0;
     if (STORE_RUN(store, STATEMENT_GUEST_PUT, err, AS_NATURAL(after->created), AS_NUMBER(after->guest),
                   AS_NATURAL(after->enabled)) != 0)
         return -1;

@@ -9,15 +9,15 @@
 #pragma once
 
 #include "base/translatable.h"
-#include "store/store.h"
+#include "store/directory/subjects.h"
 
 #define GUESTS_CANNOT TRANSLATABLE("guests cannot do this; ask a member of your rooms, or an admin")
 #define GUESTS_NEVER_MODERATE                                                                                \
     TRANSLATABLE("a guest cannot be a moderator; ask an admin to make the guest a full user")
 
-// The SQL condition EVERYBODY (guests_sql.h) says the same.
+// It includes lapsed users, so it grants no access by itself. The SQL condition EVERYBODY (guests_sql.h) says the same.
 static inline bool account_is_everybody(const struct account *account) {
-    return !account->disabled && !account->guest;
+    return !account_is_shut(account) && !account->guest;
 }
 
 // Decides whether a reader without access to the directory may learn that `other` exists, and see that user's name,
@@ -28,7 +28,8 @@ static inline bool account_is_everybody(const struct account *account) {
 int store_knows(struct store *store, const struct uuid *reader, const struct uuid *other, bool in_private,
                 struct err *err);
 
-int store_has_enabled_guests(struct store *store, struct err *err); // Returns 1, 0 or -1.
+int store_has_enabled_guests(struct store *store,
+                             struct err *err); // Lapsed guests count. Returns 1, 0 or -1.
 
 // For apply_account.c: refuses an account that would be a guest and also an admin or a bot.
 enum outcome guests_permit(const struct account *account, struct answer *answer);

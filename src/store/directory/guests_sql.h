@@ -13,10 +13,10 @@
     "WHERE of_guest AND joined > 0;"
 
 // The condition of account_is_everybody, for the innermost table `accounts` of a query.
-#define EVERYBODY "(NOT disabled AND NOT guest) "
+#define EVERYBODY "(" NOT_SHUT " AND NOT guest) "
 
-// The value of `of_guest` for the account whose `created` is ?1: 0, or 1 for an enabled guest, or 2 for a disabled one.
-#define OF_GUEST "(SELECT guest * (1 + disabled) FROM accounts WHERE created = ?1)"
+// The value of `of_guest` for the account whose `created` is ?1: 0, or 1 for an enabled or lapsed guest, or else 2.
+#define OF_GUEST "(SELECT guest * (2 - " NOT_SHUT ") FROM accounts WHERE created = ?1)"
 
 #define ENABLED_GUESTS_IN_GROUP                                                                              \
     "FROM membership INDEXED BY membership_guests WHERE grp = ?1 AND of_guest AND of_guest = 1"
@@ -25,7 +25,7 @@
     "WHERE room = ?1 AND of_guest AND of_guest = 1 AND joined > 0"
 
 #define GUEST_STATEMENTS(X)                                                                                  \
-    X(GUESTS_ENABLED, true, "SELECT 1 FROM accounts INDEXED BY accounts_guest WHERE guest AND NOT disabled") \
+    X(GUESTS_ENABLED, true, "SELECT 1 FROM accounts INDEXED BY accounts_guest WHERE guest AND " NOT_SHUT)    \
     /* The second column is true for a user room. ?3 is the UUID of General. */                              \
     X(NEXT_MODERATED_ROOM, false,                                                                            \
       "SELECT * FROM (SELECT ifnull(g.uuid, ?3) AS place, 0 FROM accounts a CROSS JOIN membership "          \

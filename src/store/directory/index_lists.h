@@ -49,7 +49,7 @@ struct member_query {
 struct member_name {
     uint64_t key;
     struct str name; // It is valid during the callback.
-    bool qualifies;  // It is false for a disabled account, and for a guest.
+    bool qualifies;  // It is false for a guest and a disabled account. With `unix_names`, a lapse counts too.
 };
 // Lists a group's members in the order of their keys.
 int store_member_names(struct store *store, const struct member_query *query,

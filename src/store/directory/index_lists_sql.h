@@ -11,7 +11,7 @@
     "DELETE FROM found WHERE rowid IN (SELECT created FROM accounts WHERE fold || name GLOB '*[^ -~]*' "     \
     "UNION SELECT account FROM attributes WHERE value GLOB '*[^ -~]*');"
 
-// With this index, one probe tells whether an account fails the condition EVERYBODY.
+// With this index, one probe tells whether an account is disabled or a guest.
 #define NOT_EVERYBODY_MIGRATION                                                                              \
     "CREATE INDEX accounts_not_everybody ON accounts (created, disabled, guest) WHERE disabled OR guest;"
 

@@ -1,4 +1,5 @@
 // Adds and removes the followers of threads. See follows.h.
+#include "store/directory/subjects.h"
 #include "store/messages/follows.h"
 #include "store/messages/habits_private.h"
 #include "store/messages/room_preferences.h"
@@ -100,10 +101,11 @@ static int receives(struct store *store, const struct reply *reply, const struct
 
 static int add_follower(struct store *store, struct reply *reply, const struct uuid *account,
                         bool despite_unfollowing, struct err *err) {
-    struct room_user user;
+    struct account follower;
     int64_t choice;
-    int found = room_user_find(store, account, 0, &user, err);
-    if (found != 1) return found;
+    int found = store_find_uuid(store, account, &follower, NULL, err);
+    if (found != 1 || account_is_shut(&follower)) return found < 0 ? -1 : 0;
+    const struct room_user user = {.uuid = *account, .created = follower.created, .guest = follower.guest};
     if (find_choice(store, &reply->update, user.created, &choice, err) != 0) return -1;
     if (choice == FOLLOWING || (choice == UNFOLLOWED && !despite_unfollowing)) return 0;
     found = receives(store, reply, &user, err);

@@ -18,4 +18,4 @@
       "WHERE m.grp = (SELECT created FROM groups WHERE uuid = ?1) AND (?2 = 0 "                              \
       "OR EXISTS (SELECT 1 FROM membership WHERE account = m.account AND grp = ?2) "                         \
       "OR EXISTS (SELECT 1 FROM user_room_members WHERE account = m.account AND room = ?2 AND joined > 0)) " \
-      "AND NOT disabled")
+      "AND " NOT_SHUT)

@@ -14,8 +14,8 @@
 
 // Counts the accounts that meet EVERYBODY, from the indexes of the others.
 #define GENERAL_SIZE_SELECT                                                                                  \
-    "SELECT accounts - (SELECT count(*) FROM accounts WHERE disabled) - "                                    \
-    "(SELECT count(*) FROM accounts INDEXED BY accounts_guest WHERE guest AND NOT disabled) FROM meta"
+    "SELECT accounts - (SELECT count(*) FROM accounts WHERE disabled) + " LAPSED_COUNT " - "                 \
+    "(SELECT count(*) FROM accounts INDEXED BY accounts_guest WHERE guest AND " NOT_SHUT ") FROM meta"
 
 // This condition is true for a row that an unfinished bulk deletion will remove.
 #define MESSAGE_IS_PURGED                                                                                    \

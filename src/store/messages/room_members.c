@@ -66,6 +66,6 @@ void member_write_fields(struct json_writer *json, const struct account *account
     if (account->avatar != 0) json_put_int(json, "avatar", (int64_t)account->avatar);
     member_write_flags(json, membership);
     if (account->guest) json_put_bool(json, "guest", true);
-    if (account->disabled) json_put_bool(json, "disabled", true);
+    if (account_is_shut(account)) json_put_bool(json, "disabled", true);
     if (with_position) json_put_int(json, "position", (int64_t)membership->position);
 }

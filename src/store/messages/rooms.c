@@ -4,6 +4,7 @@
 // negative numbers. Except for a user room, a room gets its row only with its first message or option. Nodes of a
 // cluster therefore hold the same rows, no matter when each of them migrated its database.
 #include "store/directory/guests.h"
+#include "store/directory/subjects.h"
 #include "store/messages/messages_private.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/user_rooms.h"
@@ -145,7 +146,7 @@ int room_find(struct store *store, const struct room_user *user, const struct ro
     return found != 0 ? found : find_with(store, STATEMENT_USER_ROOM_VIEW, user, room, access, err);
 }
 
-// Finds the account to which `user` wants to write. Returns 0 if it is missing or disabled, if
+// Finds the account to which `user` wants to write. Returns 0 if it is missing or shut (subjects.h), if
 // herald.direct forbids the message, or if a guest does not know the account.
 static int find_recipient(struct store *store, const struct room_user *user, const struct uuid *peer,
                           struct account *recipient, struct err *err) {
@@ -153,7 +154,7 @@ static int find_recipient(struct store *store, const struct room_user *user, con
     if (store_room_settings(store, &settings, err) != 0) return -1;
     int found = settings.direct == DIRECT_OFF ? 0 : store_find_uuid(store, peer, recipient, NULL, err);
     if (found != 1) return found;
-    if (recipient->disabled) return 0;
+    if (account_is_shut(recipient)) return 0;
     if (settings.direct == DIRECT_ANYONE || recipient->created == user->created)
         return user->guest ? store_knows(store, &user->uuid, peer, true, err) : 1;
     struct row row =

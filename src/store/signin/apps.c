@@ -110,7 +110,7 @@ int store_group_names_of(struct store *store, const struct account *account,
 }
 
 bool app_admits_without_group(const struct app *app, const struct account *account) {
-    return account_is_everybody(account) &&
+    return !account->disabled && account_is_everybody(account) &&
            (app->settings.flags & APP_EVERYONE || uuid_equal(&app->settings.account, &account->uuid));
 }
 

@@ -126,7 +126,7 @@
     X(APP_DELETE, false, "DELETE FROM apps WHERE created = ?1")                                              \
     X(UNVERIFIED, true,                                                                                      \
       "SELECT count(*), count(email_fold) FROM (SELECT email_fold, verified, disabled, guest "               \
-      "FROM accounts LIMIT ?1) WHERE NOT verified AND " EVERYBODY)                                           \
+      "FROM accounts LIMIT ?1) WHERE NOT verified AND NOT disabled AND NOT guest")                           \
     X(UNVERIFIED_MEMBERS, true, /* ?2 is a list of group UUIDs, and ?3 counts only guests. */                \
       "SELECT count(*), count(email_fold) FROM accounts WHERE NOT verified AND NOT disabled AND "            \
       "(guest OR NOT ?3) AND created IN (SELECT account "                                                    \

@@ -268,7 +268,7 @@ static void take_room_member(struct pass *pass, const struct logged *logged) {
         announce_member(pass, &logged->member, &logged->group, joins, logged->clock);
 }
 
-// The members of General are the enabled full users.
+// The members of General are the enabled and the lapsed full users.
 static void take_account(struct pass *pass, const struct logged *logged) {
     struct account account;
     int found = store_find_uuid(pass->store, &logged->uuid, &account, NULL, &pass->err);
@@ -281,6 +281,11 @@ static void take_account(struct pass *pass, const struct logged *logged) {
         announce_member(pass, &logged->uuid, &room_general, is_member, logged->clock);
 }
 
+// Colleagues do not learn of a lapse or a return.
+static bool is_lapse(const struct logged *logged) {
+    return logged->kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_LAPSE;
+}
+
 static void report_membership(struct pass *pass, const struct logged *logged) {
     bool of_group = change_is_of_group(logged->kind) && !room_is_general(&logged->group);
     if (logged->kind == CHANGE_MEMBER_ADD && of_group) {
@@ -290,7 +295,7 @@ static void report_membership(struct pass *pass, const struct logged *logged) {
     } else if (change_family(logged->kind) == FAMILY_ROOM_MEMBER) {
         take_room_member(pass, logged);
     } else if (logged->kind == CHANGE_CREATE ||
-               (logged->kind == CHANGE_MODIFY &&
+               (logged->kind == CHANGE_MODIFY && !is_lapse(logged) &&
                 (logged->sets & (CHANGE_SETS_DISABLED | CHANGE_SETS_GUEST)))) {
         take_account(pass, logged);
     } else if (logged->kind == CHANGE_DELETE) {
@@ -333,6 +338,7 @@ static void add_detail(struct pass *pass, enum subject subject, const struct log
 static void collect_details(struct pass *pass, const struct logged *logged) {
     const unsigned listed_fields =
         CHANGE_SETS_LOGIN | CHANGE_SETS_NAME | CHANGE_SETS_DISABLED | CHANGE_SETS_GUEST;
+    if (is_lapse(logged)) return;
     enum change_kind kind = logged->kind;
     enum change_family family = change_family(kind);
     if (family == FAMILY_MEMBERSHIP || family == FAMILY_ROOM_MEMBER ||

@@ -143,7 +143,7 @@ async function findUsers(herald, text, after) {
   try {
     /** @type {{identities: Person[], next: string | null}} */
     const { identities, next } = await herald.request("GET", `/v1/identities?limit=${PAGE_SIZE}${beginsQuery(text)}${after}`);
-    const users = identities.filter((user) => !user.disabled && !user.bot && user.uuid !== herald.me?.uuid),
+    const users = identities.filter((user) => (!user.disabled || user.lapsed) && !user.bot && user.uuid !== herald.me?.uuid),
       query = WITH_GUESTS + usersQuery(users.map(({ uuid }) => uuid));
     // Only admins get the field `disabled`, but General lists only enabled users.
     const enabled =

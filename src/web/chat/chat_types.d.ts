@@ -14,6 +14,7 @@ interface ChatMember extends ChatUser {
   muted?: boolean;
   moderator?: boolean;
   disabled?: boolean;
+  lapsed?: true; // Only an admin's search of the directory has it.
   online?: boolean;
   position?: number;
   status?: UserStatus;

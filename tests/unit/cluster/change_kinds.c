@@ -31,7 +31,7 @@ static void a_batch_level_never_gains_a_kind(void **state) {
     static const unsigned expected[BATCH_LEVEL + 1] = {
         [1] = 7,  [2] = 3,  [3] = 1,  [4] = 7,  [5] = 0,  [6] = 17, [7] = 1,  [11] = 24,
         [12] = 4, [13] = 1, [16] = 2, [17] = 6, [18] = 4, [20] = 1, [21] = 1, [22] = 6,
-        [24] = 1, [26] = 2, [29] = 4, [30] = 1, [33] = 2, [35] = 1};
+        [24] = 1, [26] = 2, [29] = 4, [30] = 1, [33] = 2, [35] = 3};
     unsigned found[BATCH_LEVEL + 1] = {0};
     for (size_t i = 0; i < KIND_COUNT; i++) found[change_level(kinds[i])]++;
     for (unsigned level = 1; level <= BATCH_LEVEL; level++)

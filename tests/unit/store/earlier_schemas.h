@@ -15,6 +15,7 @@
 // After each of these functions, the caller sets an earlier user_version, and reopens the database.
 static inline void undo_migrations_after_39(struct store *store) {
     const char *sql =
+        "DROP TABLE lapse_record; DROP INDEX accounts_lapsed;"
         "DROP TABLE subjects; DROP INDEX accounts_expiring; DROP INDEX signup_requests_subject;"
         "CREATE INDEX accounts_expiring ON accounts (expires_ms) WHERE expires_ms > 0 AND NOT disabled;"
         "ALTER TABLE accounts DROP COLUMN connected; ALTER TABLE accounts DROP COLUMN lapsed;"

@@ -173,6 +173,7 @@ static const char *const other_tables[] = {
     "history",
     "journal",
     "keys",
+    "lapse_record",
     "last_active_start",
     "meta",
     "missed_mail_earlier",
