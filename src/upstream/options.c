@@ -10,7 +10,7 @@
 #define ENTRA_SHARED_TENANTS "common organizations consumers 9188040d-6c67-4c5b-b112-36a304b66dad"
 // Users or their admins can change these claims, and a later user can get the same value.
 #define CHANGEABLE_CLAIMS                                                                                    \
-    "email emails mail verified_primary_email preferred_username upn unique_name username login name "       \
+    "email mail verified_primary_email preferred_username upn unique_name username login name "              \
     "nickname given_name family_name phone_number"
 
 static struct upstream_options current;

@@ -2,6 +2,8 @@
 #include "upstream/responses.h"
 
 #include "base/base64.h"
+#include "base/glyph.h"
+#include "base/translatable.h"
 #include "wire/value.h"
 
 #include <stdarg.h>
@@ -10,6 +12,13 @@
 
 #define ERROR_CODE_MAX   40
 #define ISSUER_SHOWN_MAX 120
+
+#define MISSING_CLAIM                                                                                        \
+    TRANSLATABLE("this account may not sign in here, because the claim {claim} is missing "                  \
+                 "(provider_require); use another account, or ask an admin")
+#define WRONG_CLAIM                                                                                          \
+    TRANSLATABLE("this account may not sign in here, because the claim {claim} lacks the required value "    \
+                 "(provider_require); use another account, or ask an admin")
 
 __attribute__((format(printf, 3, 4))) static enum upstream_verdict
 refuse(enum upstream_verdict verdict, struct err *err, const char *format, ...) {
@@ -108,9 +117,10 @@ int upstream_read_discovery(const struct upstream_options *options, struct parse
 static enum upstream_verdict lacks_claim(const struct upstream_signin *signin, bool is_present,
                                          struct err *err) {
     struct str claim, value;
+    const char *sentence = is_present ? WRONG_CLAIM : MISSING_CLAIM, *placeholder = strchr(sentence, '{');
     (void)upstream_required_claim(signin->options, &claim, &value);
-    return refuse(UPSTREAM_LACKS_CLAIM, err, "the claim %.*s %s (option provider_require)", (int)claim.len,
-                  claim.ptr, is_present ? "does not have the required value" : "is missing");
+    return refuse(UPSTREAM_LACKS_CLAIM, err, "%.*s%.*s%s", (int)(placeholder - sentence), sentence,
+                  (int)claim.len, claim.ptr, strchr(placeholder, '}') + 1);
 }
 
 // Adds what the user still lacks, so the ID token wins over userinfo. Returns false if the required claim is different.
@@ -122,6 +132,7 @@ static bool take_claims(struct upstream_signin *signin, const struct value *clai
     char name[UPSTREAM_CLAIM_MAX + 1];
     take_line(claims, signin->options->subject, user->subject, sizeof user->subject);
     take_line(claims, "name", user->name, sizeof user->name);
+    user->name[glyph_unless_blank(str_of(user->name)).len] = '\0';
     take_line(claims, "preferred_username", user->username, sizeof user->username);
     if (user->email[0] == '\0' && email_parse(value_member_text(claims, "email"), &email, &ignored) == 0) {
         memcpy(user->email, email.text, sizeof user->email);
@@ -269,7 +280,7 @@ const char *upstream_user_label(const struct upstream_user *user) {
 static bool login_from(const char *text, struct login *login) {
     struct err ignored;
     return login_parse((struct str){text, strcspn(text, "@")}, login, &ignored) == 0 &&
-           !login_is_anonymous(login) && !login_deceives(login);
+           !login_is_anonymous(login) && !login_deceives(login) && strchr(login->name, ':') == NULL;
 }
 
 bool upstream_user_login(const struct upstream_user *user, struct login *login) {

@@ -14,18 +14,20 @@ from .mail_server import MailServer
 from .openid import SAME_ORIGIN, Provider, User
 from .push import PushService
 from .signups import Link
+from .upstream import MockProvider, get_callback
 
 ISSUER = "https://herald.example.org"
 Headers = dict[str, str]
 
 
 class Site(Provider):
-    """A server with every optional feature, whose mail, pushes and webhooks go to receivers on loopback."""
+    """A server with every optional feature, whose mail, pushes, webhooks and sign-ins go to servers on loopback."""
 
     def __init__(self, start: Any, folder: Path, **options: Any) -> None:
         self.mail, self.receiver = start.keep(MailServer(folder)), start.keep(PushService())
-        server = start(address=ISSUER, tls="auto", ldap="127.0.0.1:0", push_origins=self.receiver.origin, log_level="info",
-                       **self.mail.options(), **options)
+        self.upstream = start.keep(MockProvider())
+        server = start(tls="auto", ldap="127.0.0.1:0", push_origins=self.receiver.origin, log_level="info",
+                       **self.mail.options(), **self.upstream.options(address=ISSUER), **options)
         super().__init__(server, ISSUER)
         self.numbers = itertools.count()
         self.administrator = self.add_admin()
@@ -213,6 +215,7 @@ ARGUMENTS: dict[str, Callable[[Objects], dict[str, Any]]] = {
     "subscribeToPush": lambda o: o.subscription,
     "createIdentity": lambda o: {"login": o.unused_name()},
     "signIn": lambda o: {"login": o.user.login, "password": o.user.password},
+    "createProof": lambda o: get_callback(o.site.server, o.site.upstream, o.unused_name()),
     "checkLink": lambda o: {"link": o.of_user("POST", "links", by="admin token")["address"].rpartition("=")[2]},
     "confirmVerification": lambda o: {"link": o.verification},
     "continueAuthorization": lambda o: {"request": o.site.pending(o.site.authorize(o.site.add_app()))},

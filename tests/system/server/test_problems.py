@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import re
+import signal
 import resource
 import shutil
 import sqlite3
@@ -24,6 +25,7 @@ from herald_harness.released import RELEASED, unpack
 from herald_harness.room_requests import request
 from herald_harness.rooms import School
 from herald_harness.server import ROOT
+from herald_harness.upstream import MockProvider
 
 pytestmark = pytest.mark.open
 ADMIN = "boss@example.org"
@@ -294,6 +296,15 @@ def mail(site):
     site.mail.start()
 
 
+def provider(site):
+    upstream = site.start.keep(MockProvider())
+    site.open(**upstream.options())
+    upstream.fail()
+    site.server.signal(signal.SIGHUP)
+    yield ["provider"]
+    upstream.recover()
+
+
 def mail_deferred(site):
     clock = WallClock(site.folder)
     site.open(env=clock.env)
@@ -337,7 +348,7 @@ def check_repair(site, home, scenario):
 @pytest.mark.long
 @pytest.mark.parametrize("provoke", [history, eviction, disk, messages, full_disk, failing_writes, hung_disk, moved_directory,
                                      damage, clock_behind, message_ids_ahead, settings, connections, mail, mail_deferred,
-                                     file_space, files_missing, quota])
+                                     file_space, files_missing, quota, provider])
 def test_a_problem_appears_once_in_every_channel_and_clears(site, home, provoke):
     scenario = provoke(site.with_mail())
     names = next(scenario)

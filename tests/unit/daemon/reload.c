@@ -128,9 +128,9 @@ static void every_option_obeys_its_column(void **state) {
         struct changes changes = {0};
         config_defaults(&old);
         config_defaults(&fresh);
-        const char *tries[] = {"127.0.0.1:9", "json",   "warn",      "no",       "yes",   "auto",
-                               "5",           "7",      "9999",      "70KiB",    "7s",    "admin",
-                               "closed",      "refuse", "127.0.0.2", "password", "public"};
+        const char *tries[] = {"127.0.0.1:9", "json",   "warn",      "no",       "yes",    "auto",
+                               "5",           "7",      "9999",      "70KiB",    "7s",     "admin",
+                               "closed",      "refuse", "127.0.0.2", "password", "public", "1h"};
         for (size_t j = 0; j < sizeof tries / sizeof *tries; j++)
             if (option_same(&old, &fresh, id)) option_set(&fresh, id, str_of(tries[j]));
         assert_false(option_same(&old, &fresh, id));
