@@ -5,6 +5,7 @@
 #include "auth/lock_file.h"
 #include "base/log.h"
 #include "base/translatable.h"
+#include "cluster/log/required_factor.h"
 #include "tree/lock_saving.h"
 
 #include <assert.h>
@@ -48,6 +49,21 @@ static void desk_count(atomic_uint_fast64_t *counter) {
     atomic_fetch_add_explicit(counter, 1, memory_order_relaxed);
 }
 
+static void desk_refuse(struct desk *desk, struct request *request, const char *info) {
+    desk_count(&desk->failed);
+    audit_from(AUDIT_login_failed, &request->from,
+               (struct audit){.login = buf_str(&request->username),
+                              .details = {L_STR("reason", request->obstacle)}});
+    desk_answer(request, VERDICT_WRONG, "", info);
+}
+
+// The throttle counts no failure, because a program with a stored password must not delay its user's enrolment.
+static void desk_lacks_factor(struct desk *desk, struct request *request) {
+    request->lacks_factor = true;
+    request->obstacle = "the server requires a second factor, so the user needs an app password";
+    desk_refuse(desk, request, PASSWORD_LACKS_FACTOR);
+}
+
 static void desk_login_ok(struct desk *desk, struct request *request) {
     // An app password must not reset the count of failed guesses at the real password.
     if (uuid_is_nil(&request->app_password))
@@ -55,6 +71,11 @@ static void desk_login_ok(struct desk *desk, struct request *request) {
                                  loop_now(desk->loop));
     if (!request->looked_up && desk_look_up(desk, request) <= 0) { // one by a lock has just become an account
         desk_busy(request);
+        return;
+    }
+    if (!request->opens_session && uuid_is_nil(&request->app_password) &&
+        factor_is_missing(request->account.bot, 0)) {
+        desk_lacks_factor(desk, request);
         return;
     }
     if (request->opens_session && desk_earns_credit(desk, &request->account))
@@ -70,12 +91,8 @@ static void desk_login_failed(struct desk *desk, struct request *request) {
     throttle_login_failed(throttle_of(request), address_key(&request->from), request->login.fold,
                           buf_str(&request->secret),
                           request->looked_up ? request->account.credential_version : 0, loop_now(desk->loop));
-    desk_count(&desk->failed);
     if (request->awaits_approval) request->obstacle = "the sign-up awaits approval";
-    audit_from(AUDIT_login_failed, &request->from,
-               (struct audit){.login = buf_str(&request->username),
-                              .details = {L_STR("reason", request->obstacle)}});
-    desk_answer(request, VERDICT_WRONG, "", request->awaits_approval ? WAITING : WRONG);
+    desk_refuse(desk, request, request->awaits_approval ? WAITING : WRONG);
 }
 
 // A request that is kept may outlive its client: as many may be as may wait to be hashed. False: answered.

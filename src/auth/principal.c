@@ -6,10 +6,12 @@
 #include "auth/signed_in.h"
 #include "base/expiry_date.h"
 #include "cluster/log/propose.h"
+#include "cluster/log/required_factor.h"
 #include "store/signin/apps.h"
 #include "store/signin/grants.h"
 #include "store/signin/keys.h"
 #include "store/signin/user_credentials.h"
+#include "wire/known_settings.h"
 
 struct principal principal_of_account(enum principal_method method, const struct account *account,
                                       uint64_t as_of) {
@@ -29,14 +31,7 @@ struct principal principal_of_login(const struct request *request) {
 }
 
 static bool admins_need_factor(struct store *store) {
-    struct setting setting;
-    struct buf value = {0};
-    struct str text, line;
-    int found = store_setting(store, ADMIN_FACTOR_SETTING, &setting, &value, NULL);
-    text = buf_str(&value);
-    bool needed = found < 0 || (text_line(&text, &line) && str_equal_text(line, "on"));
-    buf_free(&value);
-    return needed;
+    return factor_is_required() || store_requires_factor(store, ADMIN_FACTOR_SETTING, NULL) != 0;
 }
 
 bool principal_restrict(const struct principal *principal, struct store *store, struct account *account) {
@@ -57,6 +52,12 @@ static int check_account(const struct principal *principal, struct store *store,
                          struct err *err) {
     int found = store_find_uuid(store, &principal->id, account, NULL, err);
     return found == 1 ? account_holds(principal, account) : found;
+}
+
+static int check_password(const struct principal *principal, struct store *store, struct account *account,
+                          struct err *err) {
+    int valid = check_account(principal, store, account, err);
+    return valid == 1 ? !factor_is_missing(account->bot, 0) : valid;
 }
 
 static int check_app_password(const struct principal *principal, struct store *store, struct account *account,
@@ -102,6 +103,7 @@ static int check_grant_token(const struct principal *principal, struct store *st
     if (valid == 1) valid = check_app(principal, store, &app, rooms, err);
     if (valid != 1) return valid;
     if (!account_holds(principal, account) || now_ms >= grant.refreshed_ms + grant.lasts_ms ||
+        factor_is_missing(account->bot, grant.factors) ||
         ((app.settings.flags & APP_SECOND_FACTOR) != 0 && grant.factors == 0))
         return 0;
     return store_app_admits(store, &app, account, err);
@@ -130,8 +132,9 @@ static int check_session(struct principal *principal, struct store *store, struc
                          int64_t now_ms, struct account *account, struct err *err) {
     struct stored_session session;
     int valid = signed_in_find(sessions, store, &principal->session, now_ms, &session, account, err);
-    if (valid == 1) principal->factors &= session.factors;
-    return valid;
+    if (valid != 1) return valid;
+    principal->factors &= session.factors;
+    return !factor_is_missing(account->bot, session.factors);
 }
 
 static int check_proof(struct principal *principal, struct store *store, struct signed_in *sessions,
@@ -139,7 +142,7 @@ static int check_proof(struct principal *principal, struct store *store, struct 
     switch (principal->method) {
     case PRINCIPAL_ANONYMOUS:
     case PRINCIPAL_LOCAL_TOKEN: return 1;
-    case PRINCIPAL_PASSWORD: return check_account(principal, store, account, err);
+    case PRINCIPAL_PASSWORD: return check_password(principal, store, account, err);
     case PRINCIPAL_APP_PASSWORD: return check_app_password(principal, store, account, err);
     case PRINCIPAL_SESSION: return check_session(principal, store, sessions, now_ms, account, err);
     case PRINCIPAL_ADMIN_TOKEN: return store_knows_token(store, &principal->id, err);
@@ -172,8 +175,8 @@ int principal_check(const struct principal *principal, struct store *store, stru
 }
 
 bool principal_needs_polling(const struct principal *principal) {
-    if (principal->method == PRINCIPAL_PASSWORD || principal->method == PRINCIPAL_APP_PASSWORD)
-        return blocked_any_overdue();
+    if (principal->method == PRINCIPAL_PASSWORD) return blocked_any_overdue() || factor_is_required();
+    if (principal->method == PRINCIPAL_APP_PASSWORD) return blocked_any_overdue();
     return principal->method == PRINCIPAL_SESSION || !uuid_is_nil(&principal->key);
 }
 

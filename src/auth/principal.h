@@ -6,7 +6,8 @@
 //   1. When its thread is notified of database changes (proposer_watch), it calls principal_is_ended. That
 //      covers changes to the account and revoked admin tokens, at once and without reading the database.
 //   2. If principal_needs_polling, it calls principal_check every PRINCIPAL_POLL_MS, because no notification
-//      is sent when a session or grant ends or a token expires, or while an account is overdue (blocked.h).
+//      is sent when a session or grant ends or a token expires, while an account is overdue (blocked.h), or
+//      when the server starts to require a second factor (cluster/log/required_factor.h).
 //
 // A protocol that is idle between requests may instead call principal_check before each request.
 #pragma once
@@ -14,8 +15,6 @@
 #include "store/store.h"
 
 #define PRINCIPAL_POLL_MS 5000u
-// While this setting is "on", an admin who has presented no second factor has the rights of an ordinary user.
-#define ADMIN_FACTOR_SETTING "herald.admin_second_factor"
 
 struct ended;
 struct request;

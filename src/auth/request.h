@@ -9,6 +9,11 @@
 
 #include <stdbool.h>
 
+#define PASSWORD_LACKS_FACTOR                                                                                \
+    "this server requires a second factor, so a password alone does not work; set up an authenticator app "  \
+    "or a "                                                                                                  \
+    "passkey, and use an app password here"
+
 struct desk;
 
 // VERIFY is a LOGIN that is told at once how long it would have to wait; ALLOWANCE takes one registration
@@ -54,6 +59,7 @@ struct request {
     char user[LOGIN_MAX_BYTES + 1]; // the account's name
     char info[200];
     const char *obstacle; // for the log only: the reason for VERDICT_WRONG
+    bool lacks_factor;    // VERDICT_WRONG: the password is correct, but the server requires a second factor.
     bool awaits_approval; // VERDICT_WRONG with opens_session: the password is that of a sign-up request.
 
     // the desk's

@@ -77,8 +77,8 @@ static bool is_past(const struct stored_session *session, int64_t now_ms) {
 static int follow_factor(const struct held *held, struct store *store, struct stored_session *session,
                          struct err *err) {
     if (session->factors & FACTOR_PASSKEY) return store_credential(store, &held->passkey, NULL, err);
-    int has_totp = session->factors != 0 ? store_totp(store, &session->account, NULL, err) : 0;
-    if (has_totp == 0) session->factors = 0;
+    int has_totp = session->factors & FACTORS_CODE ? store_totp(store, &session->account, NULL, err) : 0;
+    if (has_totp == 0) session->factors &= ~(unsigned)FACTORS_CODE;
     return has_totp < 0 ? -1 : 1;
 }
 

@@ -59,10 +59,12 @@ struct route {
     const struct step *steps; // The route's own list of steps (steps.h), or NULL for a standard list.
     bool limited;             // Access tokens and other limited credentials may use the route.
     bool guests;              // Guests may use the route, which must then apply store/directory/guests.h.
-    enum route_room room;     // It matters only with `limited`.
-    unsigned scopes;          // An admin token that has scopes needs one of these (TOKEN_SCOPE_...).
-    bool optional_body;       // A request without a body needs neither a length nor a media type.
-    bool bulk_body;           // The body gets only the share of memory that input_budget.h gives to uploads.
+    // A session that lacks the second factor that the server requires may use the route, to enrol or to sign out.
+    bool without_factor;
+    enum route_room room; // It matters only with `limited`.
+    unsigned scopes;      // An admin token that has scopes needs one of these (TOKEN_SCOPE_...).
+    bool optional_body;   // A request without a body needs neither a length nor a media type.
+    bool bulk_body;       // The body gets only the share of memory that input_budget.h gives to uploads.
     // The headers come from the visitor of another site, and say nothing about this request. The route gets no CORS
     // headers, and does not wait for a body.
     bool relayed;

@@ -119,10 +119,11 @@ static const struct route routes[] = {
          "The correct password of a sign-up that awaits approval gets 401 with the `field` `login`.",
      .body = "SignIn", .gives = "201 Session,409,422"},
     {METHOD_GET, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .handle = sessions_self,
-     .guests = true, .operation = "getSession", .tag = "sessions", .summary = "Get the current session",
-     .about = "Returns the user that the session cookie belongs to.", .gives = "200 Session"},
+     .guests = true, .without_factor = true, .operation = "getSession", .tag = "sessions",
+     .summary = "Get the current session", .about = "Returns the user that the session cookie belongs to.",
+     .gives = "200 Session"},
     {METHOD_DELETE, SESSIONS "/self", WHO_SESSION, TAKES_NOTHING, JSON_MAX, .prepare = sessions_leave,
-     .guests = true, .operation = "signOut", .tag = "sessions", .summary = "Sign out",
+     .guests = true, .without_factor = true, .operation = "signOut", .tag = "sessions", .summary = "Sign out",
      .about =
          "Ends the session that the cookie belongs to. If the server cannot store that yet, it responds with "
          "503 `sign_out_pending` and still deletes the cookie.",

@@ -258,8 +258,11 @@ const char *const core_schemas[] = {
     "        login: {$ref: '#/components/schemas/Login'}",
     "        admin: {type: boolean}",
     "        guest: {const: true}",
-    ("        needs_second_factor: {const: true, description: \"The user is an admin, but has admin rights "
-     "only after a sign-in with a second factor.\"}"),
+    ("        needs_second_factor: {const: true, description: \"The session lacks a second factor that the "
+     "server requires. Without `second_factor_step`, that withholds only an admin's rights.\"}"),
+    ("        second_factor_step: {enum: [set_up, sign_in], description: \"The session can only enrol or "
+     "sign out. "
+     "With `sign_in`, the account already has a factor, and the user must sign in with it.\"}"),
     "        until: {$ref: '#/components/schemas/Time'}",
     "        id: {$ref: '#/components/schemas/Uuid'}",
     "        kept: {type: boolean, description: \"Whether the session was created with `keep`.\"}",

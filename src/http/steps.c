@@ -380,7 +380,8 @@ static enum step_result take_verdict(struct call *call, const char *wait) {
     case VERDICT_OK: break;
     case VERDICT_WAIT: call_problem_wait(call, PROBLEM_WAIT, wait, told->wait_ms); break;
     case VERDICT_WRONG:
-        call_problem(call, PROBLEM_CREDENTIALS_WRONG, told->info,
+        call_problem(call, told->lacks_factor ? PROBLEM_FACTOR_REQUIRED : PROBLEM_CREDENTIALS_WRONG,
+                     told->info,
                      told->awaits_approval              ? "login"
                      : call->route->who == WHO_SIGNS_IN ? "password"
                                                         : "Authorization");

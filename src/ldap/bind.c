@@ -218,7 +218,7 @@ static void on_verdict(struct request *request) {
         break;
     case VERDICT_WRONG:
         log_refusal(bind, request->obstacle);
-        finish(bind, CODE_INVALID_CREDENTIALS, WRONG);
+        finish(bind, CODE_INVALID_CREDENTIALS, request->lacks_factor ? request->info : WRONG);
         break;
     case VERDICT_WAIT: // Holding the response would stall the other users of an application's connection.
         log_refusal(bind, "too many failed binds");

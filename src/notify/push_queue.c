@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/translatable.h"
+#include "cluster/log/required_factor.h"
 #include "notify/push_health.h"
 #include "store/messages/habits.h"
 
@@ -192,6 +193,10 @@ static int write_notice(struct push_queue *queue, struct store *store, const cha
                : err_set(err, ERR_MEMORY, "out of memory");
 }
 
+static bool lacks_factor(const struct push_subscription *subscription) {
+    return !has_lapsed(subscription) && factor_is_missing(subscription->of_bot, subscription->factors);
+}
+
 // Returns 1 after writing the payload, 0 if the device is not to be reminded now, and -1 on error.
 static int write_reminder(const struct push_entry *entry, struct store *store,
                           const struct push_subscription *subscription, struct err *err) {
@@ -249,6 +254,7 @@ static bool prepare(struct http_post *post) {
     int wanted = store_hold(store, 0, &err) == 0
                      ? store_push_subscription(store, &entry->key.subscription, &subscription, &err)
                      : -1;
+    if (wanted == 1 && lacks_factor(&subscription)) wanted = 0;
     if (wanted == 1) wanted = write_payload(entry, store, &subscription, &err);
     if (wanted == 1 && push_request_build(&entry->request, post, queue->signer, store, queue->settings,
                                           &subscription.device, &queue->payload, &err) != 0)
@@ -420,7 +426,8 @@ void push_queue_note_recovery(struct push_queue *queue, const struct push_subscr
 bool push_queue_reaches(const struct push_queue *queue, const struct push_subscription *subscription) {
     struct str origin = push_origins_match(queue->settings->origins, str_of(subscription->device.endpoint));
     struct push_service *service = NULL;
-    if (origin.len == 0 || has_lapsed(subscription) || find_failing(queue, &subscription->id) != NULL)
+    if (origin.len == 0 || has_lapsed(subscription) || lacks_factor(subscription) ||
+        find_failing(queue, &subscription->id) != NULL)
         return false;
     HASH_FIND(hh, queue->services, origin.ptr, origin.len, service);
     return service == NULL || !(service->health.reported && service->health.widespread);

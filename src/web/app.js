@@ -465,6 +465,13 @@ async function start() {
     const isFirstAdmin = link !== "" && !about.has_admin;
     const signsIn = !herald.me;
     if (signsIn) await gate({ herald, about, signIn: () => {}, signOut: async () => {} }, link, owner?.login, undefined, prompt);
+    if (herald.me?.second_factor_step) {
+      const module = await loadForLink(() => import("./account/enrolment.js"));
+      await insist(async () => module?.enrol(herald.address, about, () => herald.signOut()));
+      await finishSignOut();
+      await resume();
+      if (!herald.me) continue;
+    }
     // Somebody may have become the admin while the form was open.
     if (signsIn && !about.has_admin) herald.loadAbout().catch(() => {});
     if (signsIn && !verification && about.mail && /** @type {Me | null} */ (herald.me)?.from_signup)

@@ -14,6 +14,8 @@ void batch_choose_rules(struct change *change, bool in_cluster) {
     extension->spans_days = change_can_sign_in(change);
     extension->adds_followers = extension->in_thread;
     extension->remembers_login = change_can_free_login(change);
+    // An older node would not enforce the setting, so the write must wait for every node.
+    extension->requires_factor |= change_turns_factor_on(change);
     // A single server cannot split.
     extension->remembers_ends = in_cluster && change_can_end_sessions(change);
 }
@@ -27,4 +29,6 @@ void batch_choose_new_rules(struct change *change, uint8_t level) {
     change->extension.sets_room_kind = level >= needed && change->extension.room_kind != ROOM_KIND_UNKNOWN;
     needed = change_extension_level(&(struct change_extension){.mentions_groups = true});
     change->extension.mentions_groups = level >= needed && change->extension.groups.len > 0;
+    needed = change_extension_level(&(struct change_extension){.requires_factor = true});
+    if (change_can_remove_factor(change)) change->extension.requires_factor = level >= needed;
 }

@@ -3,6 +3,7 @@
 #include "wire/change.h"
 #include "wire/coder.h"
 #include "wire/group_mentions.h"
+#include "wire/known_settings.h"
 #include "wire/missed_change.h"
 #include "wire/signup_change.h"
 
@@ -74,6 +75,15 @@ bool change_can_track_secrets(const struct change *change) {
     case CHANGE_APP_ADD: return true;
     default: return change_can_retire_secret(change);
     }
+}
+
+bool change_turns_factor_on(const struct change *change) {
+    return change->kind == CHANGE_SETTING_PUT && strcmp(change->setting, FACTOR_SETTING) == 0 &&
+           known_setting_is_on(change->value);
+}
+
+bool change_can_remove_factor(const struct change *change) {
+    return change->kind == CHANGE_CREDENTIAL_REMOVE || change->kind == CHANGE_CREDENTIAL_RESET;
 }
 
 bool change_modifies_account(const struct change *change) {
@@ -199,6 +209,10 @@ void change_extension_code(struct coder *coder, struct change *change) {
     coder_require(coder, !extension->spans_days || change_can_sign_in(change));
     coder_require(coder, !extension->remembers_login || change_can_free_login(change));
     coder_require(coder, !extension->after_visit || change->kind == CHANGE_MISSED_MAIL);
+    coder_require(coder, !extension->requires_factor || change_turns_factor_on(change) ||
+                             change_can_remove_factor(change) ||
+                             (change->kind == CHANGE_CREDENTIAL_ADD &&
+                              change->signin.credential_kind == CREDENTIAL_PASSKEY));
     if (extension->recorded) {
         coder_require(coder, change_can_be_recorded(change));
         extension->merged = code_flag(coder, extension->merged);

@@ -58,6 +58,8 @@
 //   lapse     A MODIFY that only disables lets the account lapse, if it was last confirmed at `confirmed_ms`. One that
 //             only enables brings a lapsed account back. A CREATE of a connected, disabled account marks it as lapsed.
 //   by_provider  A SESSION_ADD of a connected account spends the single-use ID `proof`.
+//   requires_factor  The change follows FACTOR_SETTING. A SETTING_PUT that turns it on, and the removal of an authenticator
+//             app while it is on, cause logouts. A new passkey counts as the factor of the session `signin.session`.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -86,7 +88,8 @@
     X(sets_guest, 34)                                                                                        \
     X(sets_subject, 35)                                                                                      \
     X(lapse, 35)                                                                                             \
-    X(by_provider, 35)
+    X(by_provider, 35)                                                                                       \
+    X(requires_factor, 35)
 // clang-format on
 
 // The change log and the audit log add this to the CHANGE_SETS_... bits of a GROUP_MODIFY with `sets_rooms`.
@@ -150,6 +153,8 @@ bool change_can_end_sessions(const struct change *change);
 bool change_can_sign_in(const struct change *change);
 bool change_can_free_login(const struct change *change);
 bool change_can_track_secrets(const struct change *change);
+bool change_turns_factor_on(const struct change *change);
+bool change_can_remove_factor(const struct change *change);
 // Returns whether a MODIFY sets any field, as it must.
 bool change_modifies_account(const struct change *change);
 // Returns whether the change connects its account to the provider.

@@ -59,6 +59,8 @@ static const struct known_setting table[] = {
      "the e-mails a day about missed messages"},
     {"herald.admin_second_factor", KNOWN_LINE_SWITCH, false, 0, 0, "on or off", "off",
      "whether admins need a second factor"},
+    {"herald.second_factor", KNOWN_LINE_SWITCH, false, 0, 0, "on or off", "off",
+     "whether all users need a second factor"},
     {"herald.ignore", KNOWN_PROBLEMS, false, 0, 0,
      "one or more of history, file_space, disk, clock and offline, separated by commas, or none", "",
      "the problems that are not reported"},
@@ -110,6 +112,15 @@ uint64_t known_setting_limit(const struct known_setting *setting, struct str sto
     uint64_t number;
     if (read_number(setting, stored, &number)) return number;
     return read_number(setting, str_of(setting->fallback), &number) ? number : UINT64_MAX;
+}
+
+bool known_setting_is_on(struct str stored) {
+    struct str line;
+    return text_line(&stored, &line) && str_equal_text(line, "on");
+}
+
+bool known_setting_requires_factor(const char *key) {
+    return strcmp(key, ADMIN_FACTOR_SETTING) == 0 || strcmp(key, FACTOR_SETTING) == 0;
 }
 
 bool known_setting_problems(struct str stored, uint64_t *problems) {

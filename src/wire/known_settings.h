@@ -1,6 +1,6 @@
 // The herald.* settings that Herald itself reads, and the values that a write may give them.
 //
-// The parsers of stored values (store/messages/history.c, auth/principal.c, http/ops/site_name.c and
+// The parsers of stored values (store/messages/history.c, http/ops/site_name.c, known_setting_is_on and
 // known_setting_limit) never change, because nodes of different releases must agree. Instead, the node that takes a
 // write translates the value into a spelling that those parsers understand.
 #pragma once
@@ -8,6 +8,10 @@
 #include "base/quantity.h"
 
 #define KNOWN_SPELLING_SIZE QUANTITY_TEXT_SIZE
+// While the first is on, an admin without a second factor has the rights of an ordinary user. While the second is on,
+// no user has access without a second factor (cluster/log/required_factor.h).
+#define ADMIN_FACTOR_SETTING "herald.admin_second_factor"
+#define FACTOR_SETTING       "herald.second_factor"
 
 enum known_type {
     KNOWN_SWITCH,
@@ -47,5 +51,9 @@ bool known_setting_accept(const struct known_setting *setting, struct str typed,
 bool known_setting_is_valid(const struct known_setting *setting, struct str stored);
 // Returns the number that a stored size, age or count puts in force. UINT64_MAX means no limit.
 uint64_t known_setting_limit(const struct known_setting *setting, struct str stored);
+// Returns whether a stored value of the type KNOWN_LINE_SWITCH is on.
+bool known_setting_is_on(struct str stored);
+// Returns whether `key` is one of the two settings that require a second factor. No admin token may change them.
+bool known_setting_requires_factor(const char *key);
 // Reads the set of problems in a value of herald.ignore. Returns false, and leaves *problems, if the value is invalid.
 bool known_setting_problems(struct str stored, uint64_t *problems);

@@ -560,6 +560,21 @@ def write_guests(site: WritingSite) -> None:
         site.change_user(user, guest=False)
 
 
+def write_required_factor(site: WritingSite) -> None:
+    """An older node would not enforce herald.second_factor, so turning it on needs level 35."""
+    chief, user, path = site.add_admin(), site.add_user(), "/v1/settings/herald.second_factor"
+    cookie = site.enrol(chief).cookie
+    with LogoutReceiver(site) as receiver:
+        site.tokens(receiver.app, site.sign_in(user))
+        response = site.send(cookie, "PUT", path, b"on")
+        if site.level < 35:
+            assert response.code in ("upgrade_pending", "field_invalid"), response  # The previous release lacks the key.
+            return
+        assert response.status == 201 and list(receiver.await_sessions().values()) == [user.uuid]
+        site.add_passkey(user)
+    assert site.send(cookie, "DELETE", path).status == 204
+
+
 def write_workspace(site: WritingSite) -> None:
     """This has fixed names, so only its first call for a cluster writes."""
     if not tables_of(site.server)["blocks"]["account"]:
@@ -575,7 +590,8 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     18: [write_site_passwords, write_signups, write_unix_accounts, write_session_ends],
     23: [write_logouts, write_ends_of_access, write_notification_choices, write_thread],
     27: [write_follows, write_program_rooms],
-    29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions, write_guest_links, write_guests],
+    29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions, write_guest_links, write_guests,
+         write_required_factor],
     31: [write_job_title],
     33: [write_group_rooms, write_favorites],
 }

@@ -22,8 +22,7 @@
 
 #include <stdbool.h>
 
-#define API_TIMEOUT_MS     15000u
-#define API_FACTOR_SETTING "herald.admin_second_factor"
+#define API_TIMEOUT_MS 15000u
 
 struct api {
     struct args *args;

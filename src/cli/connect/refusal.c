@@ -6,6 +6,7 @@
 #include "cli/connect/saved.h"
 #include "cli/local/known.h"
 #include "cli/local/place.h"
+#include "wire/known_settings.h"
 
 #include <string.h>
 
@@ -81,8 +82,9 @@ static bool contains(struct str text, const char *words) {
 static bool needs_factor(const struct ask *ask, const struct value *problem) {
     bool refused =
         ask->status == 403 || str_equal_text(value_member_text(problem, "code"), "credentials_missing");
-    bool changes_policy =
-        strcmp(ask->method, "GET") != 0 && strcmp(ask->path, "/v1/settings/" API_FACTOR_SETTING) == 0;
+    bool changes_policy = strcmp(ask->method, "GET") != 0 &&
+                          str_starts_with(str_of(ask->path), "/v1/settings/") &&
+                          known_setting_requires_factor(ask->path + strlen("/v1/settings/"));
     return refused && (changes_policy ||
                        contains(value_member_text(problem, "detail"), "requires a second factor for admins"));
 }
@@ -154,7 +156,10 @@ static void say_next(const struct api *api, const struct ask *ask) {
     if (ask->retry_after_s > 0) say("retry in %u s", ask->retry_after_s);
     if (api->has_local_token && ask->status == 403) return; // No token has more rights.
     if (str_equal_text(code, "credentials_missing")) api_advise_directory(api);
-    if (needs_factor(ask, problem))
+    if (str_equal_text(code, "second_factor_required"))
+        say("set up an authenticator app with herald credential totp LOGIN, and then %s",
+            cli_in_stream(api->args->command) ? "use an app password" : "add --code");
+    else if (needs_factor(ask, problem))
         say("use an admin's --user LOGIN --password; if admins need a second factor, set it up with herald "
             "credential totp LOGIN, and then add --code");
     else if (str_equal_text(code, "credentials_missing"))

@@ -2,6 +2,7 @@
 #include "cli/connect/sign_in.h"
 
 #include "base/secret.h"
+#include "cli/connect/exchange.h"
 #include "cli/local/password.h"
 #include "wire/json_writer.h"
 #include "wire/short_password.h"
@@ -114,6 +115,18 @@ bool sign_in_with_code(struct api *api, const char *login, bool prompted) {
     ask_fini(&ask);
     secret_wipe(ask.request.session, sizeof ask.request.session);
     return usable;
+}
+
+enum exits sign_in_to_enrol(struct api *api, const char *login, char uuid[UUID_TEXT_SIZE]) {
+    const struct value *session = NULL;
+    struct ask ask = {0};
+    sign_out(api);
+    bool failed = !post_session(api, login, &ask) ||
+                  (has_status(&ask, 201) && set_cookie(api, ask.request.session) != 0);
+    secret_wipe(ask.request.session, sizeof ask.request.session);
+    enum exits outcome = exchange_finish(api, &ask, &session);
+    (void)str_copy(value_member_text(session, "uuid"), uuid, UUID_TEXT_SIZE);
+    return failed ? EXIT_REFUSED : outcome;
 }
 
 void sign_out(struct api *api) {

@@ -7,6 +7,9 @@
 // prompt, it also finds out whether the account needs a code, and prompts for that. A refusal is left in
 // api->failed_sign_in. Returns false after it has printed a usage error.
 bool sign_in_with_code(struct api *api, const char *login, bool prompted);
+// Opens a session with only the password, with which a server that requires a second factor lets the user enrol. Sets
+// the account's UUID, and prints any refusal.
+enum exits sign_in_to_enrol(struct api *api, const char *login, char uuid[UUID_TEXT_SIZE]);
 // Ends the session, if there is one.
 void sign_out(struct api *api);
 

@@ -163,11 +163,30 @@ static enum exits show_seed(struct api *api, const struct value *challenge) {
                                  plain_append_after(&out, "key: ", value_member_text(challenge, "secret")));
 }
 
+// Works like find_path. A server that requires a second factor refuses the password, except to open a session.
+static enum exits find_path_to_enrol(struct api *api, char path[PATH_SIZE]) {
+    const char *login = api->args->words[0];
+    const struct value *identity = NULL;
+    char uuid[UUID_TEXT_SIZE] = "";
+    struct ask ask;
+    enum exits outcome;
+    api_fill(api, &ask, "GET", "/v1/identities?login=", str_of(login));
+    if (api_wait(api, &ask) && api_has_code(api, &ask, "second_factor_required")) {
+        ask_fini(&ask);
+        outcome = sign_in_to_enrol(api, login, uuid);
+    } else {
+        outcome = exchange_finish(api, &ask, &identity);
+        (void)str_copy(value_member_text(identity, "uuid"), uuid, sizeof uuid);
+    }
+    (void)snprintf(path, PATH_SIZE, "/v1/identities/%s/credentials", uuid);
+    return outcome;
+}
+
 static enum exits add_totp(struct api *api) {
     struct args_password code = {.line = !isatty(STDIN_FILENO)};
     char path[PATH_SIZE];
     const struct value *response = NULL;
-    enum exits outcome = find_path(api, "", path);
+    enum exits outcome = find_path_to_enrol(api, path);
     if (outcome == EXIT_DONE)
         outcome = exchange_write(api, "POST", "/v1/challenges", "", "{\"kind\":\"totp\"}", &response);
     if (outcome == EXIT_DONE) outcome = show_seed(api, response);

@@ -183,13 +183,13 @@ static bool lacks_second_factor(struct api *api) {
 static void warn_of_lost_rights(struct api *api, struct str value) {
     const struct known_setting *known = known_setting_find(str_of(api->args->words[0]));
     char spelling[KNOWN_SPELLING_SIZE];
-    struct str line;
-    if (!known || strcmp(known->key, API_FACTOR_SETTING) != 0 || !api->args->target->user) return;
-    if (known_setting_accept(known, value, spelling, &value) && text_line(&value, &line) &&
-        str_equal_text(line, "on") && lacks_second_factor(api))
-        say("warning: %s has no admin rights with only a password from now on; to regain them, run herald "
+    if (!known || !known_setting_requires_factor(known->key) || !api->args->target->user) return;
+    if (known_setting_accept(known, value, spelling, &value) && known_setting_is_on(value) &&
+        lacks_second_factor(api))
+        say("warning: %s has no %s with only a password from now on; to regain them, run herald "
             "credential totp %s, and then add --code to admin commands",
-            api->args->target->user, api->args->target->user);
+            api->args->target->user, strcmp(known->key, FACTOR_SETTING) == 0 ? "rights" : "admin rights",
+            api->args->target->user);
 }
 
 static enum exits set(struct api *api) {

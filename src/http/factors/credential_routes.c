@@ -156,7 +156,8 @@ static const struct step change_steps[] = {
 
 static const struct route routes[] = {
     {METHOD_POST, "/v1/challenges", WHO_VISITOR, TAKES_JSON, JSON_MAX, .steps = challenge_steps,
-     .operation = "createChallenge", .tag = "sessions", .summary = "Create a challenge",
+     .without_factor = true, .operation = "createChallenge", .tag = "sessions",
+     .summary = "Create a challenge",
      .about = "Starts a sign-in with a passkey (`sign_in`) or through the upstream provider (`provider`), "
               "which need no "
               "authentication, or the setup of a passkey or an authenticator app. A challenge works once, "
@@ -168,8 +169,8 @@ static const struct route routes[] = {
      .about = "Returns the user's credentials, oldest first and without their secrets.",
      .gives = "200 Credentials,404"},
     {METHOD_POST, CREDENTIALS, WHO_OWNER, TAKES_JSON, JSON_MAX, .prepare = enrolment_prepare,
-     .steps = change_steps, .guests = true, .operation = "addCredential", .tag = "sessions",
-     .summary = "Add a credential",
+     .steps = change_steps, .guests = true, .without_factor = true, .operation = "addCredential",
+     .tag = "sessions", .summary = "Add a credential",
      .about =
          "Only the account itself can add a credential, within ten minutes of signing in, and with a second "
          "factor if it has one. Adding `totp` ends the user's other sessions and all connections.",

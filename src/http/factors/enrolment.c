@@ -98,6 +98,8 @@ static bool add_passkey(struct call *call, struct enrolment *enrolment, const st
     const char *refusal = passkey_check(call, &enrolment->passkey, &party, &challenge);
     if (refusal != NULL) return call_refuse(call, PROBLEM_FIELD, refusal, "passkey");
     change->signin.once = challenge.once;
+    change->extension.requires_factor = call_lacks_required_factor(call);
+    if (change->extension.requires_factor) change->signin.session = call->session.id;
     secret_sha256(buf_str(&enrolment->passkey.id), &change->token);
     return has_memory(call, webauthn_record_write(&enrolment->passkey, &enrolment->value) == 0);
 }
@@ -179,6 +181,9 @@ static bool read_label(struct call *call, struct str label) {
 static bool add_credential(struct call *call, struct enrolment *enrolment, const struct field *fields) {
     struct change *change = &call->edit->proposal.change;
     bool is_short = value_is_true(fields[FIELD_SHORT].value);
+    if (call_lacks_required_factor(call) && change->signin.credential_kind != CREDENTIAL_TOTP &&
+        change->signin.credential_kind != CREDENTIAL_PASSKEY)
+        return call_refuse_without_factor(call);
     if (is_short && change->signin.credential_kind != CREDENTIAL_APP_PASSWORD)
         return call_refuse(call, PROBLEM_FIELD,
                            "only an app password can be short; leave out the field short", "short");

@@ -6,6 +6,7 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/glyph.h"
+#include "cluster/log/required_factor.h"
 #include "http/call_answer.h"
 #include "http/oauth/page.h"
 #include "http/oauth/provider.h"
@@ -90,7 +91,8 @@ static enum step_result check_session(struct call *call, const struct app *app, 
         limit_time(user, grant.refreshed_ms + grant.lasts_ms);
         limit_time(user, session_ends_at(&session));
     }
-    *valid = found == 1 && clock_wall_ms() < user->until_ms && session_opens_site(call, &session, app);
+    *valid = found == 1 && clock_wall_ms() < user->until_ms && session_opens_site(call, &session, app) &&
+             !factor_is_missing(user->token.account.bot, session.factors);
     // The cache forgets the cookie when the next extension is due, so a cached check has nothing to report.
     if (*valid) limit_time(user, extension_note_use(call->conn, &session));
     if (found < 0) return step_fail(call, &err);

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/seal.h"
 #include "base/translatable.h"
+#include "cluster/log/required_factor.h"
 #include "http/apps/app_admin.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
@@ -110,12 +111,14 @@ static enum step_result describe_session(struct call *call, struct oauth_session
     if (found == 1) admitted = store_app_admits(store, &oauth_call_of(call)->app, &call->account, &err);
     if (found < 0 || admitted < 0) return step_fail(call, &err);
     if (found == 1 && admitted == 0 && steps_catch_up(call)) return STEP_WAITING;
-    *session = (struct oauth_session){.present = found == 1,
-                                      .id = call->session.id,
-                                      .account = call->account.uuid,
-                                      .made_ms = call->session.made_ms,
-                                      .has_second_factor = call->session.factors != 0,
-                                      .admitted = admitted == 1};
+    *session =
+        (struct oauth_session){.present = found == 1,
+                               .id = call->session.id,
+                               .account = call->account.uuid,
+                               .made_ms = call->session.made_ms,
+                               .has_second_factor = call->session.factors != 0,
+                               .must_enrol = factor_is_missing(call->account.bot, call->session.factors),
+                               .admitted = admitted == 1};
     return STEP_DONE;
 }
 

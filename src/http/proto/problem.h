@@ -15,6 +15,7 @@
     X(CODE_REQUIRED, "code_required", 401, "Second factor required")                                         \
     X(PASSWORD_REQUIRED, "password_required", 401, "Password required")                                      \
     X(FORBIDDEN, "forbidden", 403, "Permission denied")                                                      \
+    X(FACTOR_REQUIRED, "second_factor_required", 403, "The server requires a second factor")                 \
     X(NO_SPEAKER, "not_a_speaker", 403, "No permission to post in this room")                                \
     X(BLOCKED, "blocked", 403, "Blocked by the recipient")                                                   \
     X(SIGNUP, "signup_invalid", 403, "Invalid sign-up link")                                                 \

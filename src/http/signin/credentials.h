@@ -53,6 +53,9 @@ bool call_sees_directory(const struct call *call);
 int call_knows(const struct call *call, const struct uuid *user, struct err *err);
 bool call_is_guests(const struct call *call);
 bool call_refuse_guest(struct call *call); // Responds with 403, and returns false.
+// Returns whether the request's session lacks the second factor that the server requires of every user.
+bool call_lacks_required_factor(const struct call *call);
+bool call_refuse_without_factor(struct call *call); // Responds with 403, and returns false.
 // Returns whether this kind of client may subscribe to messages (option `anonymous`).
 bool permit_listeners(const struct http_settings *settings, enum asker asker);
 // Returns whether the request comes from an admin account, or from an admin token without scopes.

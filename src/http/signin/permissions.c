@@ -2,6 +2,7 @@
 #include "auth/signed_in.h"
 #include "base/clock.h"
 #include "base/translatable.h"
+#include "cluster/log/required_factor.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/factors/credential_routes.h"
@@ -171,15 +172,17 @@ static bool targets_admin(struct call *call) {
 }
 
 static bool changes_admin_policy(const struct call *call) {
-    return call->edit != NULL && strcmp(call->edit->proposal.change.setting, ADMIN_FACTOR_SETTING) == 0;
+    return call->edit != NULL && known_setting_requires_factor(call->edit->proposal.change.setting);
 }
 
 // A token has no power over admins, and that includes their sessions and second factors.
 static bool permit_token(struct call *call) {
     if (call_is_local(call)) return true;
-    if (call->asker == ASKER_ADMIN &&
-        (changes_admin_policy(call) ||
-         (api_section_of(call->route) == &credentials_api && targets_admin(call))))
+    if (call->asker == ASKER_ADMIN && changes_admin_policy(call))
+        return call_refuse(call, PROBLEM_FORBIDDEN,
+                           "an admin token cannot change who needs a second factor; sign in as an admin",
+                           "Authorization");
+    if (call->asker == ASKER_ADMIN && api_section_of(call->route) == &credentials_api && targets_admin(call))
         return call_refuse(call, PROBLEM_FORBIDDEN,
                            "an admin token cannot manage the second factors of admins; sign in as an admin",
                            "Authorization");
@@ -281,6 +284,18 @@ static bool is_closed_to_guests(const struct route *route) {
 
 bool call_refuse_guest(struct call *call) {
     return call_refuse(call, PROBLEM_FORBIDDEN, GUESTS_CANNOT, "Authorization");
+}
+
+bool call_lacks_required_factor(const struct call *call) {
+    return call->principal.method == PRINCIPAL_SESSION &&
+           factor_is_missing(call->account.bot, call->principal.factors);
+}
+
+bool call_refuse_without_factor(struct call *call) {
+    return call_refuse(call, PROBLEM_FACTOR_REQUIRED,
+                       TRANSLATABLE("this server requires a second factor; set up an authenticator app or a "
+                                    "passkey, or sign in with yours"),
+                       "Authorization");
 }
 
 bool permit_call(struct call *call) {

@@ -6,7 +6,7 @@
 
 // Looks up the session or reset link in call->credentials.token. If it exists and has the given kind, this
 // sets *found and authenticates the request as its user. The caller is a step, and passes on any result other
-// than STEP_DONE.
+// than STEP_DONE. A session that lacks a required second factor counts only on a route with `without_factor`.
 enum step_result sessions_find(struct call *call, enum session_kind kind, bool *found);
 // Checks a write that changes a session lifetime, and passes any other. Returns false after it has sent an error
 // response.

@@ -1,6 +1,7 @@
 // What changes of settings and admin tokens do.
 #include "store/messages/missed_mail.h"
 #include "store/messages/webhooks_private.h"
+#include "store/signin/logouts.h"
 #include "store/signin/signin_private.h"
 
 #include <assert.h>
@@ -32,6 +33,7 @@ enum outcome apply_setting_put(struct store *store, const struct change *change,
     enum outcome outcome = meet(store, change, answer, err);
     if (outcome != OUTCOME_DONE) return outcome;
     if (change->extension.keeps_missed && missed_keep_waiting(store, err) != 0) return OUTCOME_FAILED;
+    if (logouts_follow_setting(store, change, err) != 0) return OUTCOME_FAILED;
     if (STORE_RUN(store, STATEMENT_SETTING_PUT, err, AS_TEXT(change->setting),
                   AS_NATURAL(store->meta.clock + 1), AS_NUMBER(change->at_ms),
                   AS_BYTES(change->value.ptr, change->value.len)) != 0 ||

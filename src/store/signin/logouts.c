@@ -2,6 +2,8 @@
 #include "store/signin/logouts.h"
 
 #include "store/signin/signin_private.h"
+#include "store/signin/user_credentials.h"
+#include "wire/known_settings.h"
 
 #include <assert.h>
 #include <string.h>
@@ -180,10 +182,20 @@ int logouts_follow_factors(struct store *store, const struct change *change, uin
          mark_passkey(store, STATEMENT_LOGOUTS_MARK_UNKNOWN_PASSKEY, change, account, err) != 0))
         return -1;
     if ((removed & FACTOR_TOTP) == 0) return 0;
-    if (STORE_RUN(store, STATEMENT_LOGOUTS_MARK_CODE, err, AS_ID(&change->member), AS_NULL,
-                  AS_NUMBER(APP_SECOND_FACTOR), AS_DUE_TIMES(store, change)) != 0)
+    int in_all_apps =
+        change->extension.requires_factor ? store_requires_factor(store, FACTOR_SETTING, err) : 0;
+    if (in_all_apps < 0 ||
+        STORE_RUN(store, STATEMENT_LOGOUTS_MARK_CODE, err, AS_ID(&change->member), AS_NULL,
+                  AS_NUMBER(in_all_apps ? 0 : APP_SECOND_FACTOR), AS_DUE_TIMES(store, change)) != 0)
         return -1;
     return STORE_RUN(store, STATEMENT_LOGOUTS_LOSE_CODE, err, AS_ID(&change->member));
+}
+
+int logouts_follow_setting(struct store *store, const struct change *change, struct err *err) {
+    int was_on = change->extension.requires_factor ? store_requires_factor(store, FACTOR_SETTING, err) : 1;
+    if (was_on != 0) return was_on < 0 ? -1 : 0;
+    if (STORE_RUN(store, STATEMENT_LOGOUTS_UPGRADE_ALL, err) != 0) return -1;
+    return STORE_RUN(store, STATEMENT_LOGOUTS_MARK_ALL_PASSWORDS, err, AS_DUE_TIMES(store, change));
 }
 
 static int check_admission(struct store *store, const struct change *change, const struct app *app,

@@ -15,6 +15,7 @@
 //   disabling, deletion, a new password, a new authenticator app           all rows of the account
 //   leaving or deleting a group                                            the rows that are no longer admitted
 //   new settings of an application                                         the same, and those without a needed factor
+//   turning on herald.second_factor                                        the rows without a factor, except those of bots
 //   a SESSION_END with extension.logs_out                                  the rows that it selects
 //   a SESSIONS_MERGE                                                       each `sid` that it ends or names
 //
@@ -70,6 +71,8 @@ int logouts_follow_merge(struct store *store, const struct change *change, const
 // Call it before the account's sessions and grants lose the `removed` factors (FACTOR_...).
 int logouts_follow_factors(struct store *store, const struct change *change, uint64_t account,
                            unsigned removed, struct err *err);
+// Call it before a SETTING_PUT stores its value.
+int logouts_follow_setting(struct store *store, const struct change *change, struct err *err);
 // Call these after the account has left a group, after a GROUP_DELETE, and after an application has changed or gone.
 int logouts_follow_member(struct store *store, const struct change *change, const struct account *account,
                           struct err *err);

@@ -75,14 +75,18 @@
       "account = ?3 AND due = 0 AND methods & " BY_PASSKEY " AND sid NOT IN "                                \
       "(SELECT coalesce(sid, parent, id) FROM sessions WHERE account = ?1 AND factors & ?2)")                \
     X(LOGOUTS_MARK_CODE, false,                                                                              \
-      LOGOUTS_MARK_WHERE LOGOUTS_OF_ACCOUNT " AND methods & " BY_CODE                                        \
-                                            " AND (SELECT flags & ?3 FROM apps WHERE uuid = app)")           \
+      LOGOUTS_MARK_WHERE LOGOUTS_OF_ACCOUNT                                                                  \
+      " AND methods & " BY_CODE " AND (?3 = 0 OR (SELECT flags & ?3 FROM apps WHERE uuid = app))")           \
     X(LOGOUTS_LOSE_CODE, false,                                                                              \
       "UPDATE logouts SET methods = methods & ~" BY_CODE " | " BY_PASSWORD                                   \
       " WHERE account = ?1 AND methods & " BY_CODE)                                                          \
     X(LOGOUTS_MARK_PASSWORD, false,                                                                          \
       "UPDATE OR REPLACE logouts SET due = 1, at_ms = ?2, until_ms = ?3 "                                    \
       "WHERE app = ?1 AND due = 0 AND methods & " BY_PASSWORD)                                               \
+    X(LOGOUTS_UPGRADE_ALL, false, LOGOUTS_UPGRADE_WHERE LOGOUT_NEEDS_UPGRADE)                                \
+    X(LOGOUTS_MARK_ALL_PASSWORDS, false,                                                                     \
+      "UPDATE OR REPLACE logouts SET due = 1, at_ms = ?1, until_ms = ?2 WHERE due = 0 AND methods "          \
+      "& " BY_PASSWORD " AND account NOT IN (SELECT uuid FROM accounts WHERE bot)")                          \
     X(APP_SESSION_NEXT, true,                                                                                \
       "SELECT account, app, due, sid, offline, at_ms FROM logouts "                                          \
       "WHERE (account, app, due, sid) > (?1, ?2, ?3, ?4) ORDER BY account, app, due, sid LIMIT 1")           \

@@ -30,7 +30,7 @@
 
 #define PUSH_ROW                                                                                             \
     "p.id, a.uuid, p.session, endpoint, public_key, auth, s.made_ms + s.lasts_ms, first_reminded_ms, "       \
-    "reminded_ms FROM push_subscriptions p JOIN accounts a ON a.created = p.account "                        \
+    "reminded_ms, s.factors, a.bot FROM push_subscriptions p JOIN accounts a ON a.created = p.account "      \
     "LEFT JOIN sessions s ON s.id = p.session WHERE +endpoint IS NOT NULL AND "
 
 // Each row has a name, whether read-only connections prepare the statement, and the SQL.

@@ -33,7 +33,9 @@ static int next_subscription(struct row *row, struct push_subscription *subscrip
     if (found != 1) return found;
     *subscription = (struct push_subscription){.until_ms = row_number(row, 6),
                                                .first_reminded_ms = row_number(row, 7),
-                                               .reminded_ms = row_number(row, 8)};
+                                               .reminded_ms = row_number(row, 8),
+                                               .factors = (unsigned)row_natural(row, 9),
+                                               .of_bot = row_number(row, 10) != 0};
     bool whole = row_id(row, 0, &subscription->id) && row_id(row, 1, &subscription->account) &&
                  (subscription->until_ms == 0 || row_id(row, 2, &device->session)) &&
                  row_text(row, 3, device->endpoint, sizeof device->endpoint) &&

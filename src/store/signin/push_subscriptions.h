@@ -22,6 +22,8 @@ struct push_subscription {
     struct push_device device;
     int64_t until_ms; // The subscription has lapsed from this Unix time on. It is 0 if the session is gone.
     int64_t first_reminded_ms, reminded_ms; // when the device was asked to sign in, or 0
+    unsigned factors;                       // those of the session
+    bool of_bot;
 };
 
 int store_push_key(struct store *store, struct push_key *key, struct err *err); // The caller wipes the key.

@@ -7,6 +7,7 @@
 #include "store/signin/apps.h"
 #include "store/signin/logouts.h"
 #include "store/signin/signin_private.h"
+#include "wire/known_settings.h"
 
 #include <assert.h>
 #include <string.h>
@@ -104,6 +105,14 @@ int store_factors(struct store *store, const struct uuid *account, struct err *e
     return (counts.of[CREDENTIAL_TOTP] > 0 ? FACTOR_TOTP : 0) |
            (counts.of[CREDENTIAL_RECOVERY_CODE] > 0 ? FACTOR_RECOVERY_CODE : 0) |
            (counts.of[CREDENTIAL_PASSKEY] > 0 ? FACTOR_PASSKEY : 0);
+}
+
+int store_requires_factor(struct store *store, const char *key, struct err *err) {
+    struct buf value = {0};
+    int found = store_setting(store, key, &(struct setting){0}, &value, err);
+    if (found == 1) found = known_setting_is_on(buf_str(&value));
+    buf_free(&value);
+    return found;
 }
 
 int note_before(struct store *store, const struct account *account, struct answer *answer, struct err *err) {
@@ -336,6 +345,14 @@ static int end_password_access(struct store *store, const struct change *change,
     return session_note(store, &change->signin.session, FACTOR_TOTP, "", err);
 }
 
+// The session that adds the passkey counts as a sign-in with it, and therefore ends when the passkey is removed.
+static int note_first_passkey(struct store *store, const struct change *change, struct err *err) {
+    if (!change->extension.requires_factor) return 0;
+    if (session_note(store, &change->signin.session, FACTOR_PASSKEY, "", err) != 0) return -1;
+    return STORE_RUN(store, STATEMENT_SESSION_PASSKEY, err, AS_ID(&change->signin.session),
+                     AS_ID(&change->uuid));
+}
+
 static enum outcome has_room(struct store *store, const struct change *change, struct answer *answer,
                              struct err *err) {
     static_assert(ACCOUNT_CREDENTIALS_MOST == 50, "the refusal names the limit");
@@ -417,7 +434,7 @@ enum outcome apply_credential_add(struct store *store, const struct change *chan
          replace_recovery_codes(store, change, account, codes, err) != 0) ||
         (merges_suspension(change) && suspend_passkeys(store, account, err) != 0) ||
         (totp && end_password_access(store, change, answer, err) != 0) ||
-        once_note(store, &change->signin.once, err) != 0)
+        note_first_passkey(store, change, err) != 0 || once_note(store, &change->signin.once, err) != 0)
         return OUTCOME_FAILED;
     const struct account_action action = {.kind = HISTORY_credential_added,
                                           .variant = credential.kind,

@@ -39,6 +39,8 @@ int store_totp(struct store *store, const struct uuid *account, struct stored_cr
                struct err *err);
 // Returns the FACTOR_... bits of the factors that the account has, including suspended ones, or -1 on error.
 int store_factors(struct store *store, const struct uuid *account, struct err *err);
+// Returns 1 if the setting ADMIN_FACTOR_SETTING or FACTOR_SETTING is on, 0 if not, and -1 on error.
+int store_requires_factor(struct store *store, const char *key, struct err *err);
 // Lists an account's credentials, oldest first. Returns their number, or -1 on error.
 int store_credentials(struct store *store, const struct uuid *account,
                       bool (*each)(const struct stored_credential *credential, void *context), void *context,

@@ -3,6 +3,7 @@
 
 #include "auth/desk.h"
 #include "base/log.h"
+#include "cluster/log/required_factor.h"
 #include "net/sock.h"
 #include "stream/links/handoff.h"
 
@@ -403,11 +404,20 @@ static void on_finish(void *context) {
 #define ENDED                                                                                                \
     "your account was renamed, converted, disabled or deleted, or its password changed; log in again"
 
-void client_ended(struct client *client) {
+static void end_login(struct client *client, const char *why) {
     if (client->phase != CLIENT_OPEN || client->doomed) return;
     client->ended = true;
-    session_ended(&client->session, ENDED);
+    session_ended(&client->session, why);
     client_finish(client, CLOSE_ENDED); // also one that is being redirected
+}
+
+void client_ended(struct client *client) {
+    end_login(client, ENDED);
+}
+
+void client_check_factor(struct client *client) {
+    if (client->by_password && !client->session.anonymous && factor_is_required())
+        end_login(client, PASSWORD_LACKS_FACTOR);
 }
 
 // Returns why the connection cannot serve this account, or NULL. Its first LOGIN decides about the public stream.
@@ -435,6 +445,10 @@ static void client_answered(struct client *client, const struct request *request
         session_login_done(&client->session, ok && refusal == NULL, request->user, refusal);
     else
         session_register_done(&client->session, ok, request->user, request->info);
+    client->by_password =
+        ok && request->kind == REQUEST_LOGIN && uuid_is_nil(&request->app_password) && !request->account.bot;
+    client->shard->has_passwords |= client->by_password;
+    client_check_factor(client); // The setting may have changed since the desk has decided.
     if (client->shard->draining) client_stop(client);
     client_resume(client);
 }

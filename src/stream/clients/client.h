@@ -23,7 +23,9 @@ void client_retry(struct client *client);            // the reel may have room a
 void client_resume(struct client *client);           // whatever made it wait may be over
 void client_stop(struct client *client);             // the server is stopping: to another, if there is one
 void client_ended(struct client *client);            // its account has changed: it must log in again
-void client_depart(struct client *client);           // sends the REDIRECT that was held
+void client_check_factor(
+    struct client *client);                // Ends it if the server now refuses its login (required_factor.h).
+void client_depart(struct client *client); // sends the REDIRECT that was held
 void client_beat(
     struct client *client); // says that we are there, if it wants to hear it and has taken all before
 void client_finish(struct client *client, enum close_reason reason);

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/liveness.h"
 #include "base/log.h"
+#include "cluster/log/required_factor.h"
 #include "net/sock.h"
 #include "stream/clients/client.h"
 
@@ -351,10 +352,18 @@ static bool ended_holds(const struct ended *ended, const struct client *client) 
     return principal_is_ended(&(struct principal){.id = client->account, .as_of = client->as_of}, ended);
 }
 
+static void shard_close_passwords(struct shard *shard) {
+    struct client *client, *next;
+    if (!shard->has_passwords || !factor_is_required()) return;
+    shard->has_passwords = false;
+    DL_FOREACH_SAFE2(shard->all, client, next, all_next) client_check_factor(client);
+}
+
 static void on_told(uint64_t clock, const struct ended *ended, void *context) {
     struct shard *shard = context;
     if (clock > shard->told) shard->told = clock;
     room_feed_told(&shard->rooms, shard->told, ended);
+    shard_close_passwords(shard);
     if (ended == NULL) return;
     struct client *client, *next;
     DL_FOREACH_SAFE2(shard->all, client, next, all_next) {

@@ -61,6 +61,7 @@ struct client {
     bool in_rooms;          // and rooms
     bool rooms_only;        // It has subscribed to a single room, or is a guest.
     bool guest;             // Its first LOGIN was a guest's.
+    bool by_password;       // It has logged in with a password, and is no bot.
     bool awaits_results;    // Its next line, or its end, waits for the results of its requests.
     bool line_too_long;     // The refusal of that line follows the results of the earlier requests.
     bool resets;            // The connection must end with a reset, because a normal close means success.
@@ -114,6 +115,7 @@ struct shard {
     reel_pos flushed, tail;     // as of the last pass
     uint64_t losses;            // likewise: known.lost
     bool appended;              // something went into the reel in this turn
+    bool has_passwords;         // A client may have `by_password`.
     bool core_news;             // the load changed or somebody was redirected
     uint64_t beat_ms;           // when it is said next that we are there; 0: to nobody
     uint64_t stranded_ms;       // the earliest time of the next search for stranded room subscriptions

@@ -1,12 +1,10 @@
 // The sections of the account page for the authenticator app, passkeys and app passwords.
 import { confirmSession } from "./account_dialogs.js";
-import { isSecondFactor, keyRemovalFields, LABEL, section, untilKnown } from "./account_section.js";
+import { isSecondFactor, keyRemovalFields, LABEL, section } from "./account_section.js";
+import { createRecoveryCodes, setUpTotp, showRecoveryCodes } from "./authenticator_setup.js";
 import { confirmRemoval, listOf } from "./credential_list.js";
 import { box, button, closer, focusedCloser, form, inRow, make, name, siteName, toast } from "../dom.js";
-import { blobLink } from "../download.js";
 import { date } from "../list.js";
-import { lockDialog } from "../panel.js";
-import { qrCode } from "../qr_code.js";
 import { isOutcomeUnknown } from "../refusals.js";
 import { createPasskey } from "./passkey.js";
 import { explainPasskey, hasPasskeys, signInWithPasskey } from "./signin.js";
@@ -31,99 +29,12 @@ export function adminNotice({ page, credentials }) {
         ? t("Sign in with yours to use your admin rights.")
         : t("Set up an authenticator app or a passkey to use your admin rights."),
     ),
-    ready && inRow(button(t("Sign in again"), async () => (await confirmSession(page)) && location.reload(), { className: "main" })),
+    ready &&
+      inRow(button(t("Sign in again"), async () => (await confirmSession(page)) && location.reload(), { className: "main" })),
   );
 }
 
 // --- the authenticator app ------------------------------------------------------------------------------------
-
-/** @param {Page} page @param {string[]} codes */
-function showRecoveryCodes({ herald, about }, codes) {
-  const text = `${codes.join("\n")}\n`;
-  const download = () => {
-    const heading = t("Recovery codes for {username} at {site} ({host})", {
-        username: herald.me?.login ?? "",
-        site: siteName(about),
-        host: location.host,
-      }),
-      link = blobLink(new Blob([`${heading}\n\n${text}`], { type: "text/plain" }), "recovery-codes.txt");
-    link.click();
-    URL.revokeObjectURL(link.href);
-  };
-  const done = closer(t("Done"));
-  done.className = "main";
-  const dialog = box(
-    t("Recovery codes"),
-    make("p", {}, t("If you lose your phone, enter one of these in place of a code. Each works once.")),
-    make("ul", { className: "secret", translate: false }, ...codes.map((code) => make("li", {}, make("code", {}, code)))),
-    make("p", "soft", t("Save them now. They will not be shown again.")),
-    inRow(
-      done,
-      make("button", { onclick: download }, t("Download")),
-      navigator.clipboard && button(t("Copy"), () => navigator.clipboard.writeText(text)),
-    ),
-  );
-  lockDialog(dialog);
-  return dialog;
-}
-
-// The old codes may have stopped working although the response was lost, so the request is repeated.
-/** @param {SessionClient} herald @param {string} path @returns {Promise<string[]>} */
-const createRecoveryCodes = async (herald, path) =>
-  (await untilKnown(herald, "POST", path, { kind: "recovery_codes" })).recovery_codes;
-
-/** @param {AccountState} state */
-async function setUpTotp({ page, path, refresh }) {
-  const { challenge, secret, qr_code: rows } = await page.herald.request("POST", "/v1/challenges", { kind: "totp" });
-  const field = {
-    name: "code",
-    label: t("Code from the app"),
-    inputMode: "numeric",
-    autocomplete: "one-time-code",
-    hint: t(
-      "Turning this on signs you out of this site on all other devices. Programs that use your password will need an app password.",
-    ),
-  };
-  let wasLost = false;
-  // Returns the recovery codes. The server does not store those of a lost response, so it must create new ones.
-  /** @param {string} code @returns {Promise<string[]>} */
-  const turnOn = async (code) => {
-    try {
-      return (await page.herald.request("POST", path, { kind: "totp", challenge, code })).recovery_codes;
-    } catch (why) {
-      wasLost ||= isOutcomeUnknown(why);
-      /** @type {Pick<AccountState, "credentials"> | false} */
-      const now = wasLost && (await untilKnown(page.herald, "GET", path));
-      if (now && now.credentials.some(({ kind }) => kind === "totp")) return createRecoveryCodes(page.herald, path);
-      // Another tab may have set up an app, which the page behind the dialog must show.
-      page.herald.recover();
-      throw why;
-    }
-  };
-  const dialog = box(
-    t("Set up an authenticator app"),
-    make("p", {}, t("Scan this QR code with the app, or enter the key.")),
-    qrCode(rows),
-    make(
-      "p",
-      {},
-      ...withNodes(t("Key: {key}"), { key: make("code", { translate: false }, secret.replace(/....(?=.)/g, "$& ")) }),
-    ),
-    form(
-      [field],
-      t("Turn on"),
-      async ({ code }) => {
-        const codes = await turnOn(code);
-        dialog.close();
-        // This session now has a second factor, so an admin gets the admin tabs back.
-        showRecoveryCodes(page, codes).addEventListener("close", () =>
-          page.herald.me?.needs_second_factor ? location.reload() : refresh(),
-        );
-      },
-      closer(t("Cancel")),
-    ),
-  );
-}
 
 /** @param {AccountState} state */
 function renewRecoveryCodes({ page, path, refresh }) {

@@ -24,6 +24,7 @@ const KEYS = {
   age: "herald.history.age",
   size: "herald.history.size",
   factor: "herald.admin_second_factor",
+  userFactor: "herald.second_factor",
   ...FILE_KEYS,
   ...SESSION_KEYS,
 };
@@ -56,12 +57,12 @@ const CREATORS = [
 /** @param {AppPage} page @returns {Promise<[Values, string[]]>} */
 async function load({ herald, about }) {
   // The defaults of General and direct messages depend on the database's origin, so the server reports the values in force.
-  const [, now, files, sessions, general, direct, rooms, age, size, factor, language] = await Promise.all([
+  const [, now, files, sessions, general, direct, rooms, age, size, factor, userFactor, language] = await Promise.all([
     herald.loadAbout(),
     herald.request("GET", "/v1/read"),
     loadFileSettings(herald),
     loadSessionSettings(herald),
-    ...[KEYS.general, KEYS.direct, KEYS.rooms, KEYS.age, KEYS.size, KEYS.factor, KEYS.language].map((key) =>
+    ...[KEYS.general, KEYS.direct, KEYS.rooms, KEYS.age, KEYS.size, KEYS.factor, KEYS.userFactor, KEYS.language].map((key) =>
       readText(herald, key),
     ),
   ]);
@@ -75,6 +76,7 @@ async function load({ herald, about }) {
     age,
     size,
     factor: factor === "on" ? factor : "",
+    userFactor: userFactor === "on" ? userFactor : "",
     ...files,
     ...sessions,
   };
@@ -199,6 +201,11 @@ function settingsForm(herald, saved, status, logo, finish) {
     "An admin who signs in with only a password has no admin rights until they set one up. This includes you.",
     { name: "factor", checked: saved.factor === "on" },
   );
+  const userFactor = checkbox(
+    "Require a second factor for all users",
+    "Users and guests who sign in with only a password must set one up first. This includes you. Programs that use a password stop working until they get an app password.",
+    { name: "userFactor", checked: saved.userFactor === "on" },
+  );
   /** @type {Set<string>} The fields whose last write failed. The server may have stored them all the same. */
   const uncertain = new Set();
   const changes = () =>
@@ -214,7 +221,9 @@ function settingsForm(herald, saved, status, logo, finish) {
         size: size.input.value,
         ...files.values(),
         ...sessions.values(),
-        factor: factor.input.checked ? "on" : "", // It is saved last, because it can end this admin's rights.
+        // These are saved last, because they can end this admin's rights.
+        userFactor: userFactor.input.checked ? "on" : "",
+        factor: factor.input.checked ? "on" : "",
       }).filter(([key, value]) => uncertain.has(key) || value !== saved[/** @type {keyof Values} */ (key)]),
     );
   /** @param {Partial<Values>} wanted */
@@ -245,7 +254,7 @@ function settingsForm(herald, saved, status, logo, finish) {
         section("Message history", age.whole, size.whole, usage(status.history)),
         files.whole,
         sessions.whole,
-        section("Security", factor.whole),
+        section("Security", factor.whole, userFactor.whole),
       ],
       "Save",
       () => save(changes()),
@@ -287,7 +296,8 @@ export const open = (root, page) => {
   };
   /** @param {Partial<Values>} changes @param {string} report */
   const finish = async (changes, report) => {
-    if (changes.factor && (await page.herald.request("GET", "/v1/sessions/self")).needs_second_factor) return location.reload();
+    if ((changes.factor || changes.userFactor) && (await page.herald.request("GET", "/v1/sessions/self")).needs_second_factor)
+      return location.reload();
     await draw();
     page.refreshBanner();
     heading.focus({ preventScroll: true });

@@ -228,7 +228,10 @@ export class SharedConnection {
         if (lost.length === 0) resumed = false;
         emit({ type: "missedPublic", count: lost.reduce((sum, { count }) => sum + (count || 0), 0) });
       },
-      disconnected: () => this.#interrupted(),
+      disconnected: (why) => {
+        this.#interrupted();
+        this.#herald.noteRefusal(why);
+      },
       connected: (session) => {
         clearTimeout(this.#timer);
         emit({ type: "connected", resumed, since: this.#since, session });

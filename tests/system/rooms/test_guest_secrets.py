@@ -1,12 +1,11 @@
 """Calls every route and holds every kind of stream as a guest, and finds nothing that the guest was not given."""
 
 import json
-import subprocess
 import uuid
 from urllib.parse import quote
 
 import pytest
-from herald_harness import Http, Server, built, openapi
+from herald_harness import Http, Server, openapi
 from herald_harness.guests import EMOJI, WORD, Firm
 from herald_harness.http import basic, encode_request
 from herald_harness.mail_server import MailServer
@@ -15,6 +14,7 @@ from herald_harness.openid import SAME_ORIGIN
 from herald_harness.places import WallClock
 from herald_harness.push import PushService, settle
 from herald_harness.rooms import TABS
+from herald_harness.route_table import routes
 from herald_harness.sse import Reader
 from herald_harness.websocket import WebSocket
 
@@ -23,11 +23,6 @@ ABSENT = "unheard-of"
 # What a parameter can name. Every other parameter that takes any text gets WORD.
 KINDS = {"user": "with as by login users members user member for_user", "room": "to name group", "file": "files id",
          "message": "thread fold before after since", "uuid": "uuid"}
-
-
-def routes():
-    lines = subprocess.run([built("tests", "list_requests")], capture_output=True, text=True, check=True).stdout.splitlines()
-    return [words[1:3] for words in map(str.split, lines) if words[0] == "http"]
 
 
 def add_former_employee(firm):
