@@ -26,6 +26,7 @@ struct look {
     uint64_t ended;         // maximum number of changes to compare between the two databases
     struct merge_ends ends; // deletions in the current database
     uint64_t shared;
+    bool trusts_log; // The database has not diverged, so the same entry in both logs is the same change.
     int rc;
     struct err *err;
 };
@@ -94,16 +95,19 @@ static bool copy_entry(const struct logged *logged, void *entry) {
     return false;
 }
 
-// Checks whether the current change log has the same entry at the same revision. An entry that is too old to be
-// in that log counts as present.
+// Checks whether the current change log has the same entry at the same revision.
+static int has_same_entry(struct look *look, const struct logged *logged) {
+    struct logged entry = {0};
+    if (store_history(look->now, logged->clock - 1, 1, copy_entry, &entry, look->err) < 0) return -1;
+    return entry.clock == logged->clock && entry.kind == logged->kind && entry.at_ms == logged->at_ms &&
+           memcmp(&entry.uuid, &logged->uuid, sizeof entry.uuid) == 0;
+}
+
+// An entry that is too old to be in the current change log counts as present.
 static int entry_is_there(struct look *look, const struct logged *logged) {
-    struct logged oldest = {0}, entry = {0};
-    if (store_history(look->now, 0, 1, copy_entry, &oldest, look->err) < 0 ||
-        store_history(look->now, logged->clock - 1, 1, copy_entry, &entry, look->err) < 0)
-        return -1;
-    return oldest.clock > logged->clock ||
-           (entry.clock == logged->clock && entry.kind == logged->kind && entry.at_ms == logged->at_ms &&
-            memcmp(&entry.uuid, &logged->uuid, sizeof entry.uuid) == 0);
+    struct logged oldest = {0};
+    if (store_history(look->now, 0, 1, copy_entry, &oldest, look->err) < 0) return -1;
+    return oldest.clock > logged->clock ? 1 : has_same_entry(look, logged);
 }
 
 // Returns false for the events that only keep the database in order, and whose loss harms no user.
@@ -147,6 +151,8 @@ static bool compare(const struct logged *logged, void *context) {
     if (logged->clock > look->shared) return false;
     if (!is_worth_keeping(logged->kind)) return true;
     look->rc = change_is_there(look, logged);
+    // The cluster may have changed the object again, at a revision that the abandoned side has used too.
+    if (look->rc == 0 && look->trusts_log) look->rc = has_same_entry(look, logged);
     if (look->rc == 0) look->shared = logged->clock - 1;
     return look->rc == 1;
 }
@@ -319,6 +325,7 @@ int conflicts_note(const char *home, uint64_t since, char path[CONFLICTS_PATH], 
     saved_for_each(home, find_unnoted, path);
     if (!path[0]) return 0;
     (void)read_clock(path, "since", &look.shared);
+    look.trusts_log = saved_reason(path) == SAVED_REJOIN;
     (void)snprintf(now, sizeof now, "%s/..", home);
     look.before = store_open_writer(path, err);
     look.now = look.before ? store_open_reader(now, err) : NULL;
