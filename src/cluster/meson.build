@@ -72,6 +72,7 @@ cluster_lib = static_library('herald-cluster',
     'merge/merge_secrets.c',
     'merge/merge_sessions.c',
     'merge/merge_signin.c',
+    'merge/merge_subjects.c',
     'merge/merge_unix.c',
     'merge/merge_group_rooms.c',
     'merge/merge_user_rooms.c',
@@ -80,5 +81,5 @@ cluster_lib = static_library('herald-cluster',
   ),
   include_directories: src,
   c_args: quick_compile,
-  dependencies: [store, render, net, etcd, tree, threads])
-cluster = declare_dependency(link_with: cluster_lib, include_directories: src, dependencies: [store, render, net, etcd, tree, threads])
+  dependencies: [store, render, net, etcd, tree, upstream, threads])
+cluster = declare_dependency(link_with: cluster_lib, include_directories: src, dependencies: [store, render, net, etcd, tree, upstream, threads])

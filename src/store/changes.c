@@ -1,5 +1,6 @@
 // The change log: what was done, for those who follow. One row for each tick of the clock, without secrets.
 #include "store/directory/account_expiry.h"
+#include "store/directory/subjects.h"
 #include "store/journal.h"
 #include "store/messages/messages_private.h"
 
@@ -55,7 +56,8 @@ static unsigned logged_sets(const struct change *change, const struct answer *an
     if (change->kind == CHANGE_USER_ERASE) return change->extension.erases_conversations;
     if (change->extension.expired) return change->sets | LOGGED_EXPIRED;
     bool modifies = change->kind == CHANGE_MODIFY || change->kind == CHANGE_GROUP_MODIFY;
-    return modifies ? change->sets | answer->also_sets : 0;
+    bool keeps_keys = change_connects(change) && uuid_is_nil(&change->link);
+    return modifies ? change->sets | answer->also_sets | (keeps_keys ? LOGGED_KEEPS_KEYS : 0u) : 0;
 }
 
 int changes_note(struct store *store, const struct change *change, const struct answer *answer,

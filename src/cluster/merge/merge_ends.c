@@ -1,6 +1,8 @@
 // Reads what a change log has deleted or revoked. merge.h declares these functions.
 #include "cluster/merge/merge.h"
 
+#include "store/directory/subjects.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -43,14 +45,22 @@ static bool note_thing(struct ends_reading *reading, struct uuid thing) {
     return true;
 }
 
+bool merge_resets_password(const struct logged *logged) {
+    return logged->kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_SECRET &&
+           !(logged->sets & LOGGED_KEEPS_KEYS);
+}
+
 static bool note_end(const struct logged *logged, void *context) {
     enum change_kind kind = logged->kind;
     if (change_deletes(kind) || kind == CHANGE_MEMBER_REMOVE || kind == CHANGE_ROOM_MEMBER_LEAVE)
         return note_thing(context, name_thing(logged));
     if (kind == CHANGE_USER_ROOM_MODIFY) return note_thing(context, name_event(kind, logged->group));
     if (kind == CHANGE_CREDENTIAL_ADD && !note_thing(context, name_event(kind, logged->member))) return false;
+    if (kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_SUBJECT &&
+        !note_thing(context, name_event(CHANGE_CONFIRM, logged->uuid)))
+        return false;
     bool notable = kind == CHANGE_CREDENTIAL_ADD || kind == CHANGE_CREDENTIAL_REMOVE ||
-                   kind == CHANGE_APP_MODIFY || (kind == CHANGE_MODIFY && logged->sets & CHANGE_SETS_SECRET);
+                   kind == CHANGE_APP_MODIFY || merge_resets_password(logged);
     return !notable || note_thing(context, name_event(kind, logged->uuid));
 }
 

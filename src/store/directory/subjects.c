@@ -5,6 +5,8 @@
 #include "base/translatable.h"
 #include "store/signin/signin_private.h"
 
+#include <string.h>
+
 int store_subject(struct store *store, const struct account *account, struct stored_subject *subject,
                   struct err *err) {
     if (!account->connected) return 0;
@@ -32,6 +34,39 @@ int store_find_subject(struct store *store, struct str issuer, struct str subjec
 int store_subject_is_waiting(struct store *store, struct str issuer, struct str subject, struct err *err) {
     struct row row = ROW_BEGIN(store, STATEMENT_SUBJECT_WAITING, AS_STR(issuer), AS_STR(subject));
     return row_exists(&row, err);
+}
+
+// --- merges and restores -----------------------------------------------------------------------------------
+
+bool subjects_equal(const struct stored_subject *one, const struct stored_subject *other) {
+    return strcmp(one->issuer, other->issuer) == 0 && strcmp(one->subject, other->subject) == 0;
+}
+
+int store_next_subject_pair(struct store *first, struct store *second, uint64_t after,
+                            struct subject_pair *pair, struct err *err) {
+    struct stored_subject one = {0}, other = {0};
+    struct row row = ROW_BEGIN(first, STATEMENT_SUBJECT_NEXT, AS_NATURAL(after));
+    int found = row_next(&row, err);
+    if (found == 1 && !row_account(&row, &pair->first)) found = row_damaged(&row, err);
+    row_end(&row);
+    if (found != 1) return found;
+    found = store_find_uuid(second, &pair->first.uuid, &pair->second, NULL, err);
+    if (found == 1) found = store_subject(second, &pair->second, &other, err);
+    if (found == 1) found = store_subject(first, &pair->first, &one, err);
+    pair->is_shared = found == 1 && subjects_equal(&one, &other);
+    pair->first_ms = one.confirmed_ms;
+    pair->second_ms = other.confirmed_ms;
+    return found < 0 ? -1 : 1;
+}
+
+int store_version_without_lapses(struct store *store, const struct account *account, uint64_t after,
+                                 uint64_t *version, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_SUBJECT_LAST_EDIT, AS_ID(&account->uuid), AS_NATURAL(after),
+                               AS_NATURAL(account->version), AS_NUMBER(CHANGE_SETS_LAPSE));
+    int found = row_next(&row, err);
+    if (found == 1) *version = row_natural(&row, 0);
+    row_end(&row);
+    return found < 0 ? -1 : 0;
 }
 
 // --- applying changes --------------------------------------------------------------------------------------

@@ -27,6 +27,9 @@ struct stored_subject {
     int64_t confirmed_ms; // wall clock time
 };
 
+// Marks a connection that has kept the app passwords and SSH keys (rule 3) in logged.sets.
+#define LOGGED_KEEPS_KEYS (CHANGE_SETS_LAPSE << 1)
+
 // Returns whether the account is disabled for another reason than a lapse. Colleagues and mail servers still find a
 // lapsed user. Never use this to grant access.
 static inline bool account_is_shut(const struct account *account) {
@@ -39,6 +42,25 @@ int store_subject(struct store *store, const struct account *account, struct sto
 int store_find_subject(struct store *store, struct str issuer, struct str subject, struct account *account,
                        struct err *err);
 int store_subject_is_waiting(struct store *store, struct str issuer, struct str subject, struct err *err);
+
+// --- for merges and restores -------------------------------------------------------------------------------
+
+// Compares the issuers and the subjects.
+bool subjects_equal(const struct stored_subject *one, const struct stored_subject *other);
+
+// One account in two databases.
+struct subject_pair {
+    struct account first, second;
+    bool is_shared;              // Both have the same connection. Otherwise only `first` is valid.
+    int64_t first_ms, second_ms; // the last confirmations
+};
+// Reads the next connected account of `first` that was created after the revision `after`. Returns 1, 0 or -1.
+int store_next_subject_pair(struct store *first, struct store *second, uint64_t after,
+                            struct subject_pair *pair, struct err *err);
+// Gets the revision of the account's last change that is no lapse or return, but at least `after`. A change that the
+// change log has forgotten may have been any change. Returns 0 or -1.
+int store_version_without_lapses(struct store *store, const struct account *account, uint64_t after,
+                                 uint64_t *version, struct err *err);
 
 // --- for applying changes ----------------------------------------------------------------------------------
 // `before` is NULL for a CREATE.

@@ -31,6 +31,13 @@
     X(SUBJECT_FIND, true,                                                                                    \
       "SELECT " ACCOUNT_ROW                                                                                  \
       "WHERE created = (SELECT account FROM subjects WHERE issuer = ?1 AND subject = ?2)")                   \
+    X(SUBJECT_NEXT, true,                                                                                    \
+      "SELECT " ACCOUNT_ROW "WHERE created = (SELECT min(account) FROM subjects WHERE account > ?1)")        \
+    /* The kinds are CREATE and MODIFY. */                                                                   \
+    X(SUBJECT_LAST_EDIT, true,                                                                               \
+      "SELECT coalesce((SELECT clock FROM changes WHERE clock > ?2 AND clock <= ?3 AND uuid = ?1 "           \
+      "AND kind IN (1, 2) AND NOT sets & ?4 ORDER BY clock DESC LIMIT 1), "                                  \
+      "max(?2, (SELECT min(clock) FROM changes) - 1), ?3)")                                                  \
     X(SUBJECT_WAITING, true, "SELECT 1 FROM signup_requests WHERE issuer = ?1 AND subject = ?2")             \
     X(SUBJECT_PUT, false,                                                                                    \
       "INSERT OR REPLACE INTO subjects (account, issuer, subject, confirmed_ms) "                            \
