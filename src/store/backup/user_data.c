@@ -112,6 +112,11 @@ static const char favorites[] =
 #define GUESTS_SCHEMA 39
 static const char guest[] = RECORD("role") "'name', 'guest') FROM accounts WHERE uuid = ?1 AND guest";
 
+#define SUBJECTS_SCHEMA 40
+static const char connection[] =
+    RECORD("provider") "'issuer', issuer, 'subject', subject, 'confirmed_at', " TIME("confirmed_ms") ", "
+    "'lapsed', " FLAG("lapsed") ") FROM subjects JOIN accounts ON created = account WHERE uuid = ?1";
+
 // ?1 is a UUID or NULL, and ?2 is a folded login.
 static const char find_user[] =
     "SELECT uuid FROM accounts WHERE uuid = ?1 OR fold = ?2 UNION ALL "
@@ -280,6 +285,7 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
         rc = run_query(&reading, queries[i], err);
     if (rc == 0 && reading.schema >= FAVORITES_SCHEMA) rc = run_query(&reading, favorites, err);
     if (rc == 0 && reading.schema >= GUESTS_SCHEMA) rc = run_query(&reading, guest, err);
+    if (rc == 0 && reading.schema >= SUBJECTS_SCHEMA) rc = run_query(&reading, connection, err);
     if (rc == 0) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);
     return rc;

@@ -276,6 +276,8 @@ static void give_ann_everything(struct store *store) {
     avatar.machine = true;
     done(store, avatar);
     grow_old(store); // This adds the account to the search index.
+    // No change can connect an admin.
+    assert_int_equal(store_exec(store, "UPDATE accounts SET connected = 1 WHERE login = 'ann'", NULL), 0);
 }
 
 // Applies a change, and leaves its effects in `uses`. Setting an authorizer makes SQLite compile each statement again
