@@ -169,7 +169,8 @@ static void report_unknown_changes(void) {
         "--conversations if its line has conversations=yes");
 }
 
-static void report_effects(const char *directory, const struct store_restored *restored) {
+static void report_effects(const struct args *args, const char *directory,
+                           const struct store_restored *restored) {
     report_files(directory, restored);
     if (restored->replaces)
         say("moved the former database to %s/%s, which the server deletes after 30 days; to undo the "
@@ -178,6 +179,9 @@ static void report_effects(const char *directory, const struct store_restored *r
             directory, restored->folder);
     say("later changes and messages are lost, and messages that were deleted later are back");
     if (!restored->replay.has_earlier || restored->replay.unreadable.len > 0) report_unknown_changes();
+    if (restored->replay.confirmations > 0 && !args->exact)
+        say("kept the provider's later confirmation of %" PRIu64 " account%s", restored->replay.confirmations,
+            output_plural(restored->replay.confirmations));
     if (!restored->has_admin && restored->replay.count > 0)
         say("no admin has a password now; once the server runs, create a link with herald admin link LOGIN");
     if (restored->unix_entries > 0)
@@ -241,7 +245,7 @@ static enum exits restore(const struct args *args, int from, const char *path, c
     if (rc != 0 && !restoring.is_declined) place_say_failure(directory, &err);
     enum exits outcome = rc == 0 ? report_restored(args, directory, &restored) : EXIT_REFUSED;
     if (outcome == EXIT_DONE) outcome = list_ended(args, &restored.replay);
-    if (rc == 0) report_effects(directory, &restored);
+    if (rc == 0) report_effects(args, directory, &restored);
     replay_report_fini(&restored.replay);
     return outcome;
 }

@@ -5,7 +5,8 @@
 //
 //  1. The change log only names the objects to look at. The object's last state in that database decides.
 //  2. The newest database that names an object decides, so access that an admin has given back stays.
-//  3. The replay only takes access away. It never copies a credential, which may be an intruder's.
+//  3. The replay only takes access away. It never copies a credential or a subject, which may be an intruder's. The one
+//     exception is a later confirmation of a subject that the backup has, because its user would otherwise lapse early.
 //  4. It deletes no message, room, group, application or account, except for an erased user.
 //  5. A database with another history changes nothing.
 //
@@ -26,6 +27,7 @@ struct replay_report {
     // empty text. The commands work in this order.
     struct buf ended;
     uint64_t count;
+    uint64_t confirmations; // the accounts that have got a later confirmation
     bool has_earlier;      // Some database continues the backup's history, and so knows what has ended since.
     struct buf unreadable; // why a database, which the text names, was not replayed in full
 };

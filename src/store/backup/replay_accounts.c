@@ -3,6 +3,7 @@
 
 #include "base/expiry_date.h"
 #include "store/directory/erasure.h"
+#include "store/directory/subjects.h"
 #include "store/directory/unix_entries.h"
 #include "store/signin/user_credentials.h"
 
@@ -40,7 +41,7 @@ int replay_enabled(struct replay *replay, const struct named *named) {
     struct accounts both;
     int found = find_accounts(replay, named, &both);
     if (found != 1) return found;
-    if (both.restored.disabled || !(both.is_deleted || both.earlier.disabled)) return 0;
+    if (account_is_shut(&both.restored) || !(both.is_deleted || account_is_shut(&both.earlier))) return 0;
     if (modify(replay, named, &(struct change){.sets = CHANGE_SETS_DISABLED, .disabled = true}) != 0)
         return -1;
     return replay_list(replay, (struct undo){"user enable", {both.restored.login}},
@@ -135,18 +136,22 @@ static int read_ids(struct replay *replay, const struct uuid *account, struct bu
     return (size_t)count * sizeof(struct uuid) == ids->len ? 0 : replay_out_of_memory(replay);
 }
 
-// The other credentials have an aspect of their own, so this spares them.
+// Makes the change remove the password too. The other credentials have an aspect of their own, so this spares them.
+static int modify_without_password(struct replay *replay, const struct named *named, struct change *change) {
+    struct buf ids = {0};
+    int rc = read_ids(replay, &named->key.subject, &ids);
+    change->sets |= CHANGE_SETS_SECRET;
+    change->value = buf_str(&ids);
+    change->signin.spares = ids.len > 0;
+    if (rc == 0) rc = modify(replay, named, change);
+    buf_free(&ids);
+    return rc;
+}
+
 static int remove_password(struct replay *replay, const struct named *named, const struct account *account,
                            const char *reason) {
-    struct buf ids = {0};
     if (!account->has_secret) return 0;
-    int rc = read_ids(replay, &account->uuid, &ids);
-    if (rc == 0)
-        rc = modify(replay, named,
-                    &(struct change){
-                        .sets = CHANGE_SETS_SECRET, .value = buf_str(&ids), .signin.spares = ids.len > 0});
-    buf_free(&ids);
-    if (rc != 0) return -1;
+    if (modify_without_password(replay, named, &(struct change){0}) != 0) return -1;
     return replay_list(replay, (struct undo){"user link", {account->login}}, "%s has no password, because %s",
                        account->login, reason);
 }
@@ -156,6 +161,43 @@ int replay_password(struct replay *replay, const struct named *named) {
     int found = find_accounts(replay, named, &both);
     if (found != 1) return found;
     return both.has_other_password ? remove_password(replay, named, &both.restored, "it was replaced") : 0;
+}
+
+// Removes the account's password and subject, and lists the command that connects it to `subject`. A local account
+// never lapses, and its mailbox can set a password. A user who should still be connected is therefore disabled.
+static int disconnect(struct replay *replay, const struct named *named, const struct accounts *both,
+                      const char *subject, const char *what) {
+    const struct account *restored = &both->restored;
+    // replay_enabled lists an admin's disabling.
+    bool disables = both->earlier.connected && !account_is_shut(&both->earlier) && !restored->disabled &&
+                    !replay_is_overruled(replay, ASPECT_ENABLED, &restored->uuid);
+    struct change change = {.sets = disables ? CHANGE_SETS_DISABLED : 0u,
+                            .disabled = disables,
+                            .extension.sets_subject = restored->connected};
+    if (modify_without_password(replay, named, &change) != 0) return -1;
+    if ((disables || restored->lapsed) &&
+        replay_list(replay, (struct undo){"user enable", {restored->login}}, "%s is disabled, because %s",
+                    restored->login,
+                    account_is_shut(&both->earlier)     ? "an admin or an expiry has disabled the account"
+                    : both->earlier.lapsed || !disables ? "the account has lapsed"
+                                                        : "it could not lapse without the provider") != 0)
+        return -1;
+    return list_modification(replay, restored, "--provider-subject", subject, "", what);
+}
+
+int replay_subject(struct replay *replay, const struct named *named) {
+    struct accounts both;
+    struct stored_subject restored = {0}, earlier = {0};
+    int found = find_accounts(replay, named, &both);
+    if (found != 1) return found;
+    if (store_subject(replay->restored, &both.restored, &restored, replay->err) < 0 ||
+        store_subject(replay->earlier, &both.earlier, &earlier, replay->err) < 0)
+        return -1;
+    if (subjects_equal(&restored, &earlier)) return 0;
+    return both.earlier.connected
+               ? disconnect(replay, named, &both, earlier.subject,
+                            "cannot sign in, because the connection to the provider is newer than the backup")
+               : disconnect(replay, named, &both, restored.subject, "is disconnected from the provider");
 }
 
 static int end_credential(struct replay *replay, const struct named *named, const char *login,
@@ -213,7 +255,44 @@ int replay_credentials(struct replay *replay, const struct named *named) {
     if (earlier == RANK_TOTP && both.restored.verified &&
         withdraw_address(replay, named, &both.restored, true) != 0)
         return -1;
-    return remove_password(replay, named, &both.restored, "it would work without the second factor");
+    struct stored_subject subject;
+    int is_connected = store_subject(replay->restored, &both.restored, &subject, replay->err);
+    if (is_connected < 0) return -1;
+    return is_connected
+               ? disconnect(replay, named, &both, subject.subject,
+                            "is disconnected, because the provider would work without the second factor")
+               : remove_password(replay, named, &both.restored, "it would work without the second factor");
+}
+
+// --- confirmations and lapses --------------------------------------------------------------------------------
+
+int replay_confirmations(struct replay *replay) {
+    struct subject_pair pair = {0};
+    int more;
+    while ((more = store_next_subject_pair(replay->earlier, replay->restored, pair.first.created, &pair,
+                                           replay->err)) == 1) {
+        if (!pair.is_shared || pair.first_ms <= pair.second_ms) continue;
+        struct change change = {.kind = CHANGE_CONFIRM, .uuid = pair.first.uuid};
+        if (replay_apply(replay, &(struct named){.at_ms = pair.first_ms}, &change) != 0) return -1;
+        replay->report->confirmations++;
+    }
+    return more;
+}
+
+int replay_lapse(struct replay *replay, const struct named *named) {
+    struct accounts both;
+    struct stored_subject subject;
+    int found = find_accounts(replay, named, &both);
+    if (found != 1 || !both.earlier.lapsed || both.restored.disabled) return found < 0 ? -1 : 0;
+    found = store_subject(replay->restored, &both.restored, &subject, replay->err);
+    if (found != 1) return found;
+    struct change change = {.sets = CHANGE_SETS_DISABLED,
+                            .disabled = true,
+                            .extension = {.lapse = true, .confirmed_ms = subject.confirmed_ms}};
+    if (modify(replay, named, &change) != 0) return -1;
+    return replay_list(replay, (struct undo){"user enable", {both.restored.login}},
+                       "%s has lapsed; a sign-in through the provider brings the user back",
+                       both.restored.login);
 }
 
 // --- erasures and Unix accounts ------------------------------------------------------------------------------

@@ -23,7 +23,7 @@ struct reading {
     struct replay *replay;
     int64_t after_ms; // Only later changes count.
     const struct logged *logged;
-    bool has_later;
+    bool is_related, has_later;
 };
 
 // --- what a change names -------------------------------------------------------------------------------------
@@ -66,7 +66,11 @@ static void name(struct reading *reading, enum aspect aspect, const struct uuid 
 
 static void name_account(struct reading *reading, unsigned sets) {
     const struct uuid *account = &reading->logged->uuid;
+    if (sets & CHANGE_SETS_DISABLED) name(reading, ASPECT_LAPSE, account);
+    if (sets & CHANGE_SETS_LAPSE)
+        return; // A return does not overrule an admin's disabling in an older database.
     if (sets & CHANGE_SETS_DISABLED) name(reading, ASPECT_ENABLED, account);
+    if (sets & CHANGE_SETS_SUBJECT) name(reading, ASPECT_SUBJECT, account);
     if (sets & CHANGE_SETS_ADMIN) name(reading, ASPECT_ADMIN, account);
     if (sets & CHANGE_SETS_GUEST) name(reading, ASPECT_GUEST, account);
     if (sets & CHANGE_SETS_EXPIRY) name(reading, ASPECT_EXPIRY, account);
@@ -223,6 +227,7 @@ static int read_log(struct reading *reading) {
     int start = compare_change(replay, shared), end = compare_change(replay, replay->backup.clock);
     if (start < 0 || end < 0) return -1;
     if (start == CHANGE_DIFFERS) return 0;
+    reading->is_related = true;
     bool is_older = meta.epoch < replay->backup.epoch, continues = end == CHANGE_IS_SHARED && !is_older;
     replay->report->has_earlier |= continues;
     reading->after_ms = INT64_MIN;
@@ -262,6 +267,7 @@ int replay_database(struct replay *replay) {
     struct reading reading = {.replay = replay};
     replay->database++;
     int rc = read_log(&reading);
+    if (reading.is_related && !replay->is_broken && replay_confirmations(replay) != 0) rc = -1;
     HASH_SORT(replay->seen, compare_aspects);
     for (struct named_entry *entry = replay->seen; entry != NULL && !replay->is_broken;
          entry = entry->hh.next) {

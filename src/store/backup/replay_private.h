@@ -30,10 +30,12 @@
     X(ADMIN,           replay_admin)          /* account */                                                  \
     X(GUEST,           replay_guest)          /* account */                                                  \
     X(EXPIRY,          replay_expiry)         /* account */                                                  \
+    X(SUBJECT,         replay_subject)        /* account */                                                  \
     X(CREDENTIALS,     replay_credentials)    /* account */                                                  \
     X(PASSWORD,        replay_password)       /* account */                                                  \
     X(ADDRESS,         replay_address)        /* account */                                                  \
-    X(ENABLED,         replay_enabled)        /* account */
+    X(ENABLED,         replay_enabled)        /* account */                                                  \
+    X(LAPSE,           replay_lapse)          /* account */
 // clang-format on
 
 enum aspect {
@@ -99,6 +101,11 @@ int replay_option(struct buf *options, const char *name, const char *value);
 int replay_out_of_memory(struct replay *replay); // Returns -1.
 // Reverses the report, because the changes must be undone from the last to the first.
 int replay_finish_report(struct replay *replay);
+
+// --- replay_accounts.c ---------------------------------------------------------------------------------------
+
+// Copies the later confirmations, which are not in the change log.
+int replay_confirmations(struct replay *replay);
 
 // --- groups and rooms ----------------------------------------------------------------------------------------
 

@@ -1,4 +1,4 @@
-foreach name : ['account_search', 'annotations', 'query_plans', 'apply', 'attributes', 'avatars', 'backup', 'backup_uploads', 'cache', 'erasure', 'expiry', 'file_folder', 'files', 'group_rooms', 'image', 'message_import', 'message_search', 'messages', 'migrate', 'people', 'privacy', 'remembered', 'retention', 'scrub', 'unix_entries', 'store', 'tables', 'things', 'user_rooms', 'wal_writes']
+foreach name : ['account_search', 'annotations', 'query_plans', 'apply', 'attributes', 'avatars', 'backup', 'backup_uploads', 'cache', 'erasure', 'expiry', 'file_folder', 'files', 'group_rooms', 'image', 'message_import', 'message_search', 'messages', 'migrate', 'people', 'privacy', 'remembered', 'restore_subjects', 'retention', 'scrub', 'unix_entries', 'store', 'tables', 'things', 'user_rooms', 'wal_writes']
   test('store ' + name, executable('store_' + name, name + '.c', dependencies: [store, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 step_fault = declare_dependency(compile_args: '-DSTEP_FAULT', link_args: '-Wl,--wrap=sqlite3_step')
