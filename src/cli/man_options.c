@@ -51,6 +51,11 @@ const char *const man_option_details[CLI_OPTION_COUNT] = {
         "lists, and loses any moderator role.",
     [CLI_OPTION_guest] =
         "A guest has only the rooms and groups that others give, and knows only their members.",
+    [CLI_OPTION_provider_subject] =
+        "ID is the user's value of the claim that the server option `provider_subject` names. Connecting "
+        "signs the user out, and removes the password and passkeys. `user disconnect` undoes it.",
+    [CLI_OPTION_user_status] = "Connected users sign in through the provider. The disabled users include the "
+                               "lapsed users, whom the provider has not confirmed in time.",
     [CLI_OPTION_disabled] = "A disabled user cannot log in, and the login stays taken.",
     [CLI_OPTION_expires] = "The account is then disabled, or the token refused. A date means the end of that "
                            "day in UTC. A time, "

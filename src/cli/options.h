@@ -251,10 +251,13 @@
     X(guest, "--guest", NULL, NULL, NONE, CLI_IN(user), "create a guest, or list only the guests")           \
     X(job_title, "--job-title", NULL, "TEXT", ONE, CLI_IN(user) | CLI_IN(modify),                            \
       "the job title that the chat shows; '' for none")                                                      \
+    X(provider_subject, "--provider-subject", NULL, "ID", ONE, CLI_IN(user) | CLI_IN(modify),                \
+      "connect the account to this user of the sign-in provider")                                            \
     X(user_group, "--group", NULL, "NAME", ONE, CLI_IN(user), "add the user to this group; repeatable")      \
     X(user_app, "--app", NULL, "NAME", ONE, CLI_IN(user), "only users who can open this application")        \
     X(full, "--full", NULL, NULL, NONE, CLI_IN(user), "with --json, add the details that only admins see")   \
-    X(user_status, "--status", NULL, "STATUS", ONE, CLI_IN(user), "only enabled or only disabled users")     \
+    X(user_status, "--status", NULL, "STATUS", ONE, CLI_IN(user),                                            \
+      "enabled, disabled, lapsed, connected or unconnected")                                                 \
     X(inactive, "--inactive", NULL, "DAYS", ONE, CLI_IN(user),                                               \
       "only users inactive for longer, such as 90d")                                                         \
     X(without, "--without", NULL, "WHAT", ONE, CLI_IN(user),                                                 \

@@ -109,7 +109,7 @@ static enum exits list_invitations(struct api *api) {
 
 struct tally {
     bool only_unsent;
-    unsigned invited, skipped, with_password, unreachable;
+    unsigned invited, skipped, with_password, connected, unreachable;
 };
 
 // Appends the member's UUID to a buffer, as UUID_TEXT_SIZE bytes.
@@ -145,6 +145,8 @@ static enum exits invite_member(struct api *api, const char *uuid, struct tally 
     str_copy(value_member_text(user, "login"), login, sizeof login);
     if (value_is_true(value_member(user, "has_password"))) {
         tally->with_password++;
+    } else if (value_member(user, "provider_subject") != NULL) {
+        tally->connected++;
     } else if (obstacle(user) != NULL) {
         say("%s was not invited: %s", login, obstacle(user));
         tally->unreachable++;
@@ -174,12 +176,14 @@ static enum exits invite_group(struct api *api) {
         if (outcome > worst) worst = outcome;
     }
     if (done < count) say("stopped after %zu of %zu members", done, count);
-    char skipped[48] = "";
+    char skipped[48] = "", connected[48] = "";
+    if (tally.connected > 0)
+        (void)snprintf(connected, sizeof connected, "%u connected to the provider, ", tally.connected);
     if (tally.only_unsent)
         (void)snprintf(skipped, sizeof skipped, "%u with a valid invitation, ", tally.skipped);
     if (listed)
-        say("%u invited, %s%u with a password already, %u without an address or disabled", tally.invited,
-            skipped, tally.with_password, tally.unreachable);
+        say("%u invited, %s%s%u with a password already, %u without an address or disabled", tally.invited,
+            skipped, connected, tally.with_password, tally.unreachable);
     buf_free(&uuids);
     return worst;
 }
@@ -218,7 +222,8 @@ static const struct cli_row subcommands[] = {
      .more = NEEDS_ADMIN, .example = ""},
     {"invite", "GROUP", 1, 1, "mail password links to a group's members", .action = invite_group,
      .options = "--unsent",
-     .more = "Each member who has no password gets a link for choosing one.\n" NEEDS_ADMIN,
+     .more = "Each member who has no password gets a link for choosing one, unless the member signs in through the "
+ "provider.\n" NEEDS_ADMIN,
      .manual = "Members who are disabled or have no e-mail address are listed and skipped.",
      .example = "newcomers"},
     {"invitations", "", 0, 0, "list the waiting and failed invitations", .action = list_invitations,

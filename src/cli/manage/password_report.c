@@ -6,13 +6,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SIGNED_OUT                                                                                           \
-    "the new password ended any sessions, sign-ins to applications and unused links of this user"
+#define SIGNED_OUT "%s ended any sessions, sign-ins to applications and unused links of this user"
 
 enum kind { APP_PASSWORD, SSH_KEY, PASSKEY, KIND_COUNT };
 static const struct {
     const char *in_api, *title;
 } kinds[KIND_COUNT] = {{"app_password", "app password"}, {"ssh_key", "SSH key"}, {"passkey", "passkey"}};
+
+static const char *cause(const struct api *api) {
+    return api->args->new_password.given ? "the new password" : "disconnecting";
+}
 
 static bool is_own_change(const struct api *api) {
     struct login actor, target;
@@ -32,7 +35,7 @@ static bool is_removed(const struct api *api, enum kind kind) {
 // Returns nonzero if out of memory.
 static int append_lines(struct buf *report, const struct api *api, const struct value *credentials) {
     struct value_walk walk = value_walk(credentials);
-    int status = buf_append_text(report, SIGNED_OUT "\n");
+    int status = buf_printf(report, SIGNED_OUT "\n", cause(api));
     for (const struct value *one; (one = value_next(&walk)) != NULL;)
         for (enum kind kind = 0; kind < KIND_COUNT; kind++) {
             if (!str_equal_text(value_member_text(one, "kind"), kinds[kind].in_api) || !is_removed(api, kind))
@@ -64,7 +67,7 @@ void password_report_say(const struct api *api, const struct buf *report) {
     for (struct str rest = buf_str(report), line; text_line(&rest, &line);)
         say("%.*s", (int)line.len, line.ptr);
     if (report->len > 0) return;
-    say(SIGNED_OUT);
+    say(SIGNED_OUT, cause(api));
     for (enum kind kind = 0; kind < KIND_COUNT; kind++)
         if (is_removed(api, kind)) say("removed any %ss", kinds[kind].title);
 }

@@ -22,7 +22,7 @@ static enum cli_needs needs_of_show(const struct args *args) {
 static enum cli_needs needs_of_change(const struct args *args) {
     bool is_for_admins = args->noun == CLI_user || args->data || args->disabled || args->is_admin ||
                          args->is_guest || args->email_verified || args_listed(args, CLI_OPTION_first_name) ||
-                         args_listed(args, CLI_OPTION_last_name) || args_listed(args, CLI_OPTION_job_title);
+                         args_listed(args, CLI_OPTION_last_name) || args_listed(args, CLI_OPTION_job_title) || args_listed(args, CLI_OPTION_provider_subject);
     return is_for_admins ? FOR_OWNER_OR_ADMIN : FOR_OWNER_OR_TOKEN;
 }
 
@@ -30,7 +30,7 @@ static const struct cli_row subcommands[] = {
     {"add", "LOGIN [FULL NAME]", 1, -1, "create a user account", .sets_password = true, .has_names = true,
      .run = account_add,
      .options = "--name --group --email --email-verified --first-name --last-name --new-password "
-                "--new-password-file --expires --guest --bot --job-title",
+                "--new-password-file --expires --guest --bot --job-title --provider-subject",
      .more = "Run it on the server, or use an admin token or an admin's --user, unless the server is open.\n"
              "--new-password sets the new user's password. Without --user, --password does the same. With "
              "--user, --password is the admin's password.\n"
@@ -38,8 +38,8 @@ static const struct cli_row subcommands[] = {
      .manual =
          "The full name defaults to the first and last name, or is empty. Only an admin can change or "
          "delete an account that has no password. The command fails if the login is taken, whereas "
-         "`user import` skips existing users. --group, --guest, --bot and --job-title need an admin, and the "
-         "group must exist.",
+         "`user import` skips existing users. --group, --guest, --bot, --job-title and --provider-subject "
+         "need an admin, and the group must exist.",
      .example = "carol 'Carol Reed' --email carol@example.org --group staff"},
     {"list", "[WORD...]", 0, -1, "list users, or find who has access or is inactive",
      .needs_with = needs_of_list, .run = user_list_run,
@@ -89,7 +89,14 @@ static const struct cli_row subcommands[] = {
                "the field `access` instead.",
      .example = "dan"},
     {"enable", "LOGIN...", 1, -1, "let disabled users sign in again", .run = user_enable_run,
-     .more = NEEDS_ADMIN, .example = "dan"},
+     .more = NEEDS_ADMIN,
+     .manual = "A lapsed user lapses again after the server's `provider_lapse`, unless the user signs in.",
+     .example = "dan"},
+    {"disconnect", "LOGIN", 1, 1, "end sign-in through the provider, and print a password link",
+     .run = user_disconnect_run,
+     .more = "The user is signed out, and loses app passwords and SSH keys. A disabled or lapsed account stays "
+             "disabled, and gets no link.\n" NEEDS_ADMIN,
+     .example = "judy"},
     {"delete", "LOGIN", 1, 1, "delete a user account", .needs_with = needs_of_change,
      .section = CLI_SHORT_FORMS, .run = account_delete, .long_form = "--delete", .short_form = "-d",
      .more =

@@ -13,6 +13,7 @@ struct run {
     const char *result; // "disabled" or "enabled"
     bool stopped;       // The remaining users would fail for the same reason.
     int64_t expires_ms; // in the last response
+    bool lapsed;        // in the last response
     struct buf facts;   // about the current user
     struct leaver_report report;
 };
@@ -25,6 +26,7 @@ static enum exits request(struct run *run, struct ask *ask, char uuid[UUID_TEXT_
     enum exits outcome = exchange_finish(run->api, ask, &user);
     (void)str_copy(value_member_text(user, "uuid"), uuid, UUID_TEXT_SIZE);
     run->expires_ms = expires_of(user);
+    run->lapsed = value_is_true(value_member(user, "lapsed"));
     return outcome;
 }
 
@@ -59,8 +61,12 @@ static enum exits change_user(struct run *run, const char *user, char uuid[UUID_
     ask.type = JSON_TYPE;
     ask.body = str_of(run->disables ? "{\"disabled\":true}" : "{\"disabled\":false}");
     int64_t before_ms = run->expires_ms;
+    bool had_lapsed = run->lapsed;
     outcome = request(run, &ask, uuid);
     if (outcome == EXIT_DONE && !run->disables) say_past_expiry(user, before_ms, run->expires_ms);
+    if (outcome == EXIT_DONE && !run->disables && had_lapsed)
+        say("%s had lapsed, and lapses again without a sign-in through the provider; herald user show LOGIN "
+            "has the date", user);
     return outcome;
 }
 
