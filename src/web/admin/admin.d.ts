@@ -12,6 +12,9 @@ interface Person {
   not_active_since?: string;
   second_factors?: string[];
   expires_at?: string;
+  provider_subject?: string;
+  lapses_at?: string;
+  lapsed?: true;
 }
 interface AccessItem {
   kind: string;

@@ -320,7 +320,8 @@ const kindChoice = (offered, preselected, choose, label = "label") =>
 
 // Returns the reason why a user cannot be chosen, or an empty string.
 /** @param {Person} user */
-const exclusion = (user) => (user.admin ? "Admins are left out" : user.disabled ? "Disabled" : "");
+const exclusion = (user) =>
+  user.admin ? "Admins are left out" : user.provider_subject ? "Signs in through the provider" : user.disabled ? "Disabled" : "";
 
 /**
  * Returns the form in which the admin chooses the users. Only users without a password are preselected.

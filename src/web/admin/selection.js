@@ -334,6 +334,7 @@ export class UserSelection extends Selection {
   #status(disabled) {
     const [users, note] = this.#others(),
       verb = disabled ? "Disable" : "Enable",
+      lapsed = users.filter((user) => user.lapsed).length,
       expired = users.filter(({ expires_at: time }) => time && hasExpired(time)).length;
     const change = (/** @type {Person} */ { uuid }) => this.page.herald.request("PATCH", `/v1/identities/${uuid}`, { disabled });
     const confirm = button(
@@ -347,6 +348,9 @@ export class UserSelection extends Selection {
       note,
       make("p", "soft", disabled ? DISABLE_WARNING : "They can sign in again."),
       disabled && make("p", "soft", "Any access that Herald cannot end is listed afterwards."),
+      !disabled &&
+        lapsed > 0 &&
+        make("p", "note", `This restores the app passwords and SSH keys of ${people(lapsed)} whom the provider has not confirmed in time.`),
       !disabled &&
         expired > 0 &&
         make(

@@ -6,6 +6,7 @@ import { box, button, closer, fill, focusedCloser, form, inRow, make, name, toas
 import { avatarEditor } from "../image_editor.js";
 import { date } from "../list.js";
 import { confirmAction, discardEdits, Edits, Entry, lockDialog, panel } from "../panel.js";
+import { connectionSection, isShut } from "./connection.js";
 import { webhookWarning } from "./dependents.js";
 import { confirmErasure } from "./erasure.js";
 import { expiryField, expiryText, hasExpired } from "./expiry.js";
@@ -129,9 +130,9 @@ async function credentialSections(herald, entry, path, changed) {
             {},
             "This removes the authenticator app, recovery codes and passkeys of ",
             name(entry.now.login),
-            ". Sessions that began with a passkey end, and the others lose their second factor. The password alone will then sign in, so make sure that the request really comes from this user.",
+            `. Sessions that began with a passkey end, and the others lose their second factor. The ${entry.now.provider_subject ? "provider" : "password"} alone will then sign in, so make sure that the request really comes from this user.`,
           ),
-          make("p", {}, "If the device may have been stolen, first check the user's e-mail address and set a new password."),
+          !entry.now.provider_subject && make("p", {}, "If the device may have been stolen, first check the user's e-mail address and set a new password."),
           form(
             [],
             "Reset",
@@ -244,7 +245,12 @@ export async function person({ herald, about }, uuid, groups, on) {
   const draw = () => {
     // Admins cannot demote or disable themselves, which could leave the server without an admin.
     disabled.input.disabled = self;
-    admin.input.disabled = self || !!entry.now.guest;
+    admin.input.disabled = self || !!entry.now.guest || !!entry.now.provider_subject;
+    admin.note.textContent = entry.now.provider_subject
+      ? "A connected user cannot be an admin"
+      : "Can manage all users, settings and servers";
+    resetRow.hidden = !!entry.now.provider_subject;
+    connection.draw();
     guest.input.disabled = !!(entry.now.admin || entry.now.bot);
     moderatorHint.hidden = !!entry.now.guest;
     rooms.draw();
@@ -264,7 +270,7 @@ export async function person({ herald, about }, uuid, groups, on) {
   const changed = () => {
     admin.input.checked = !!entry.now.admin;
     guest.input.checked = !!entry.now.guest;
-    disabled.input.checked = !!entry.now.disabled;
+    disabled.input.checked = isShut(entry.now);
     draw();
     fields.dispatchEvent(new Event("input")); // The expiry date may have been saved or reset, which affects the Save button.
     refresh();
@@ -348,7 +354,7 @@ export async function person({ herald, about }, uuid, groups, on) {
       location.reload();
     }
     await expiry.store().finally(changed);
-    toast(hasNewDate && entry.now.disabled ? "Saved. The user is still disabled." : "Saved.");
+    toast(hasNewDate && entry.now.disabled ? `Saved. The user is still ${entry.now.lapsed ? "lapsed" : "disabled"}.` : "Saved.");
   });
   const input = (/** @type {string} */ field) => /** @type {HTMLInputElement} */ (fields.elements.namedItem(field));
   const [email, verified] = [input("email"), input("verified")];
@@ -377,7 +383,7 @@ export async function person({ herald, about }, uuid, groups, on) {
   const admin = tick(
     entry,
     "Admin",
-    "Can manage all users, settings and servers",
+    "",
     "an admin",
     !!entry.now.admin,
     async (wanted) => (!wanted || (await confirmAdmin(entry.now))) && change({ admin: wanted }),
@@ -403,7 +409,13 @@ export async function person({ herald, about }, uuid, groups, on) {
   };
   // Enabling removes a past date, so a date that was typed to replace it is saved first.
   const enable = () => expiry.store().then(() => change({ disabled: false }));
-  const disabled = tick(entry, "Disabled", "", "disabled", !!entry.now.disabled, (wanted) => (wanted ? disable() : enable()));
+  const disabled = tick(entry, "Disabled", "", "disabled", isShut(entry.now), (wanted) => (wanted ? disable() : enable()));
+  const connection = connectionSection(about, entry, {
+    change: (patch) => change(patch).then(credentials.draw),
+    enable,
+    needsPassword: reset,
+  });
+  const resetRow = inRow(make("button", { onclick: reset }, "Reset password…"));
 
   const remove = async () => {
     const [access, username, webhooks] = await Promise.all([
@@ -419,7 +431,7 @@ export async function person({ herald, about }, uuid, groups, on) {
         await change({ disabled: true });
         /** @type {HTMLDialogElement} */ (mild.closest("dialog")).close();
       },
-      { hidden: entry.now.disabled },
+      { hidden: isShut(entry.now) },
     );
     const removed = () => {
       discardEdits();
@@ -464,8 +476,9 @@ export async function person({ herald, about }, uuid, groups, on) {
 
   draw();
   whole.append(
-    inRow(make("button", { onclick: reset }, "Reset password…")),
+    resetRow,
     make("fieldset", {}, make("legend", {}, "Permissions"), admin.whole, guest.whole, disabled.whole),
+    connection.whole,
     rooms.whole,
     make(
       "fieldset",
