@@ -252,7 +252,7 @@
     X(job_title, "--job-title", NULL, "TEXT", ONE, CLI_IN(user) | CLI_IN(modify),                            \
       "the job title that the chat shows; '' for none")                                                      \
     X(provider_subject, "--provider-subject", NULL, "ID", ONE, CLI_IN(user) | CLI_IN(modify),                \
-      "connect the account to this user of the sign-in provider")                                            \
+      "connect the account to this user of the identity provider")                                           \
     X(user_group, "--group", NULL, "NAME", ONE, CLI_IN(user), "add the user to this group; repeatable")      \
     X(user_app, "--app", NULL, "NAME", ONE, CLI_IN(user), "only users who can open this application")        \
     X(full, "--full", NULL, NULL, NONE, CLI_IN(user), "with --json, add the details that only admins see")   \

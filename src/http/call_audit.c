@@ -51,6 +51,7 @@ void call_audit_change(struct call *call) {
     const struct answer *answer = &call->edit->proposal.answer;
     char address[ADDRESS_TEXT_SIZE], session[UUID_TEXT_SIZE];
     struct account target;
+    if (call->edit->unchanged) return;
     // "End all sessions" succeeds even if the last session that it tried to end was already gone.
     if (answer->outcome != OUTCOME_DONE && !(call->edit->all && answer->outcome == OUTCOME_ABSENT)) return;
     struct audit what = with_actor(call, (struct audit){.buffered = call->buffers_audit}, address);

@@ -64,12 +64,17 @@ const struct openapi_parameter core_parameters[] = {
     {"guest", "query", "{type: boolean}",
      "Admins only. A list has only the guests, or with `false` only the other users. An approval creates a "
      "guest."},
+    {"connected", "query", "{type: boolean}",
+     "Return only the users who are connected to the provider, or with `false` the others. Admins only."},
+    {"lapsed", "query", "{type: boolean}",
+     "Return only the lapsed users, or with `false` the others. A lapsed user is also disabled. Admins "
+     "only."},
     {"inactive", "query", "{type: string, example: 90d}",
      "Return only users with no recorded activity today or in this many days before, such as `90d`. "
      "Admins only."},
     {"without", "query", "{type: string}",
      "Return only users who have none of the listed things: `password`, `second_factor` or `activity`, "
-     "separated by commas. Admins only."},
+     "separated by commas. A connected user does not lack a password. Admins only."},
     {"order", "query", "{type: string, enum: [created, login]}",
      "Sort by the time of creation, which is the default, or by login, ignoring case. Admins only."},
     {"preview", "query", "{type: boolean, default: false}",

@@ -64,12 +64,13 @@ static const struct route routes[] = {
      .body = "NewIdentity", .gives = "201 Identity,202 SignupReceipt,409,422"},
     {METHOD_GET, IDENTITIES, WHO_READER, TAKES_NOTHING, JSON_MAX, .handle = identities_list, .limited = true,
      .room = ROOM_NOT_NEEDED, .scopes = TOKEN_SCOPE_ACT_AS,
-     .query = "app group inactive without order activity disabled admin guest "
+     .query = "app group inactive without order activity disabled admin guest connected lapsed "
               "begins email groups has_password login limit after secrets",
      .headers = "If-None-Match", .guests = true, .operation = "listIdentities", .tag = "identities",
      .summary = "List or search users",
      .about = "Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, "
-              "`without`, `disabled`, `admin`, `guest` or `order`, a page can be short or empty although "
+              "`without`, `disabled`, `admin`, `guest`, `connected`, `lapsed` or `order`, a "
+              "page can be short or empty although "
               "`next` is not null. "
               "With `login`, returns that one user instead of a page. A token with the scope `act-as` can "
               "only look up its own users with `login`.",
@@ -133,7 +134,7 @@ static const struct route routes[] = {
      .operation = "makeLink", .tag = "sessions", .summary = "Create a password reset link",
      .about =
          "Creates a URL at which the user can set a password. The link works once and expires after 7 days.",
-     .gives = "201 Link,404"},
+     .gives = "201 Link,404,409"},
     {METHOD_GET, IDENTITY "/sessions", WHO_OWNER, TAKES_NOTHING, JSON_MAX, .handle = sessions_list,
      .guests = true, .operation = "listSessions", .tag = "sessions", .summary = "List a user's sessions",
      .about = "Returns the user's browser sessions. A user has at most 20 sessions.",

@@ -514,7 +514,7 @@ enum step_result step_propose(struct call *call) {
     credentials_record(call, &proposal->change);
     enum step_result settled = write_limit_apply(call);
     if (settled == STEP_DONE) settled = edit_settle(call);
-    if (settled != STEP_DONE) return settled;
+    if (settled != STEP_DONE || call->edit->unchanged) return settled;
     sessions_note_link(call, &proposal->change);
     address_format_host(&call->conn->from, proposal->change.extension.address);
     proposal->change.at_ms = clock_wall_ms();

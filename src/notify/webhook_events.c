@@ -1,8 +1,8 @@
 // Turns rows of the message history and of the change log into webhook events. See webhook_events.h.
 #include "notify/webhook_events.h"
 
+#include "auth/identity_json.h"
 #include "base/clock.h"
-#include "store/directory/directory_json.h"
 #include "store/journal.h"
 #include "store/messages/message_json.h"
 #include "wire/webhook.h"
@@ -149,7 +149,8 @@ static int write_identity(struct reading *reading, struct json_writer *json, con
     struct buf text = {0};
     int found = store_find_uuid(reading->store, uuid, &account, NULL, reading->err);
     if (found == 1)
-        json->failed |= identity_write(&text, &account, &(struct identity_more){.own = true}) != 0;
+        json->failed |=
+            identity_json_write(&text, reading->store, &account, (struct identity_more){.own = true}) != 0;
     json_put_raw(json, "identity", found == 1 ? buf_str(&text) : STR("null"));
     buf_free(&text);
     return found < 0 ? -1 : 0;

@@ -27,7 +27,11 @@ bool edit_password(struct call *call, struct str secret);
 step_function step_check_password;
 void edit_free(struct edit *edit);
 
-// Completes the change from the database, before each attempt to propose it. It works like a step.
+// Makes the change connect its account to the subject in edit->value, or disconnect it if that is empty.
+void edit_set_subject(struct edit *edit);
+
+// Completes the change from the database, before each attempt to propose it. It works like a step. If it sets
+// edit->unchanged, the change must not be proposed.
 enum step_result edit_settle(struct call *call);
 // Returns true if the change was refused for a version that the client did not ask for, and must be proposed again.
 bool edit_retries(struct edit *edit);

@@ -14,6 +14,7 @@
 #include "http/signin/credentials.h"
 #include "http/signup/signup_routes.h"
 #include "store/directory/directory.h"
+#include "upstream/options.h"
 
 #include <string.h>
 
@@ -28,6 +29,7 @@ enum {
     FIELD_ADMIN,
     FIELD_GUEST,
     FIELD_EXPIRES,
+    FIELD_SUBJECT,
     FIELD_ATTRIBUTES, // the first of the user attributes
     FIELDS_OF_CHANGE = FIELD_ATTRIBUTES + USER_ATTRIBUTE_COUNT,
     FIELD_UUID = FIELDS_OF_CHANGE,
@@ -48,6 +50,7 @@ enum { FIELD_REMOVE_SSH_KEYS = FIELDS_OF_CHANGE, FIELDS_OF_PATCH };
     [FIELD_VERIFIED] = {.name = "email_verified", .is_bool = true},                                          \
     [FIELD_DISABLED] = {.name = "disabled", .is_bool = true},                                                \
     [FIELD_EXPIRES] = {.name = "expires_at", .nullable = true},                                              \
+    [FIELD_SUBJECT] = {.name = "provider_subject", .nullable = true},                                        \
     [FIELD_GUEST] = {.name = "guest", .is_bool = true}, [FIELD_ADMIN] = {.name = "admin", .is_bool = true}
 
 static bool take_login(struct call *call, const struct value *value, struct change *change) {
@@ -152,6 +155,41 @@ static bool take_expiry(struct call *call, const struct field *field, unsigned s
         field->name);
 }
 
+// No provider pads a subject, so whitespace around it comes from pasting.
+static bool is_subject(struct str text) {
+    for (size_t i = 0; i < text.len; i++)
+        if ((unsigned char)text.ptr[i] < 0x20 || text.ptr[i] == 0x7f) return false;
+    return text.len > 0 && text.len <= CHANGE_SUBJECT_MAX && text.ptr[0] != ' ' &&
+           text.ptr[text.len - 1] != ' ';
+}
+
+// A new account has no connection to remove, so null is left out.
+static bool take_subject(struct call *call, const struct field *field) {
+    struct edit *edit = call->edit;
+    const struct change *change = &edit->proposal.change;
+    struct str subject = value_text(field->value);
+    if (field->value == NULL) return true;
+    edit->of_admins = field->name;
+    edit->names_subject = change->kind == CHANGE_MODIFY;
+    if (value_kind(field->value) == VALUE_NULL) return true;
+    if (!is_subject(subject))
+        return call_refuse(call, PROBLEM_FIELD,
+                           "the subject must be 1 to 255 bytes without control characters or surrounding "
+                           "spaces, or null for a local account",
+                           field->name);
+    if (upstream_options()->issuer[0] == '\0')
+        return call_refuse(call, PROBLEM_PROVIDER_OFF, "leave the subject out, or set the option provider",
+                           field->name);
+    if (edit->hashes || change->secret_hash[0] != '\0')
+        return call_refuse(call, PROBLEM_CONNECTION,
+                           "a connected account has no password; give either a subject or a password",
+                           field->name);
+    if (buf_append_str(&edit->value, subject) != 0)
+        return call_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
+    if (change->kind == CHANGE_CREATE) edit_set_subject(edit);
+    return true;
+}
+
 // "" is what a roll tells to those who may not see it.
 static bool is_address(struct str text) {
     for (size_t i = 0; i < text.len; i++)
@@ -227,7 +265,8 @@ static bool take_fields(struct call *call, struct field *fields, size_t count, u
         return false;
     if (!take_attributes(call, fields + FIELD_ATTRIBUTES, sets)) return false;
     if (!take_own(call, fields, sets) || (count == FIELDS && !take_past(call, fields))) return false;
-    if (!take_expiry(call, &fields[FIELD_EXPIRES], *sets)) return false;
+    if (!take_expiry(call, &fields[FIELD_EXPIRES], *sets) || !take_subject(call, &fields[FIELD_SUBJECT]))
+        return false;
     change->is_bot = count == FIELDS && value_is_true(fields[FIELD_BOT].value);
     if (change->is_bot) call->edit->of_admins = "bot";
     parser_forget(call->worker->parser); // the password is not kept in it
@@ -274,6 +313,7 @@ bool identities_modify(struct call *call) {
     if (!edit_new(call, CHANGE_MODIFY) || !take_fields(call, fields, FIELDS_OF_PATCH, &sets)) return false;
     struct change *change = &call->edit->proposal.change;
     change->sets = call->edit->sets = sets;
+    if (call->edit->names_subject) edit_set_subject(call->edit);
     if (!change_modifies_account(change))
         return call_refuse(call, PROBLEM_FIELD,
                            "the body has no field to change; send a field such as login, name or password",

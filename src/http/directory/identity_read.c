@@ -1,4 +1,5 @@
 // The routes that look up, search and list accounts.
+#include "auth/identity_json.h"
 #include "base/clock.h"
 #include "base/translatable.h"
 #include "http/call_answer.h"
@@ -8,7 +9,6 @@
 #include "http/directory/identity_query.h"
 #include "http/handlers.h"
 #include "http/signin/credentials.h"
-#include "store/directory/directory_json.h"
 #include "store/directory/last_active.h"
 #include "store/signin/user_credentials.h"
 #include "wire/value.h"
@@ -68,7 +68,7 @@ static int put_account(const struct call *call, const struct account *account,
         failed |= more.factors < 0 || store_last_active(store, account, clock_wall_ms(), &last, NULL) != 0;
         more.last_active = &last;
     }
-    int rc = failed ? -1 : identity_write(&call->worker->body, account, &more);
+    int rc = failed ? -1 : identity_json_write(&call->worker->body, store, account, more);
     if (fields->secrets) secret_wipe(&credential, sizeof credential);
     buf_free(&groups.json);
     return rc;
@@ -79,8 +79,8 @@ static int put_account(const struct call *call, const struct account *account,
 // The ETag covers neither the avatar nor the optional fields. A cache may also hold the public fields alone under it.
 static bool tag_covers_response(const struct call *call, const struct account *account,
                                 const struct identity_fields *fields) {
-    bool has_private =
-        account->email[0] != '\0' || account->disabled || account->admin || account->expires_ms != 0;
+    bool has_private = account->email[0] != '\0' || account->disabled || account->admin ||
+                       account->expires_ms != 0 || account->connected;
     return !(has_private && permit_private(call, &account->uuid)) && !account->has_had_avatar &&
            !fields->groups && !fields->has_password && !fields->activity;
 }
@@ -167,9 +167,9 @@ static int fill_page(struct store *store, struct page *page, struct err *err) {
     struct identity_query *query = page->query;
     const struct account_filter *filter = &query->filter;
     if (query->ordered || filter->app != NULL || filter->group != 0 || filter->inactive ||
-        filter->without_password || filter->without_second_factor || filter->state != ACCOUNTS_ANY ||
-        filter->role != ROLE_ANY || filter->guests != GUESTS_INCLUDED ||
-        (filter->email != NULL && filter->begins != NULL))
+        filter->without_password || filter->without_second_factor || filter->disabled != FLAG_ANY ||
+        filter->admin != FLAG_ANY || filter->guest != FLAG_ANY || filter->connected != FLAG_ANY ||
+        filter->lapsed != FLAG_ANY || (filter->email != NULL && filter->begins != NULL))
         return store_list_accounts(store, filter, &query->cursor, query->limit, add_to_page, page, err);
     if (filter->email != NULL)
         return store_email(store, filter->email, UINT_MAX, add_with_address, page, err);

@@ -9,6 +9,7 @@
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "store/signin/remaining_access.h"
+#include "upstream/options.h"
 #include "wire/token_scopes.h"
 
 // --- a user's remaining access -----------------------------------------------------------------------------
@@ -54,6 +55,9 @@ static const struct wording {
     [ACCESS_signup_links] = {"Any sign-up links from other admins, tokens or the server",
                              .advice =
                                  "Check herald signup list, and delete the links that the admin knows."},
+    [ACCESS_connections] = {"Accounts that the admin has connected to the identity provider",
+                            .advice = "Check herald user list --status connected, and disconnect any account "
+                                      "whose ID at the provider is not its owner's."},
     [ACCESS_join_tokens] = {"Join tokens, which work for an hour",
                             .advice = "After that hour, check herald cluster status for unknown nodes."},
     [ACCESS_admin_knowledge] = {"Whatever else the admin has kept",
@@ -84,7 +88,8 @@ static void respond_access(struct call *call, const struct remaining_access *acc
     struct json_writer json = call_begin_json(call);
     json_begin_array(&json, "access");
     for (enum access_kind kind = 0; kind < ACCESS_KIND_COUNT; kind++)
-        if (access->applies[kind]) put_item(&json, kind, &access->names[kind]);
+        if (access->applies[kind] && (kind != ACCESS_connections || upstream_options()->issuer[0] != '\0'))
+            put_item(&json, kind, &access->names[kind]);
     json_end_array(&json);
     call->secret = true;
     call_send_json(call, 200, &json);

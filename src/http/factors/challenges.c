@@ -11,6 +11,7 @@
 #include "http/qr_code.h"
 #include "http/signin/credentials.h"
 #include "http/upstream/upstream_routes.h"
+#include "store/directory/subjects.h"
 #include "store/signin/user_credentials.h"
 #include "wire/json_writer.h"
 
@@ -168,6 +169,8 @@ static bool permit_enrolment(struct call *call, enum challenge_kind kind) {
             call, call->asker == ASKER_NOBODY ? PROBLEM_CREDENTIALS_MISSING : PROBLEM_FORBIDDEN,
             "only the account itself can add credentials; sign in as that user", "Authorization");
     call->target = call->account.uuid;
+    if (kind == CHALLENGE_PASSKEY && call->account.connected)
+        return call_refuse(call, PROBLEM_CONNECTION, subjects_is_connected, NULL);
     if (!permit_credential_change(call)) return false;
     if (kind != CHALLENGE_TOTP || store_totp(worker_store(call->worker), &call->target, NULL, NULL) != 1)
         return true;

@@ -27,6 +27,7 @@
 #include "http/site_file/site_plan.h"
 #include "net/send.h"
 #include "net/sock.h"
+#include "store/directory/subjects.h"
 #include "wire/control_socket.h"
 
 #include <errno.h>

@@ -15,6 +15,7 @@
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "http/signup/signup_mail.h"
+#include "store/directory/subjects.h"
 #include "wire/json_writer.h"
 #include "wire/mime.h"
 
@@ -64,7 +65,8 @@ static enum step_result step_skip_invited(struct call *call) {
     if (steps_catch_up(call)) return STEP_WAITING; // Another node may have created or ended the link.
     struct store *store = worker_store(call->worker);
     int skips = store_find_uuid(store, &call->target, &account, NULL, &err);
-    if (skips == 1 && !account.has_secret) skips = invitation_exists(store, &call->target, &err);
+    if (skips == 1 && !account.has_secret && !account.connected)
+        skips = invitation_exists(store, &call->target, &err);
     if (skips == 0) return STEP_DONE;
     if (skips < 0) {
         call_broken(call, &err);
@@ -83,7 +85,8 @@ static enum step_result step_compose(struct call *call) {
     struct err err;
     if (!mail_permit_sending(call)) return STEP_OVER;
     int found = store_find_uuid(worker_store(call->worker), &call->target, &account, NULL, &err);
-    const char *refusal = found == 1 ? unreachable(&account, kind) : NULL;
+    bool connected = found == 1 && account.connected && kind == EMAIL_INVITATION;
+    const char *refusal = connected ? subjects_is_connected : found == 1 ? unreachable(&account, kind) : NULL;
     if ((found == 0 || refusal != NULL) && steps_catch_up(call)) return STEP_WAITING;
     if (found == 1 && refusal == NULL)
         call->kept = email_compose(call->worker, kind, &account, call->edit->secret);
@@ -100,7 +103,8 @@ static enum step_result step_compose(struct call *call) {
     if (found == 0)
         return step_refuse(call, PROBLEM_NO_IDENTITY, "the user does not exist; it may have been deleted",
                            NULL);
-    if (refusal != NULL) return step_refuse(call, PROBLEM_NOT_MAILABLE, refusal, NULL);
+    if (refusal != NULL)
+        return step_refuse(call, connected ? PROBLEM_CONNECTION : PROBLEM_NOT_MAILABLE, refusal, NULL);
     return step_refuse(call, PROBLEM_BUSY, "the server is out of memory; try again later", NULL);
 }
 

@@ -56,10 +56,19 @@ static const char *describe_credential(const struct change *change, const struct
     if (change->kind == CHANGE_CREDENTIAL_REMOVE) return removed[answer->before.removed_kind];
     if (change->kind == CHANGE_CREDENTIAL_RESET)
         return answer->before.had_factors ? TRANSLATABLE("All second factors were removed.") : NULL;
-    // No notice is sent for the first password of a user who had no way to sign in.
-    if (change->kind != CHANGE_MODIFY || (change->sets & CHANGE_SETS_SECRET) == 0 ||
-        !(answer->before.had_password || answer->before.had_factors))
-        return NULL;
+    if (change->kind != CHANGE_MODIFY || (change->sets & CHANGE_SETS_SECRET) == 0) return NULL;
+    bool is_first = !(answer->before.had_password || answer->before.had_factors);
+    if (change_connects(change) && !(is_first && !uuid_is_nil(&change->link)))
+        return TRANSLATABLE(
+            "The account was connected to the identity provider, which replaces any password and passkeys.");
+    if (change->extension.sets_subject && !change_connects(change))
+        return answer->account.has_secret
+                   ? TRANSLATABLE(
+                         "The account was disconnected from the identity provider, and a password was set.")
+                   : TRANSLATABLE(
+                         "The account was disconnected from the identity provider, and has no password yet.");
+    // No notice is sent for the first password or the invitation of a user who had no way to sign in.
+    if (is_first || answer->account.connected) return NULL;
     return answer->account.has_secret ? TRANSLATABLE("The password was changed.")
                                       : TRANSLATABLE("The password was removed.");
 }

@@ -71,6 +71,7 @@ static const char *refusal(struct reset *reset) {
     struct store *store = worker_store(reset->worker);
     if (store_find_login_or_email(store, str_of(reset->login), &reset->account, NULL) != 1)
         return "unknown_user";
+    if (account->connected) return "connected";
     if (account_is_blocked(account)) return "disabled";
     if (account->admin) return "admin";
     if (!account->verified) return "no_verified_address";

@@ -8,6 +8,7 @@
 #include "store/signin/apps.h"
 #include "store/signin/grants.h"
 #include "stream/stream.h"
+#include "upstream/options.h"
 #include "wire/json_writer.h"
 
 // --- the applications that a user may open ----------------------------------------------------------------
@@ -21,7 +22,10 @@ struct app_listing {
 };
 
 static bool put_unmet_requirement(struct app_listing *listing, const struct app *app) {
-    int met = store_meets_requirement(listing->store, app, &listing->account, &listing->err);
+    bool by_provider = listing->account.connected && upstream_options()->second_factor &&
+                       app_requirement(app) == REQUIRES_SECOND_FACTOR;
+    int met =
+        by_provider ? 1 : store_meets_requirement(listing->store, app, &listing->account, &listing->err);
     if (met == 0)
         json_put_text(&listing->json, "lacks",
                       app_requirement(app) == REQUIRES_SECOND_FACTOR ? "second_factor" : "unix_account");

@@ -51,6 +51,7 @@
     X(WEBHOOK_TAKEN, "webhook_taken", 409, "Webhook name already taken")                                     \
     X(CREDENTIAL_TAKEN, "credential_taken", 409, "Credential already exists")                                \
     X(NO_PASSKEYS, "passkeys_unavailable", 409, "Passkeys are not available on this server")                 \
+    X(CONNECTION, "connection_conflict", 409, "Conflict with a connection to the provider")                  \
     X(LAST_ADMIN, "last_admin", 409, "Cannot remove the last admin")                                         \
     X(FULL, "full", 409, "Limit reached")                                                                    \
     X(OFFSET, "offset_mismatch", 409, "The upload has a gap")                                                \

@@ -9,6 +9,7 @@
 #include "http/signin/cookie.h"
 #include "http/signin/local_token.h"
 #include "http/signin/sessions.h"
+#include "store/directory/subjects.h"
 #include "wire/value.h"
 
 #include <stdio.h>
@@ -77,16 +78,16 @@ static void give_link(struct call *call) {
     call_json(call, 201);
 }
 
-static bool is_disabled(struct call *call) {
-    struct account account;
-    return store_find_uuid(worker_store(call->worker), &call->target, &account, NULL, NULL) == 1 &&
-           account.disabled;
-}
-
 bool link_changed(struct call *call, enum outcome outcome) {
+    struct account account;
+    bool disabled = outcome == OUTCOME_CREDENTIAL &&
+                    store_find_uuid(worker_store(call->worker), &call->target, &account, NULL, NULL) == 1 &&
+                    account.disabled;
     if (outcome == OUTCOME_DONE)
         give_link(call);
-    else if (outcome == OUTCOME_CREDENTIAL && is_disabled(call))
+    else if (disabled && account.connected) // Enabling the account would not help.
+        call_problem(call, PROBLEM_CONNECTION, subjects_is_connected, NULL);
+    else if (disabled)
         call_problem(call, PROBLEM_FORBIDDEN, "the account is disabled; enable it first", NULL);
     else
         return false;

@@ -132,7 +132,10 @@ static int add_app(struct query *query, const struct app *app) {
     case REQUIRES_NOTHING: break;
     case REQUIRES_SECOND_FACTOR:
         join_factors(query, "required");
-        require(query, "required.account NOT NULL", own);
+        require(query,
+                query->filter->provider_is_factor ? "required.account NOT NULL OR connected"
+                                                  : "required.account NOT NULL",
+                own);
         break;
     case REQUIRES_UNIX_ACCOUNT: require(query, "+created IN (SELECT holder FROM unix_entries)", own); break;
     }
@@ -141,8 +144,8 @@ static int add_app(struct query *query, const struct app *app) {
 
 // An application admits only enabled accounts.
 static void add_state(struct query *query) {
-    bool enabled = query->filter->state == ACCOUNTS_ENABLED || query->filter->app != NULL;
-    bool disabled = query->filter->state == ACCOUNTS_DISABLED;
+    bool enabled = query->filter->disabled == FLAG_CLEAR || query->filter->app != NULL;
+    bool disabled = query->filter->disabled == FLAG_SET;
     if (!enabled && !disabled) return;
     query->cost++;
     add_join(query, " LEFT JOIN (SELECT created AS disabled_id FROM accounts INDEXED BY accounts_disabled"
@@ -152,12 +155,25 @@ static void add_state(struct query *query) {
 }
 
 // Requires a value of the column `flag`, which has a partial index.
-static void add_flag(struct query *query, const char *flag, bool value) {
+static void add_flag(struct query *query, const char *flag, enum flag_filter wanted) {
+    if (wanted == FLAG_ANY) return;
     query->cost++;
     query->rc |=
         buf_printf(&query->conditions,
                    " AND +created %sIN (SELECT created FROM accounts INDEXED BY accounts_%s WHERE %s)",
-                   value ? "" : "NOT ", flag, flag);
+                   wanted == FLAG_SET ? "" : "NOT ", flag, flag);
+}
+
+// Most accounts may be connected, so each is probed. A list of them would be built again for every page.
+static void add_connection(struct query *query) {
+    const struct account_filter *filter = query->filter;
+    bool local = filter->connected == FLAG_CLEAR || filter->without_password ||
+                 (filter->without_second_factor && filter->provider_is_factor);
+    if (!local && filter->connected == FLAG_ANY) return;
+    query->cost++;
+    add_join(query, " LEFT JOIN subjects ON subjects.account = created");
+    if (local) add_condition(query, " AND subjects.account IS NULL");
+    if (filter->connected == FLAG_SET) add_condition(query, " AND subjects.account NOT NULL");
 }
 
 static int add_filters(struct query *query) {
@@ -183,8 +199,10 @@ static int add_filters(struct query *query) {
     }
     if (filter->app != NULL && add_app(query, filter->app) != 0) return -1;
     add_state(query);
-    if (filter->role != ROLE_ANY) add_flag(query, "admin", filter->role == ROLE_ADMIN);
-    if (filter->guests != GUESTS_INCLUDED) add_flag(query, "guest", filter->guests == GUESTS_ONLY);
+    add_flag(query, "admin", filter->admin);
+    add_flag(query, "guest", filter->guest);
+    add_flag(query, "lapsed", filter->lapsed);
+    add_connection(query);
     return 0;
 }
 

@@ -7,9 +7,7 @@
 // A site up to this size always gets full pages. In a larger site, expensive filters examine fewer accounts.
 #define ACCOUNT_LIST_EXAMINED_MAX 3000u
 
-enum account_state { ACCOUNTS_ANY, ACCOUNTS_ENABLED, ACCOUNTS_DISABLED };
-enum account_role { ROLE_ANY, ROLE_ADMIN, ROLE_NOT_ADMIN };
-enum account_guests { GUESTS_INCLUDED, GUESTS_ONLY, GUESTS_LEFT_OUT };
+enum flag_filter { FLAG_ANY, FLAG_SET, FLAG_CLEAR };
 
 // An account must meet every condition that is set.
 struct account_filter {
@@ -17,12 +15,12 @@ struct account_filter {
     const char *email;        // a case-folded address, or NULL
     const struct app *app;    // It admits the account, which also meets its requirement. May be NULL.
     uint64_t group;           // `created` of a group that the account is in, or 0
-    enum account_state state;
-    enum account_role role;
-    enum account_guests guests;
-    bool without_password, without_second_factor;
-    bool inactive;          // No activity is recorded on `inactive_since` or later.
-    int64_t inactive_since; // days since 1970
+    enum flag_filter disabled, admin, guest, connected, lapsed;
+    bool without_password; // It leaves out the connected accounts, which need no password.
+    bool without_second_factor;
+    bool provider_is_factor; // A connected account counts as having a second factor.
+    bool inactive;           // No activity is recorded on `inactive_since` or later.
+    int64_t inactive_since;  // days since 1970
 };
 
 // A position in the list. It holds a sort key, and so stays valid when its account is renamed or deleted.

@@ -35,6 +35,7 @@ static int put_own(struct buf *out, const struct account *account) {
                  : 0;
     if (account->verified) rc |= buf_append_text(out, ",\"email_verified\":true");
     if (account->disabled) rc |= buf_append_text(out, ",\"disabled\":true");
+    if (account->lapsed) rc |= buf_append_text(out, ",\"lapsed\":true");
     if (account->expires_ms != 0) rc |= time_write(out, "expires_at", account->expires_ms);
     return account->admin ? rc | buf_append_text(out, ",\"admin\":true") : rc;
 }
@@ -72,6 +73,9 @@ int identity_write(struct buf *out, const struct account *account, const struct 
     if (account->bot) rc |= buf_append_text(out, ",\"bot\":true");
     if (account->guest) rc |= buf_append_text(out, ",\"guest\":true");
     if (more->own) rc |= put_own(out, account);
+    if (more->subject != NULL)
+        rc |= buf_append_text(out, ",\"provider_subject\":") | value_write_text(out, str_of(more->subject)) |
+              time_write(out, "lapses_at", more->lapses_ms);
     if (more->groups.len > 0) rc |= buf_append_text(out, ",\"groups\":") | buf_append_str(out, more->groups);
     if (more->has_password)
         rc |= buf_printf(out, ",\"has_password\":%s", account->has_secret ? "true" : "false");
@@ -95,10 +99,16 @@ static int write_account(struct buf *out, const struct logged *logged, bool own)
         const char *name;
         unsigned bit;
         bool public; // Otherwise only the account itself and admins see it.
-    } fields[] = {{"login", CHANGE_SETS_LOGIN, true},        {"name", CHANGE_SETS_NAME, true},
-                  {"password", CHANGE_SETS_SECRET, true},    {"email", CHANGE_SETS_EMAIL, false},
-                  {"disabled", CHANGE_SETS_DISABLED, false}, {"admin", CHANGE_SETS_ADMIN, false},
-                  {"expires_at", CHANGE_SETS_EXPIRY, false}, {"guest", CHANGE_SETS_GUEST, true},
+    } fields[] = {{"login", CHANGE_SETS_LOGIN, true},
+                  {"name", CHANGE_SETS_NAME, true},
+                  {"password", CHANGE_SETS_SECRET, true},
+                  {"email", CHANGE_SETS_EMAIL, false},
+                  {"disabled", CHANGE_SETS_DISABLED, false},
+                  {"admin", CHANGE_SETS_ADMIN, false},
+                  {"expires_at", CHANGE_SETS_EXPIRY, false},
+                  {"guest", CHANGE_SETS_GUEST, true},
+                  {"provider_subject", CHANGE_SETS_SUBJECT, false},
+                  {"lapsed", CHANGE_SETS_LAPSE, false},
                   USER_ATTRIBUTES(ATTRIBUTE_FIELD)};
     static_assert(CHANGE_SETS_ACCOUNT == 63, "name the new account field in the change feed");
     const char *before = ",\"sets\":[";

@@ -36,6 +36,25 @@ int store_subject_is_waiting(struct store *store, struct str issuer, struct str 
     return row_exists(&row, err);
 }
 
+// --- refusals ----------------------------------------------------------------------------------------------
+
+const char subjects_is_connected[] =
+    "the account signs in through the provider; an admin must first run herald user disconnect LOGIN";
+static const char has_subject[] =
+    "the account is already connected to the provider; run herald user disconnect LOGIN first";
+static const char subject_taken[] =
+    TRANSLATABLE("this account of the provider is already connected to another "
+                 "user; an admin must disconnect that user first");
+static const char is_admin[] = TRANSLATABLE("an admin's account cannot be connected to the provider; use a "
+                                            "second account for administration");
+static const char is_bot[] = "a bot cannot be connected to the provider; give it an app password instead";
+
+bool subjects_have_refused(const struct answer *answer) {
+    const char *text = answer->outcome == OUTCOME_TAKEN ? answer->refusal : NULL;
+    return text == subjects_is_connected || text == has_subject || text == subject_taken ||
+           text == is_admin || text == is_bot;
+}
+
 // --- merges and restores -----------------------------------------------------------------------------------
 
 bool subjects_equal(const struct stored_subject *one, const struct stored_subject *other) {
@@ -86,15 +105,10 @@ static enum outcome permit_subject(struct store *store, const struct change *cha
     struct stored_subject current;
     int found = before != NULL ? store_subject(store, before, &current, err) : 0;
     if (found == 1 && str_equal_text(extension->issuer, current.issuer))
-        return answer_refuse(answer, OUTCOME_TAKEN,
-                             "the account is already connected to the provider; run herald user disconnect "
-                             "LOGIN first");
+        return answer_refuse(answer, OUTCOME_TAKEN, has_subject);
     if (found >= 0)
         found = store_find_subject(store, extension->issuer, extension->subject, &(struct account){0}, err);
-    if (found == 1)
-        return answer_refuse(answer, OUTCOME_TAKEN,
-                             TRANSLATABLE("this account of the provider is already connected to another "
-                                          "user; an admin must disconnect that user first"));
+    if (found == 1) return answer_refuse(answer, OUTCOME_TAKEN, subject_taken);
     return found < 0 ? OUTCOME_FAILED : OUTCOME_DONE;
 }
 
@@ -114,15 +128,10 @@ enum outcome subjects_permit(struct store *store, const struct change *change, c
                              const struct account *after, struct answer *answer, struct err *err) {
     bool connects = change_connects(change);
     if (change->extension.sets_subject && !connects && !admin_allows(change)) return OUTCOME_FORBIDDEN;
-    if (connects && after->admin)
-        return answer_refuse(answer, OUTCOME_TAKEN,
-                             TRANSLATABLE("an admin's account cannot be connected to the provider; use a "
-                                          "second account for administration"));
-    if (connects && after->bot)
-        return answer_refuse(answer, OUTCOME_TAKEN,
-                             "a bot cannot be connected to the provider; give it an app password instead");
+    if (connects && after->admin) return answer_refuse(answer, OUTCOME_TAKEN, is_admin);
+    if (connects && after->bot) return answer_refuse(answer, OUTCOME_TAKEN, is_bot);
     if (after->connected && (after->admin || after->has_secret))
-        return answer_refuse(answer, OUTCOME_TAKEN, IS_CONNECTED_HINT);
+        return answer_refuse(answer, OUTCOME_TAKEN, subjects_is_connected);
     if (connects) return permit_subject(store, change, before, answer, err);
     return change->extension.lapse && before != NULL ? permit_lapse(store, change, before, err)
                                                      : OUTCOME_DONE;

@@ -19,8 +19,6 @@
 
 #include "store/store.h"
 
-#define IS_CONNECTED_HINT "the account signs in through the provider; run herald user disconnect LOGIN first"
-
 struct stored_subject {
     char issuer[CHANGE_ISSUER_MAX + 1];
     char subject[CHANGE_SUBJECT_MAX + 1];
@@ -42,6 +40,11 @@ int store_subject(struct store *store, const struct account *account, struct sto
 int store_find_subject(struct store *store, struct str issuer, struct str subject, struct account *account,
                        struct err *err);
 int store_subject_is_waiting(struct store *store, struct str issuer, struct str subject, struct err *err);
+
+// Returns whether rule 1 or 2 has refused a change.
+bool subjects_have_refused(const struct answer *answer);
+// The refusal of a password, passkey, link or promotion.
+extern const char subjects_is_connected[];
 
 // --- for merges and restores -------------------------------------------------------------------------------
 

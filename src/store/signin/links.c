@@ -80,7 +80,7 @@ enum outcome link_permit(struct store *store, const struct change *change, const
         return refuse_with(answer, OUTCOME_FORBIDDEN,
                            TRANSLATABLE("the account's e-mail address has changed; try again"));
     if (change->session == SESSION_LINK && account->connected)
-        return refuse_with(answer, OUTCOME_TAKEN, IS_CONNECTED_HINT);
+        return refuse_with(answer, OUTCOME_TAKEN, subjects_is_connected);
     if (!link_is_forgotten_password(change)) return OUTCOME_DONE;
     if (!account->verified || account->admin) return OUTCOME_FORBIDDEN;
     struct row row =

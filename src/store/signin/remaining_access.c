@@ -163,7 +163,7 @@ static bool visit_signup(const struct signup_link *link, void *context) {
 
 static void find_admin_secrets(struct search *search, bool in_cluster) {
     bool *applies = search->access->applies;
-    applies[ACCESS_admin_links] = applies[ACCESS_admin_knowledge] = true;
+    applies[ACCESS_admin_links] = applies[ACCESS_connections] = applies[ACCESS_admin_knowledge] = true;
     applies[ACCESS_join_tokens] = in_cluster;
     (void)found(search, store_tokens(search->store, 0, INT_MAX, visit_token, search, search->err));
     (void)found(search, store_webhooks(search->store, visit_webhook, search, search->err));

@@ -14,7 +14,7 @@
 #define ACCESS_KINDS(X)                                                                                      \
     X(sessions) X(protected_sites) X(admin_links) X(apps_without_logout) X(ldap_apps) X(apps_with_logout)    \
     X(linux_hosts) X(processes) X(admin_tokens) X(incoming_webhooks) X(outgoing_webhooks) X(app_secrets)     \
-    X(signup_links) X(join_tokens) X(admin_knowledge)
+    X(signup_links) X(connections) X(join_tokens) X(admin_knowledge)
 // clang-format on
 
 #define ACCESS_KIND_ENUM(kind) ACCESS_##kind,

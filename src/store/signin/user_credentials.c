@@ -397,7 +397,7 @@ static enum outcome permit_addition(struct store *store, const struct change *ch
         return refuse_with(answer, OUTCOME_FORBIDDEN, "only the account itself can add credentials");
     if (own && answer->account.disabled) return OUTCOME_CREDENTIAL;
     if (answer->account.connected && change->signin.credential_kind == CREDENTIAL_PASSKEY)
-        return refuse_with(answer, OUTCOME_TAKEN, IS_CONNECTED_HINT);
+        return refuse_with(answer, OUTCOME_TAKEN, subjects_is_connected);
     outcome = once_meet(store, &change->signin.once, answer, err);
     if (outcome == OUTCOME_DONE) outcome = check_app(store, change, answer, err);
     return outcome == OUTCOME_DONE ? has_room(store, change, answer, err) : outcome;

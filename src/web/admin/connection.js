@@ -1,4 +1,4 @@
-// The part of a user's panel about the sign-in provider: whether the account is connected or has lapsed, and the actions for that.
+// The part of a user's panel about the identity provider: whether the account is connected or has lapsed, and the actions for that.
 import { box, button, closer, fill, form, inRow, make, name, toast } from "../dom.js";
 import { confirmAction } from "../panel.js";
 import { moment } from "./problems.js";
@@ -75,7 +75,7 @@ export function connectionSection(about, entry, on) {
     if (whole.hidden) return fill(whole);
     fill(
       whole,
-      make("h3", {}, "Sign-in provider"),
+      make("h3", {}, "Identity provider"),
       subject
         ? make("p", "names", `Connected to ${provider} as `, make("code", { translate: false }, name(subject)))
         : make("p", "soft", `Not connected to ${provider}.`),

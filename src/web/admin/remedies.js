@@ -14,6 +14,7 @@ const REWORDINGS = [
   [/\bcheck the name with herald group list, or create it with herald group add/, "check the name, or create it under Groups"],
   [/repeat --group for each group, and see herald group list for their names/, "check the name under Groups"],
   [/with herald user add/, "under Users"],
+  [/(an admin must first run herald user disconnect LOGIN|run herald user disconnect LOGIN first)/, "disconnect the user first"],
   // Applications and webhooks
   [/; (herald app list shows the names|check it with herald webhook list)/, ""],
   [/ in the web UI,? or with herald .*/, ""],
@@ -24,6 +25,7 @@ const REWORDINGS = [
   // The access that a former admin keeps
   [/\. On the server, run herald admin token list.*/, ", under Applications › Admin tokens."],
   [/with herald app secret NAME/, "under Applications"],
+  [/herald user list --status connected/, "the connected users under Users"],
   [/herald signup list/, "Users › Sign-up links"],
   [/herald cluster status for/, "Servers for"],
   // Imports
