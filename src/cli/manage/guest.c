@@ -11,7 +11,8 @@
 bool guest_check_option(const struct args *args) {
     for (size_t i = 0; i < args->listed_count; i++) {
         size_t next = args->listed[i].words_before;
-        if (args->listed[i].option != CLI_OPTION_guest || next >= args->word_count ||
+        enum cli_option option = args->listed[i].option;
+        if ((option != CLI_OPTION_guest && option != CLI_OPTION_signup_guest) || next >= args->word_count ||
             boolean_parse(str_of(args->words[next])) == BOOLEAN_INVALID)
             continue;
         say("--guest: takes no value here; write only --guest, or leave it out");

@@ -78,6 +78,7 @@ interface ServerStatus {
   private: boolean;
   history: { bytes: number; limit: number; quota?: number; expired?: number };
   backup?: { directory: string; last: string | null; next: string | null };
+  provider?: { connected: number; lapsed: number; next_lapse?: string };
   problems: ListedProblem[];
 }
 interface Logins {

@@ -1,5 +1,6 @@
 // The Health admin page: the server's problems, charts of its last hour, its backups and its e-mail.
 import { draw, fill, hour, make, name } from "../dom.js";
+import { address, people } from "../list.js";
 import { mailStatus } from "./mail_status.js";
 import { seeManual } from "./manual.js";
 import { differs, moment } from "./problems.js";
@@ -101,6 +102,25 @@ const backupFacts = (backup) =>
       ]
     : [make("p", "soft", "Scheduled backups are off.")];
 
+/** @param {NonNullable<ServerStatus["provider"]>} counts @param {boolean} isFailing @returns {Content} */
+const providerFacts = ({ connected, lapsed, next_lapse: next }, isFailing, provider = "No provider is configured") => [
+  make("h2", {}, "Identity provider"),
+  make(
+    "p",
+    {},
+    make("b", {}, name(provider)),
+    isFailing && make("span", "wrong line", "There is a problem with the provider, which is described above."),
+    make(
+      "span",
+      "line",
+      make("a", { href: address("people", { status: "connected" }) }, `${people(connected)} connected`),
+      lapsed > 0 && ", ",
+      lapsed > 0 && make("a", { href: address("people", { status: "lapsed" }) }, `${lapsed.toLocaleString()} of them lapsed`),
+    ),
+    next && make("span", "soft small line", `Next lapse: ${moment(next)}`),
+  ),
+];
+
 // The server does not list this notice, because backups may well be made in a way that it cannot see.
 /** @param {string} node */
 const backupNotice = (node) =>
@@ -132,6 +152,7 @@ export const open = (root, { herald, about }) => {
   const problems = make("ul", { className: "form", "aria-label": "Problems", hidden: true });
   const charts = make("div", "charts", make("p", "soft", "The first data arrives within ten seconds."));
   const backups = make("div", { style: "overflow-wrap: anywhere" });
+  const upstream = make("section", { className: "sheet form names", hidden: true });
   const [mail, refreshMail] = mailStatus(herald);
   /** @type {Step[]} */
   let steps = [];
@@ -145,6 +166,7 @@ export const open = (root, { herald, about }) => {
       problems,
       charts,
       make("section", "sheet form", make("h2", {}, "Backups"), backups),
+      upstream,
       mail,
     ),
   );
@@ -154,7 +176,7 @@ export const open = (root, { herald, about }) => {
       first,
       async () => {
         /** @type {ServerStatus} */
-        const { problems: listed, backup } = await herald.request("GET", "/v1/status");
+        const { problems: listed, backup, provider } = await herald.request("GET", "/v1/status");
         const count = listed.filter(({ severity }) => severity !== "notice").length;
         const summary = summaryOf(count, listed.length > count || !backup);
         if (differs(first, summary)) fill(first, summary);
@@ -166,6 +188,9 @@ export const open = (root, { herald, about }) => {
           );
         problems.hidden = !problems.firstChild;
         if (differs(backups, backup ?? null)) fill(backups, ...backupFacts(backup));
+        const isFailing = listed.some((one) => one.name === "provider");
+        upstream.hidden = !provider;
+        if (provider && differs(upstream, [provider, isFailing])) fill(upstream, ...providerFacts(provider, isFailing, about.provider));
         const path = `/v1/load?since=${steps[steps.length - 1]?.at || 0}`;
         const { cores, numbers, steps: more } = await herald.request("GET", path, undefined, { Prefer: "room-messages" });
         steps.push(

@@ -2,8 +2,9 @@
 import { called } from "../avatar.js";
 import { box, button, focusedCloser, inRow, make, name, toast } from "../dom.js";
 import { date, list, people, rowButton } from "../list.js";
-import { confirmAction } from "../panel.js";
+import { checkbox, confirmAction } from "../panel.js";
 import { nameList } from "./batch.js";
+import { GUEST_HINT } from "./guests.js";
 import { Selection } from "./selection.js";
 import { perhaps } from "./server_status.js";
 import { createLink, expiry, roomsAndGroups } from "./signup_link.js";
@@ -16,6 +17,11 @@ const details = (...parts) => make("span", "soft small line", name(parts.filter(
 
 /** @param {{guest?: boolean}} item */
 const guestMark = ({ guest }) => guest && make("span", "mark", "Guest");
+
+// A newcomer chooses the username and may choose the name, so the admin needs what the provider vouches for.
+/** @param {SignupRequest} request */
+const providerFacts = ({ provider_subject: subject, email, email_verified: verified }, provider = "the provider") =>
+  subject ? [email && !verified && "address not verified", `ID at ${provider}: ${subject}`] : [];
 
 class RequestSelection extends Selection {
   /** @param {Herald} herald @param {HTMLElement} body @param {() => void} changed */
@@ -30,8 +36,10 @@ class RequestSelection extends Selection {
   /** @param {boolean} approves */
   #decide(approves) {
     const requests = this.chosen();
+    const asGuest = checkbox(requests.length > 1 ? "Approve as guests" : "Approve as a guest", GUEST_HINT);
     /** @param {Person} request */
-    const send = ({ uuid }) => this.herald.request(approves ? "POST" : "DELETE", `/v1/signup-requests/${uuid}`);
+    const send = ({ uuid }) =>
+      this.herald.request(approves ? "POST" : "DELETE", `/v1/signup-requests/${uuid}${asGuest.input.checked ? "?guest=true" : ""}`);
     const confirm = button(
       approves ? "Approve" : "Reject",
       () => this.apply(dialog, requests, approves ? "approved" : "rejected", send),
@@ -43,6 +51,7 @@ class RequestSelection extends Selection {
     const dialog = box(
       approves ? `Approve ${people(requests.length)}?` : `Reject ${people(requests.length)}?`,
       nameList(requests, (index) => (requests[index].guest ? ", as a guest" : "")),
+      approves && requests.some((request) => request.provider_subject && !request.guest) && asGuest.whole,
       make(
         "p",
         "soft",
@@ -56,7 +65,7 @@ class RequestSelection extends Selection {
 }
 
 /** @param {AppPage} page @param {() => void} reload */
-function requestSection({ herald }, reload) {
+function requestSection({ herald, about }, reload) {
   const body = make("tbody"),
     selection = new RequestSelection(herald, body, reload);
   /** @param {string} after */
@@ -77,7 +86,7 @@ function requestSection({ herald }, reload) {
         " ",
         name(request.name),
         guestMark(request),
-        details(roomsAndGroups(request), request.email, date(request.created_at), request.created_from),
+        details(roomsAndGroups(request), request.email, ...providerFacts(request, about.provider), date(request.created_at), request.created_from),
       ),
     );
   const { foot, load } = list(body, ask, row, (count) => [count ? HOW_TO_DECIDE : "No requests are waiting."], Infinity);

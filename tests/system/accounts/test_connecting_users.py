@@ -10,12 +10,12 @@ from herald_harness import Http, eventually, new_name, new_secret
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run, terminal_lines, url
 from herald_harness.connections import add_connected, record, restart_with_lapsed
-from herald_harness.factors import ADDRESS, Site, refusal
+from herald_harness.factors import ADDRESS, Passkey, Site, cookie_of, credentials_of, refusal
 from herald_harness.mail_requests import add_user, invite, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.server import Server
 from herald_harness.ssh_keys import new_key
-from herald_harness.upstream import MockProvider
+from herald_harness.upstream import MockProvider, get_proof, sign_in
 
 CONFLICT = 409, "connection_conflict"
 DISCONNECT = "herald user disconnect LOGIN"
@@ -175,6 +175,19 @@ def test_a_subject_has_one_account_which_is_neither_an_admin_nor_a_bot(site):
     for response in create(site, **both), patch(site, local, both):
         assert "either a subject or a password" in conflict(response)
     assert [site.session(one).status for one in (local, boss)] == [201, 201]
+
+
+def test_a_connected_user_can_add_neither_a_password_nor_a_passkey(site, provider):
+    user = site.add_user()
+    challenge = site.challenge("passkey", site.sign_in(user))["challenge"]
+    site.change_user(user, provider_subject=user.login)
+    cookie = cookie_of(sign_in(site.server, provider, user.login))
+    for method, path, body in (("PATCH", f"/v1/identities/{user.uuid}", {"password": new_secret()}),
+                               ("POST", "/v1/challenges", {"kind": "passkey"}),
+                               ("POST", credentials_of(user), {"kind": "passkey", "passkey": Passkey(user).create(challenge)})):
+        assert DISCONNECT in conflict(site.send(cookie, method, path, body))
+    site.change_user(user, provider_subject=user.login, name="Same Subject")
+    assert site.is_signed_in(cookie) and site.send(cookie, "GET", f"/v1/identities/{user.uuid}").json["provider_subject"]
 
 
 def test_one_request_can_disconnect_and_set_a_password(site):
@@ -348,6 +361,20 @@ def test_the_lists_and_hints_take_no_connected_user_for_an_invited_one(site, run
         ["lapsed", "never", "provider"], ["-", "never", "provider"], ["-", "never", "none"]]
     shown = run("user", "show", "lena").stdout
     assert "\nlapsed    2020-09-" in shown and "cannot log in" not in shown
+
+
+@pytest.mark.long
+def test_a_newcomers_request_shows_its_subject_and_can_be_approved_as_a_guest(site, run, provider):
+    for login in "nora", "nils":
+        proof = get_proof(site.server, provider, f"id-{login}")["proof"]
+        assert site.request("POST", "/v1/identities", {"proof": proof, "login": login}).status == 202
+    assert re.search(r"  nora  .*  subject: id-nora", run("signup", "requests").stdout)
+    run("signup", "approve", "nora", "--guest", "no", status=USAGE)
+    run("signup", "approve", "nora", "--guest")
+    run("signup", "approve", "nils")
+    assert [site.manage("GET", f"/v1/identities?login={login}").get("guest") for login in ("nora", "nils")] == [True, None]
+    cookie_of(sign_in(site.server, provider, "id-nora"))
+    assert "signed in with the provider" in run("user", "history", "nora").stdout
 
 
 def test_disabling_a_lapsed_user_clears_the_mark(site, run):

@@ -7,7 +7,7 @@ from herald_harness.browser import Driver
 from herald_harness.connections import add_connected, record, restart_with_lapsed
 from herald_harness.openid import Provider
 from herald_harness.server import Server
-from herald_harness.upstream import MockProvider
+from herald_harness.upstream import MockProvider, get_proof, post
 
 pytestmark = pytest.mark.long
 
@@ -138,6 +138,36 @@ def test_a_lapsed_user_is_enabled_only_on_request(site, window):
     window.press("Disconnect")
     window.wait(f"{BOX}.checked", "Disabled")
     eventually(lambda: "provider_subject" not in record(site, site.lapsed["luis"]), "luis is disconnected")
+
+
+def test_a_newcomer_can_be_approved_as_a_guest(site, window, provider):
+    proof = get_proof(site.server, provider, "id-nora", email_verified=False)["proof"]
+    assert post(site.server, "/v1/identities", {"proof": proof, "login": "nora"}).status == 202
+    show(window, "signups")
+    window.reads("address not verified · ID at Acme ID: id-nora")
+    window.click("[aria-label='Select nora']")
+    window.press("Approve…")
+    tick(window, "Approve as a guest")
+    check_screen(window, "approve-newcomer")
+    window.press("Approve")
+    window.reads("1 user approved.")
+    assert user(site.server, "nora").items() >= {"guest": True, "provider_subject": "id-nora"}.items()
+
+
+def test_the_health_page_names_the_next_lapse_and_a_failing_provider(start, driver):
+    with MockProvider() as provider:
+        provider.fail()
+        site = Provider(with_admin(start(**provider.options())))
+        add_connected(site)
+        window = signed_in(driver, site.server)
+        show(window, "health")
+        window.reads("Next lapse: ")
+        assert post(site.server, "/v1/challenges", {"kind": "provider"}).status == 503
+        window.reads("There is a problem with the provider")
+        window.find(".health [data-problem=provider]")
+        check_screen(window, "health-provider", whole=True)
+        window.click(".health a[href*=connected]")
+        window.reads("1 user matches")
 
 
 def test_a_server_without_a_provider_shows_nothing_of_it(start, driver):
