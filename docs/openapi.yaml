@@ -89,7 +89,7 @@ paths:
       tags: [identities]
       summary: List or search users
       description: >-
-        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without`, `disabled`, `admin`, `guest` or `order`, a page can be short or empty although `next` is not null. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
+        Returns a page of the users who match all given filters. With `app`, `group`, `inactive`, `without`, `disabled`, `admin`, `guest`, `connected`, `lapsed` or `order`, a page can be short or empty although `next` is not null. With `login`, returns that one user instead of a page. A token with the scope `act-as` can only look up its own users with `login`.
       security: [{}, {account: []}, {session: []}, {admin: []}, {accessToken: []}, {scopedToken: [act-as]}]
       parameters:
         - name: app
@@ -107,7 +107,7 @@ paths:
         - name: without
           in: query
           schema: {type: string}
-          description: "Return only users who have none of the listed things: `password`, `second_factor` or `activity`, separated by commas. Admins only."
+          description: "Return only users who have none of the listed things: `password`, `second_factor` or `activity`, separated by commas. A connected user does not lack a password. Admins only."
         - name: order
           in: query
           schema: {type: string, enum: [created, login]}
@@ -128,6 +128,14 @@ paths:
           in: query
           schema: {type: boolean}
           description: "Admins only. A list has only the guests, or with `false` only the other users. An approval creates a guest."
+        - name: connected
+          in: query
+          schema: {type: boolean}
+          description: "Return only the users who are connected to the provider, or with `false` the others. Admins only."
+        - name: lapsed
+          in: query
+          schema: {type: boolean}
+          description: "Return only the lapsed users, or with `false` the others. A lapsed user is also disabled. Admins only."
         - name: begins
           in: query
           schema: {type: string}
@@ -707,6 +715,8 @@ paths:
         "403":
           $ref: '#/components/responses/Problem'
         "404":
+          $ref: '#/components/responses/Problem'
+        "409":
           $ref: '#/components/responses/Problem'
         "422":
           $ref: '#/components/responses/Problem'
@@ -8219,6 +8229,9 @@ components:
         email_verified: {const: true, description: "An admin has verified the address. Only one account can have a given address verified."}
         disabled: {const: true, description: "The user cannot authenticate."}
         expires_at: {$ref: '#/components/schemas/Time'}
+        provider_subject: {type: string, description: The ID at the provider. It is private.}
+        lapses_at: {$ref: '#/components/schemas/Time'}
+        lapsed: {const: true, description: Disabled until the provider confirms the user again.}
         admin: {const: true}
         avatar: {$ref: '#/components/schemas/ImageVersion'}
         bot: {const: true, description: "Incoming webhooks can post as this account."}
@@ -8272,6 +8285,7 @@ components:
         admin: {type: boolean, description: "Only an admin account can set this field. An admin token cannot."}
         bot: {type: boolean, description: "Only admins can create a bot. The field cannot change."}
         guest: {type: boolean, description: Only admins can create a guest.}
+        provider_subject: {$ref: '#/components/schemas/Subject'}
         signup:
           type: string
           description: A sign-up link's secret. It needs `password` or `proof`.
@@ -8374,6 +8388,7 @@ components:
         expires_at: {$ref: '#/components/schemas/Expiry'}
         admin: {type: boolean}
         guest: {type: boolean, description: A change ends the user's sessions. Admins only.}
+        provider_subject: {$ref: '#/components/schemas/Subject'}
     SignIn:
       type: object
       additionalProperties: false
@@ -8661,7 +8676,7 @@ components:
         member: {$ref: '#/components/schemas/Uuid'}
         sets:
           type: array
-          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, admin, guest, expires_at, first_name, last_name, job_title]}
+          items: {type: string, x-extensible-enum: [login, name, password, email, disabled, admin, guest, expires_at, provider_subject, lapsed, first_name, last_name, job_title]}
     ChangeEvents:
       description: The data of the events in the change feed. An event is named after its `kind`.
       type: object
@@ -10096,6 +10111,7 @@ components:
             - outgoing_webhooks
             - app_secrets
             - signup_links
+            - connections
             - join_tokens
             - admin_knowledge
         remains: {type: boolean, description: False if disabling the user ends this access.}
@@ -10197,6 +10213,13 @@ components:
         properties:
           uuid: {$ref: '#/components/schemas/Uuid'}
           name: {type: string, description: The name as the text has it.}
+    Subject:
+      type: [string, 'null']
+      description: >-
+        The user's ID at the provider, in 1 to 255 bytes. Only admins can set it. A new value connects the
+        account, which removes its password, passkeys and sessions. Null disconnects it, which counts as
+        a new password. The current value changes nothing.
+      examples: ['109876543210987654321']
     NewProof:
       type: object
       additionalProperties: false
@@ -10277,6 +10300,7 @@ components:
             - webhook_taken
             - credential_taken
             - passkeys_unavailable
+            - connection_conflict
             - last_admin
             - full
             - offset_mismatch

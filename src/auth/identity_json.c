@@ -1,6 +1,7 @@
 // Completes an account's JSON with its connection to the provider. See identity_json.h.
 #include "auth/identity_json.h"
 
+#include "auth/lapse.h"
 #include "store/directory/account_history.h"
 #include "store/directory/subjects.h"
 #include "upstream/options.h"
@@ -16,7 +17,7 @@ int identity_json_write(struct buf *out, struct store *store, const struct accou
     struct stored_subject stored;
     int found = more.own ? store_subject(store, account, &stored, NULL) : 0;
     if (found == 1) more.subject = stored.subject;
-    if (found == 1 && !account->lapsed) more.lapses_ms = stored.confirmed_ms + upstream_options()->lapse_ms;
+    if (found == 1 && !account->lapsed) more.lapses_ms = lapse_time(stored.confirmed_ms);
     // Neither a later outage nor another period moves a lapse that has happened. Its event is kept for a year.
     if (found == 1 && account->lapsed) {
         more.lapses_ms = stored.confirmed_ms + upstream_options()->lapse_ms;

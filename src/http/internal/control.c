@@ -262,6 +262,10 @@ enum link_effect control_link_effect(struct talk *talk, const struct value *line
     const char *refusal = found == 0 ? policy_refuse_new_login(login) : NULL;
     if (refusal != NULL) talk_refuse(talk, "invalid", refusal);
     if (found <= 0) return found == 0 && refusal == NULL ? LINK_CREATES : LINK_REFUSED;
+    if (account->connected) {
+        talk_refuse(talk, "taken", subjects_is_connected);
+        return LINK_REFUSED;
+    }
     return account->admin || account->disabled ? LINK_ONLY
                                                : LINK_PROMOTES; // The link to a disabled account is refused.
 }

@@ -183,9 +183,10 @@ def test_a_connected_user_can_add_neither_a_password_nor_a_passkey(site, provide
     site.change_user(user, provider_subject=user.login)
     cookie = cookie_of(sign_in(site.server, provider, user.login))
     for method, path, body in (("PATCH", f"/v1/identities/{user.uuid}", {"password": new_secret()}),
-                               ("POST", "/v1/challenges", {"kind": "passkey"}),
-                               ("POST", credentials_of(user), {"kind": "passkey", "passkey": Passkey(user).create(challenge)})):
+                               ("POST", "/v1/challenges", {"kind": "passkey"})):
         assert DISCONNECT in conflict(site.send(cookie, method, path, body))
+    earlier = {"kind": "passkey", "passkey": Passkey(user).create(challenge)}
+    assert site.send(cookie, "POST", credentials_of(user), earlier).status == 422 and site.kinds(user) == []
     site.change_user(user, provider_subject=user.login, name="Same Subject")
     assert site.is_signed_in(cookie) and site.send(cookie, "GET", f"/v1/identities/{user.uuid}").json["provider_subject"]
 
@@ -293,6 +294,7 @@ def test_a_lapse_keeps_its_date_and_appears_in_the_feed_and_the_history(start, p
     with Http(site.server) as feed:
         assert feed.follow(Authorization=f"Bearer {site.admin}").status == 200
         user = add_connected(site)
+        eventually(lambda: "lapsed" in record(site, user), site.server.log_text, 60)
         while "sets" not in (event := feed.event().get("data", {})):
             pass
     assert (event["sets"], record(site, user)["lapses_at"]) == (["disabled", "lapsed"], event["at"])
