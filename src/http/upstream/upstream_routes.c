@@ -216,7 +216,7 @@ static enum step_result step_find_account(struct call *call) {
     if (found == 1) found = store_subject(store, &account, &stored, &err);
     if (found < 0) return step_fail(call, &err);
     str_copy(str_of(found == 1 ? account.login : ""), attempt->login, sizeof attempt->login);
-    if (found == 0 || account_is_shut(&account) || (account.expires_ms != 0 && account.expires_ms <= now_ms))
+    if (found != 1 || account_is_shut(&account) || (account.expires_ms != 0 && account.expires_ms <= now_ms))
         return STEP_JUMP;
     bool is_due = attempt->writes == 0 && now_ms - stored.confirmed_ms >= options->lapse_ms / 10;
     if ((!account.lapsed && !is_due) || attempt->writes++ == WRITES_MAX) return STEP_JUMP;
@@ -317,8 +317,7 @@ static const char *const schemas[] = {
     "        proof: {type: string}",
     "        connected: {type: boolean, description: Whether an account is connected to this user.}",
     "        label: {type: string, description: The user's address or name at the provider.}",
-    "        login: {type: string, description: \"That account's login, or else a proposal, which may be "
-    "empty.\"}",
+    "        login: {type: string, description: That account's login. Otherwise a proposal or empty.}",
     "        waiting: {const: true, description: The user's sign-up awaits approval.}",
     NULL,
 };

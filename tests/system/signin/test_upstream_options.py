@@ -17,7 +17,8 @@ def valid(tmp_path):
 
 
 @pytest.mark.parametrize("changes, words", [
-    *[({name: None}, f"provider needs {name}") for name in ("provider_client_id", "provider_secret_file", "provider_require", "address")],
+    *[({name: None}, f"provider needs {name}")
+      for name in ("provider_client_id", "provider_secret_file", "provider_require", "address")],
     ({"provider": None}, "provider_client_id requires provider"),
     ({"provider": "http://id.example.org"}, "provider must be an https:// URL"),
     ({"provider": "http://localhost:80@id.example.org"}, "provider must be an https:// URL"),
@@ -26,7 +27,8 @@ def valid(tmp_path):
     ({"provider": "https://Accounts.Google.com/", "provider_require": "everybody"}, "provider_require = everybody"),
     *[({"provider": f"{ENTRA}/{tenant}/v2.0", "provider_require": "everybody"}, "provider_require = everybody")
       for tenant in ("common", "organizations", "consumers", "9188040d-6c67-4c5b-b112-36a304b66dad")],
-    *[({"provider_require": text}, "provider_require must be CLAIM=VALUE") for text in ("staff", "hd=", "=staff", "hd = acme.example")],
+    *[({"provider_require": text}, "provider_require must be CLAIM=VALUE")
+      for text in ("staff", "hd=", "=staff", "hd = acme.example")],
     *[({"provider_subject": claim}, "provider_subject names an address") for claim in ("email", "preferred_username", "UPN")],
     ({"provider_lapse": "9s"}, "--provider-lapse: \"9s\" is not valid; expected 10s"),
     ({"provider_secret_file": "/dev/null"}, "provider_secret_file: "),
@@ -37,10 +39,11 @@ def test_the_check_names_the_wrong_option(valid, changes, words):
     assert checked.returncode != 0 and words in checked.stderr, checked.stderr
 
 
-@pytest.mark.parametrize("changes", [{"provider": "http://localhost:3000", "provider_require": "everybody", "provider_lapse": "10s"},
-                                     {"provider": "https://accounts.google.com", "provider_require": "hd=acme.example"},
-                                     {"provider": f"{ENTRA}/1234/v2.0", "provider_require": "roles=herald", "provider_subject": "oid"}],
-                         ids=["loopback", "google", "entra"])
+@pytest.mark.parametrize("changes", [
+    {"provider": "http://localhost:3000", "provider_require": "everybody", "provider_lapse": "10s"},
+    {"provider": "https://accounts.google.com", "provider_require": "hd=acme.example"},
+    {"provider": f"{ENTRA}/1234/v2.0", "provider_require": "roles=herald", "provider_subject": "oid"},
+], ids=["loopback", "google", "entra"])
 def test_usual_options_pass_and_no_output_has_the_secret(valid, changes):
     for wish in ("--check", "--print-config"):
         done = run(wish, **valid | changes)

@@ -75,8 +75,8 @@ def test_the_location_asks_for_a_code_with_pkce_and_the_mode(site):
     cookie = {"Cookie": herald.sign_in(herald.add_user(email="gus@example.org", guest=True))}
     assert added("silent", headers=SAME_ORIGIN | cookie) == {"prompt": "none", "login_hint": "gus@example.org"}
     assert post(server, "/v1/proofs", get_callback(*site, "id-1"), headers=SAME_ORIGIN | cookie).status == 201
-    for body in ({"kind": "provider", "mode": "silent fresh"}, {"kind": "provider", "mode": ""}, {"kind": "totp", "mode": "fresh"}):
-        assert post(server, "/v1/challenges", body).json["field"] == "mode"
+    for kind, mode in [("provider", "silent fresh"), ("provider", ""), ("totp", "fresh")]:
+        assert post(server, "/v1/challenges", {"kind": kind, "mode": mode}).json["field"] == "mode"
 
 
 def test_userinfo_supplies_what_the_id_token_lacks_but_only_for_the_same_user(site):
@@ -94,8 +94,8 @@ def test_every_proof_needs_the_required_claim(site, groups, text):
     assert "claim groups" in line.fields["reason"] and line.fields["provider_user"] == "id-1@example.org"
 
 
-@pytest.mark.parametrize("claim, value", [("iss", "https://other.example"), ("aud", "other"), ("azp", "other"), ("nonce", "other"),
-                                          ("exp", int(time.time()) - 301), ("sub", "x" * 256)])
+@pytest.mark.parametrize("claim, value", [("iss", "https://other.example"), ("aud", "other"), ("azp", "other"),
+                                          ("nonce", "other"), ("exp", int(time.time()) - 301), ("sub", "x" * 256)])
 def test_a_wrong_id_token_is_refused_by_the_name_of_its_claim(site, claim, value):
     site[1].id_token = {claim: value}
     refused(site[0], lambda: ask_proof(*site, "id-1"), 401, f"claim {claim} ")
@@ -109,8 +109,8 @@ def test_a_wrong_state_challenge_or_code_is_refused(site):
     def send(**changes):
         return lambda: post(server, "/v1/proofs", mine | changes)
     before = provider.count(TOKEN)
-    for wrong in ({"state": "wrong"}, {"state": ""}, {"challenge": mine["challenge"][:-2]}, {"challenge": ""}, {"challenge": proof},
-                  {"state": other["state"], "code": other["code"]}):  # The last one is a callback in another browser.
+    for wrong in ({"state": "wrong"}, {"state": ""}, {"challenge": mine["challenge"][:-2]}, {"challenge": ""},
+                  {"challenge": proof}, other | {"challenge": mine["challenge"]}):  # a callback in another browser
         refused(server, send(**wrong), 401, "start again")
     for code in ("", "x" * 4097, "a\r\nb"):
         refused(server, send(code=code), 401, "one line")
