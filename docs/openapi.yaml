@@ -10235,7 +10235,7 @@ components:
         proof: {type: string}
         connected: {type: boolean, description: Whether an account is connected to this user.}
         label: {type: string, description: The user's address or name at the provider.}
-        login: {type: string, description: "That account's login, or else a proposal, which may be empty."}
+        login: {type: string, description: That account's login. Otherwise a proposal or empty.}
         waiting: {const: true, description: The user's sign-up awaits approval.}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."

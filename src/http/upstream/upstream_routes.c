@@ -3,6 +3,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/expiry_date.h"
 #include "http/call_answer.h"
 #include "http/call_audit.h"
 #include "http/directory/edit.h"
@@ -198,7 +199,7 @@ static bool prepare_write(struct call *call, const struct account *account) {
     change->uuid = call->target = account->uuid;
     change->credential = account->credential_version; // The account may get another subject meanwhile.
     if (account->lapsed) change->sets = CHANGE_SETS_DISABLED;
-    change->extension.lapse = account->lapsed;
+    change->machine = change->extension.lapse = account->lapsed; // Users cannot enable their own accounts.
     return true;
 }
 
@@ -216,9 +217,9 @@ static enum step_result step_find_account(struct call *call) {
     if (found == 1) found = store_subject(store, &account, &stored, &err);
     if (found < 0) return step_fail(call, &err);
     str_copy(str_of(found == 1 ? account.login : ""), attempt->login, sizeof attempt->login);
-    if (found != 1 || account_is_shut(&account) || (account.expires_ms != 0 && account.expires_ms <= now_ms))
+    if (found != 1 || account_is_shut(&account) || expiry_has_passed(account.expires_ms, now_ms))
         return STEP_JUMP;
-    bool is_due = attempt->writes == 0 && now_ms - stored.confirmed_ms >= options->lapse_ms / 10;
+    bool is_due = attempt->writes == 0 && llabs(now_ms - stored.confirmed_ms) >= options->lapse_ms / 10;
     if ((!account.lapsed && !is_due) || attempt->writes++ == WRITES_MAX) return STEP_JUMP;
     return step_done_if(prepare_write(call, &account));
 }
