@@ -24,11 +24,15 @@ int store_reserved(struct store *store, const char *fold, struct reservation *re
     return found;
 }
 
-int store_forget_reserved(struct store *store, struct err *err) {
-    if (STORE_RUN(store, STATEMENT_RESERVED_FORGET, err) != 0) return -1;
+void store_forget_reserved(struct store *store) {
+    if (store_begin(store, NULL) != 0) return;
+    if (STORE_RUN(store, STATEMENT_RESERVED_FORGET, NULL) != 0) {
+        store_rollback(store);
+        return;
+    }
     store->changed |= store->meta.reserved > 0;
     store->meta.reserved = 0;
-    return 0;
+    (void)store_commit(store, NULL);
 }
 
 enum outcome reserved_meet(struct store *store, const struct change *change, struct answer *answer,

@@ -13,6 +13,5 @@ struct reservation {
 // error.
 int store_reserved(struct store *store, const char *fold, struct reservation *reservation, struct err *err);
 
-// Deletes all username reservations. Call it within a transaction, and roll the transaction back if it
-// returns -1.
-int store_forget_reserved(struct store *store, struct err *err);
+// Deletes all username reservations. It uses a transaction of its own. If that fails, they expire later.
+void store_forget_reserved(struct store *store);
