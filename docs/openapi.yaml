@@ -10216,9 +10216,9 @@ components:
     Subject:
       type: [string, 'null']
       description: >-
-        The user's ID at the provider, in 1 to 255 bytes. Only admins can set it. A new value connects the
-        account, which removes its password, passkeys and sessions. Null disconnects it, which counts as
-        a new password. The current value changes nothing.
+        The user's ID at the provider, in 1 to 255 bytes. Only admins can set it. A new value
+        connects the account, which removes its password, passkeys and sessions. Null disconnects
+        it, which counts as a new password. The current value changes nothing.
       examples: ['109876543210987654321']
     NewProof:
       type: object
