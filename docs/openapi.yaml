@@ -10226,7 +10226,7 @@ components:
       required: [challenge, state, code]
       properties:
         challenge: {type: string, description: A challenge of the kind `provider`.}
-        state: {type: string, description: From the query with which the provider returned the browser.}
+        state: {type: string, description: From the query of the provider's callback.}
         code: {type: string, description: From the same query.}
     Proof:
       type: object
