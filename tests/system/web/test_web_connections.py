@@ -176,7 +176,7 @@ def test_a_server_without_a_provider_shows_nothing_of_it(start, driver):
     open_user(window, site.add_user("ben"))
     window.press("Add user")
     window.find("dialog [name=login]")
-    text = window.run("return document.querySelector('#page').textContent + document.querySelector('dialog').textContent").lower()
+    text = window.run("return document.querySelector('aside').closest('main').textContent + document.querySelector('dialog').textContent").lower()
     assert not [word for word in ("provider", "connect", "lapse") if word in text]
     show(window, "health")
     window.reads("Backups")
