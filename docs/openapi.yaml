@@ -8231,6 +8231,7 @@ components:
         expires_at: {$ref: '#/components/schemas/Time'}
         provider_subject: {type: string, description: The ID at the provider. It is private.}
         lapses_at: {$ref: '#/components/schemas/Time'}
+        other_provider: {type: string, description: The subject's issuer if it is not the server's.}
         lapsed: {const: true, description: Disabled until the provider confirms the user again.}
         admin: {const: true}
         avatar: {$ref: '#/components/schemas/ImageVersion'}

@@ -6,6 +6,8 @@
 #include "store/directory/subjects.h"
 #include "upstream/options.h"
 
+#include <string.h>
+
 static bool find_lapse(const struct account_event *event, void *lapsed_ms) {
     if (event->action.kind != HISTORY_lapsed) return true;
     *(int64_t *)lapsed_ms = event->at_ms;
@@ -17,6 +19,7 @@ int identity_json_write(struct buf *out, struct store *store, const struct accou
     struct stored_subject stored;
     int found = more.own ? store_subject(store, account, &stored, NULL) : 0;
     if (found == 1) more.subject = stored.subject;
+    if (found == 1 && strcmp(stored.issuer, upstream_options()->issuer) != 0) more.issuer = stored.issuer;
     if (found == 1 && !account->lapsed) more.lapses_ms = lapse_time(stored.confirmed_ms);
     // Neither a later outage nor another period moves a lapse that has happened. Its event is kept for a year.
     if (found == 1 && account->lapsed) {

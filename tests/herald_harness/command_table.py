@@ -12,10 +12,11 @@ from typing import Any
 
 from .avatars import png
 from .command import DONE, herald_run
-from .factors import Site
+from .factors import ADDRESS, Site
 from .mail_server import MailServer
 from .mattermost import Export, write_zip
 from .signups import Link
+from .upstream import MockProvider
 
 PASSWORD = "a long password"
 
@@ -52,6 +53,7 @@ def rows() -> tuple[Row, ...]:
 SET_UP = """
     user add boss --password PASSWORD; admin add boss; user add alice --password PASSWORD --email alice@example.org
     user add bob --password PASSWORD; user add dan; user add erin; user add frank; user add jan
+    user add judy --provider-subject 1001
     user add mia Mia Lee --email mia@example.org --email-verified yes
     user add nina --email nina@example.org; group add newcomers nina
     group add staff alice bob dan; group add band; group add interns; group add news; group add devs dan
@@ -70,7 +72,8 @@ class ExampleSite:
 
     def __init__(self, start: Any, home: Path, **options: Any) -> None:
         self.home = home
-        self.server = start(**start.keep(MailServer(home.parent)).options(), **options)
+        provider = start.keep(MockProvider()).options(address=ADDRESS)
+        self.server = start(**provider | start.keep(MailServer(home.parent)).options() | options)
         (home / "logo.png").write_bytes(png())
         (home / "users.csv").write_text("login,name\nlena,Lena Ott\n")
         (home / "site.yaml").write_text("groups:\n  family: {}\n")

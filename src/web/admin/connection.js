@@ -1,7 +1,7 @@
 // The part of a user's panel about the identity provider: whether the account is connected or has lapsed, and the actions for that.
 import { box, button, closer, fill, form, inRow, make, name, toast } from "../dom.js";
 import { confirmAction } from "../panel.js";
-import { moment } from "./problems.js";
+import { expiryText } from "./expiry.js";
 
 // A lapsed account is disabled too, but its user can return without an admin.
 /** @param {Partial<Person>} user */
@@ -15,14 +15,16 @@ export const subjectField = (provider) => ({
 });
 
 /** @param {Partial<Person>} user @param {string} provider */
-function describeLapse({ lapses_at: time = "", lapsed, disabled }, provider) {
+function describeLapse({ lapses_at: time = "", lapsed, disabled, other_provider: other }, provider) {
+  if (other)
+    return make("p", "note", `That is not this server’s provider, so the user cannot sign in${lapsed ? `, and lapsed on ${expiryText(time)}` : ""}.`);
   if (lapsed)
     return make(
       "p",
       "note",
-      `Lapsed on ${moment(time)}. The user has no access, but can return by signing in through ${provider}. To prevent that, tick “Disabled”.`,
+      `Lapsed on ${expiryText(time)}. The user has no access, but can return by signing in through ${provider}. To prevent that, tick “Disabled”.`,
     );
-  return !disabled && make("p", "soft", `Lapses on ${moment(time)}, unless ${provider} confirms the user again.`);
+  return !disabled && make("p", "soft", `Lapses on ${expiryText(time)}, unless ${provider} confirms the user again.`);
 }
 
 /**
@@ -55,7 +57,7 @@ export function connectionSection(about, entry, on) {
     const { login, disabled } = entry.now;
     const consequence = [
       name(login),
-      ` is signed out, loses app passwords and SSH keys, and can no longer sign in through ${provider}. `,
+      ` is signed out, loses app passwords and SSH keys, and can no longer sign in through a provider. `,
       disabled ? "The account stays disabled." : "In the next step, you give the user a password or a link.",
     ];
     if (!(await confirmAction(`Disconnect ${login}?`, consequence, "Disconnect"))) return;
@@ -70,18 +72,19 @@ export function connectionSection(about, entry, on) {
     toast("Enabled until the next lapse.");
   };
   const draw = () => {
-    const { provider_subject: subject, lapsed, admin, bot } = entry.now;
+    const { provider_subject: subject, other_provider: other, lapsed, admin, bot } = entry.now;
     whole.hidden = !subject && (!about.provider || !!admin || !!bot);
     if (whole.hidden) return fill(whole);
     fill(
       whole,
       make("h3", {}, "Identity provider"),
       subject
-        ? make("p", "names", `Connected to ${provider} as `, make("code", { translate: false }, name(subject)))
+        ? make("p", "names", `Connected to ${other ?? provider} as `, make("code", { translate: false }, name(subject)))
         : make("p", "soft", `Not connected to ${provider}.`),
       subject && describeLapse(entry.now, provider),
       inRow(
-        subject ? button("Disconnect…", disconnect) : make("button", { onclick: connect }, "Connect…"),
+        about.provider && (!subject || other) && make("button", { onclick: connect }, "Connect…"),
+        subject && button("Disconnect…", disconnect),
         lapsed && button("Enable for now", enable),
       ),
     );

@@ -1,5 +1,6 @@
 // Selects users in a list, and applies an action to all of them.
 import { failureList, nameList, progressBar, runBatch } from "./batch.js";
+import { isShut } from "./connection.js";
 import { box, button, closer, destructive, fill, focusedCloser, form, inRow, make, toast, when } from "../dom.js";
 import { chosenExpiry, EXPIRY_FIELD, hasExpired } from "./expiry.js";
 import { confirmGuestInGroup } from "./guests.js";
@@ -294,7 +295,7 @@ export class UserSelection extends Selection {
     const set = (day) => {
       const change = async (/** @type {Person} */ user) => {
         const stored = await this.page.herald.request("PATCH", `/v1/identities/${user.uuid}`, { expires_at: day });
-        if (stored.disabled) disabled.push(user);
+        if (isShut(stored)) disabled.push(user);
       };
       return this.apply(dialog, users, day ? `will expire on ${utcDay(day)}` : "will never expire", change, report);
     };

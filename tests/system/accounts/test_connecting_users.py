@@ -270,6 +270,21 @@ def test_without_a_provider_an_admin_can_only_disconnect(start, provider):
 
 
 @pytest.mark.long
+def test_an_account_of_another_issuer_is_marked_until_an_admin_connects_it_again(start, provider, home):
+    site = Site(start(**provider.options()))
+    user = add_connected(site)
+    assert "other_provider" not in record(site, user)
+    site.server.stop()
+    with MockProvider() as successor:
+        site.server = start.restart(site.server, **successor.options())
+        assert record(site, user)["other_provider"] == provider.issuer
+        shown = herald_run(home, "user", "show", user.login, "--data", site.server.directory).stdout
+        assert f"at {provider.issuer}, which is not the server's provider" in shown
+        assert "other_provider" not in patch(site, user, {"provider_subject": f"id-{user.login}"}).json
+        cookie_of(sign_in(site.server, successor, f"id-{user.login}"))
+
+
+@pytest.mark.long
 def test_a_former_admin_keeps_the_list_of_access_after_being_connected(site):
     boss, _ = site.add_admin(), site.add_admin()
     site.control("admin_remove", login=boss.login)

@@ -89,7 +89,7 @@ def test_json_and_csv_gain_fields_only_on_request(office):
     ("--inactive 90", USAGE, "such as 90d"), ("--inactive 3m", USAGE, "such as 90d"), ("--inactive=", USAGE, "such as 90d"),
     ("--without email", USAGE, "must be password"), ("--without password,", USAGE, "must be password"),
     ("--app wiki --app vault", USAGE, "only once"), ("--app wiko", REFUSED, "(wiko)"), ("--app=", REFUSED, "pplication"),
-    ("--status expired", USAGE, "enabled or disabled"), ("--status=", USAGE, "enabled or disabled"),
+    ("--status expired", USAGE, "enabled, disabled, lapsed"), ("--status=", USAGE, "enabled, disabled, lapsed"),
     ("--status enabled --status disabled", USAGE, "only once"),
 ])
 def test_a_wrong_filter_lists_nobody(office, filters, status, error):

@@ -122,6 +122,7 @@ def test_every_administrative_command_runs_without_credentials_and_leaves_no_tok
     shell("group options staff --notify all")  # A cluster with a node of 0.3.0 refuses this option.
     for line in "mail test ann@example.org", "mail status", "group add new", "mail invite new", "mail invitations":
         shell(line)
+    assert "is not connected" in shell("user disconnect cleo", REFUSED).stderr
     history = [json.loads(line) for line in shell("user history cleo --json").stdout.splitlines()]
     assert {event["by"]["kind"] for event in history} == {"server"}
     shell.background("top").wait_out()

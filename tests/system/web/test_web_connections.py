@@ -170,6 +170,20 @@ def test_the_health_page_names_the_next_lapse_and_a_failing_provider(start, driv
         window.reads("1 user matches")
 
 
+def test_a_user_of_another_issuer_can_be_connected_again(start, driver, provider):
+    site = Provider(with_admin(start(**provider.options())))
+    ben = add_connected(site, "ben")
+    site.server.stop()
+    with MockProvider() as successor:
+        window = signed_in(driver, start.restart(site.server, **successor.options()))
+        open_user(window, ben)
+        has_rows(window, "ben other provider", "mara admin")
+        window.reads(f"Connected to {provider.issuer} as id-ben")
+        window.press("Connect…")
+        window.type("dialog [name=provider_subject]", "42\n")
+        has_rows(window, "ben connected", "mara admin")
+
+
 def test_a_server_without_a_provider_shows_nothing_of_it(start, driver):
     site = Provider(with_admin(start()))
     window = signed_in(driver, site.server)
