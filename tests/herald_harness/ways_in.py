@@ -11,6 +11,7 @@ from . import forward
 from .clock import Deadline
 from .directory import Ldap, ldap_port, user_dn
 from .factors import cookie_of
+from .lapses import add_connected, try_sign_in
 from .logouts import await_due, token_of
 from .names import new_name
 from .openid import User, error_of, sid_of
@@ -31,12 +32,12 @@ def succeeded(result: int, success: int = 200, refusal: int = 401) -> bool:
 class WaysIn:
     """The user has applications of their own, which admit only `group`. `cleanup` closes the connections.
 
-    The session begins with `factor`: "password", "passkey" or "code". With codes, other clients use an app password.
-    `settings` apply to the protected site and to the applications that use OpenID Connect."""
+    The session begins with `factor`: "password", "passkey", "code" or "provider". With the last two, other clients use
+    an app password. `settings` apply to the protected site and to the applications that use OpenID Connect."""
 
     def __init__(self, site: Any, receiver: Receiver, cleanup: contextlib.ExitStack, factor: str = "password",
                  **settings: object) -> None:
-        self.site, self.receiver, self.user = site, receiver, site.add_user()
+        self.site, self.receiver, self.user = site, receiver, add_connected(site) if factor == "provider" else site.add_user()
         self.path, self.group = f"/v1/identities/{self.user.uuid}", site.add_group(self.user)
         self.password = self.user.password
         self.sign_in = self._set_up_factor(factor)
@@ -67,6 +68,9 @@ class WaysIn:
             authenticator = site.enrol(user)
             self.password = site.add(user, authenticator.cookie, "app_password", label="phone")["password"]
             return lambda: cookie_of(site.session(user, code=authenticator.recovery_codes.pop()))
+        if factor == "provider":
+            self.password = site.add(user, cookie_of(try_sign_in(site, user)), "app_password", label="phone")["password"]
+            return lambda: cookie_of(try_sign_in(site, user))
         if factor == "passkey":
             passkey = site.add_passkey(user)
             return lambda: cookie_of(site.use_passkey(passkey))
