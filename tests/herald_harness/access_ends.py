@@ -1,6 +1,6 @@
 """The rows of "What ends access" in SECURITY.md, and the ways to cause each of them for a user of ways_in.py.
 
-The site must have an admin in `chief`."""
+The site must have an admin in `chief`, and its MockProvider in `upstream`."""
 
 import re
 from collections.abc import Callable
@@ -9,6 +9,7 @@ from typing import Any
 
 from .expiry import await_disabled
 from .factors import credentials_of
+from .lapses import let_lapse
 from .names import new_secret
 from .server import ROOT
 from .ways_in import WaysIn
@@ -127,6 +128,9 @@ ENDS = {
         "expire": case(expire),
         "delete": case(lambda site, ways: site.manage("DELETE", ways.path)),
         "erase": case(lambda site, ways: site.manage("POST", f"{ways.path}/erasure")),
+    },
+    "The account [lapses](docs/reference/account-lifecycle.md#lapses)": {
+        "lapse": case(lambda site, ways: let_lapse(site, ways.user), factor="provider"),
     },
     "Newer sessions evict the session": {"evict": case(evict_session)},
     "The application revokes its token": {"revoke the tokens": case(revoke_tokens)},

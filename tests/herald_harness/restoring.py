@@ -11,6 +11,7 @@ from .command import DONE, herald_run
 from .factors import ADDRESS, Site
 from .names import new_name
 from .server import Server
+from .upstream import MockProvider
 
 OPTIONS = {"address": ADDRESS, "anonymous": "refuse", **directory.OPTIONS}
 
@@ -42,9 +43,10 @@ for condition, right in ("1", "member of"), ("NOT muted", "posts in"), ("moderat
 
 
 class Restorable(Site):
-    def __init__(self, home: Path, data: Path) -> None:
-        self.home, self.data = home, data
-        super().__init__(Server(data, **OPTIONS), ADDRESS)
+    def __init__(self, home: Path, data: Path, upstream: MockProvider | None = None) -> None:
+        self.home, self.data, self.upstream = home, data, upstream
+        self.options = OPTIONS | (upstream.options(address=ADDRESS) if upstream else {})
+        super().__init__(Server(data, **self.options), ADDRESS)
         self.chief = self.add_admin()
 
     def run(self, *words: object) -> Any:
@@ -61,7 +63,7 @@ class Restorable(Site):
         return path
 
     def start(self) -> None:
-        self.server = self.server.restart(**OPTIONS)
+        self.server = self.server.restart(**self.options)
 
     def restore(self, backup: Path, *options: str) -> Any:
         self.server.finish()

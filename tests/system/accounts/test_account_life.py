@@ -25,6 +25,7 @@ from herald_harness.receiver import Receiver
 from herald_harness.server import ROOT, Server
 from herald_harness.ssh_keys import new_key
 from herald_harness.unix import add_unix
+from herald_harness.upstream import MockProvider
 from herald_harness.ways_in import WaysIn, publish_marker
 
 
@@ -50,12 +51,13 @@ TABLE = read_table()
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
-    with contextlib.closing(MailServer(tmp_path_factory.mktemp("smtp"))) as smtp, PushService() as push:
-        server = Server(tmp_path_factory.mktemp("life") / "data", address=ADDRESS, push_origins=push.origin,
-                        anonymous="refuse", **smtp.options(), **directory.OPTIONS)
+    with contextlib.closing(MailServer(tmp_path_factory.mktemp("smtp"))) as smtp, PushService() as push, \
+            MockProvider() as upstream:
+        server = Server(tmp_path_factory.mktemp("life") / "data", push_origins=push.origin, anonymous="refuse",
+                        **upstream.options(address=ADDRESS), **smtp.options(), **directory.OPTIONS)
         site = Site(server, ADDRESS)
         site.smtp, site.chief = smtp, site.add_admin()
-        site.push = push
+        site.push, site.upstream = push, upstream
         site.tv = forward.Site(site, app_passwords=True)
         yield site
         server.finish()

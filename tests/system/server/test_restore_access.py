@@ -15,14 +15,16 @@ from herald_harness.receiver import Receiver
 from herald_harness.restoring import Restorable
 from herald_harness.ssh_keys import new_key
 from herald_harness.unix import add_unix
+from herald_harness.upstream import MockProvider
 from herald_harness.ways_in import WaysIn
 
 
 @pytest.fixture
 def site(home, tmp_path):
-    site = Restorable(home, tmp_path / "data")
-    yield site
-    site.server.finish()
+    with MockProvider() as upstream:
+        site = Restorable(home, tmp_path / "data", upstream)
+        yield site
+        site.server.finish()
 
 
 def post(site, author, room, text):
