@@ -8423,6 +8423,7 @@ components:
         connected: {const: true, description: The account signs in through the provider.}
         lapses_at: {$ref: '#/components/schemas/Time'}
         renew: {const: true, description: A new proof would postpone `lapses_at`.}
+        renew_every: {type: integer, description: "With `renew`, the seconds between renewals."}
         lapses_soon: {const: true, description: At most a quarter of `provider_lapse` is left.}
         from_signup: {const: true, description: The account was created through a sign-up link.}
         signup_requests:
@@ -8827,6 +8828,7 @@ components:
         account:
           $ref: '#/components/schemas/Uuid'
           description: With `confirm`, that user. Send it as `Herald-Account` with the confirmation.
+        fresh: {type: boolean, description: Present if the upstream provider must ask again.}
         login_hint: {type: string, description: The username that the application suggests.}
         scopes: {type: array, items: {type: string}}
         location:
@@ -9018,6 +9020,7 @@ components:
       properties:
         login: {type: string}
         name: {type: string}
+        admin: {type: boolean, description: Present for an admin.}
     NewChallenge:
       type: object
       additionalProperties: false

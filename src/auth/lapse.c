@@ -59,6 +59,9 @@ void lapse_write_session(struct json_writer *json, struct store *store, const st
     json_put_time(json, "lapses_at", lapse_time(subject.confirmed_ms));
     if (strcmp(subject.issuer, upstream_options()->issuer) != 0)
         return; // No sign-in could confirm the account.
-    if (now_ms - subject.confirmed_ms >= period_ms() / 10) json_put_bool(json, "renew", true);
+    if (now_ms - subject.confirmed_ms >= period_ms() / 10) {
+        json_put_bool(json, "renew", true);
+        json_put_int(json, "renew_every", period_ms() / 10 / 1000);
+    }
     if (now_ms >= lapse_reminder_time(subject.confirmed_ms)) json_put_bool(json, "lapses_soon", true);
 }

@@ -394,6 +394,11 @@ function stay(about, isFresh) {
     watchServers(page, left.signal);
     watchAbout(page, left.signal);
     watchApps(left.signal);
+    if (me?.connected && about.provider)
+      herald.load(loadRenewal, left.signal).then(
+        ({ watchLapse }) => watchLapse(page, left.signal),
+        () => {},
+      );
     watchVersion(left.signal, isFresh);
     herald.on("change", () => (me && !herald.me ? leave() : drawStatus()), left.signal);
     herald.on("recover", retry, left.signal);
@@ -403,7 +408,7 @@ function stay(about, isFresh) {
 }
 
 // Returns the owner of a password link. If the link is no longer valid, explains that and resolves to null afterwards.
-/** @param {string} link @returns {Promise<{login: string, name: string} | null>} */
+/** @param {string} link @returns {Promise<{login: string, name: string, admin?: true} | null>} */
 async function linkOwner(link) {
   const owner = await insist(() => herald.request("POST", "/v1/links/check", { link })).catch(() => null);
   if (owner) return owner;
@@ -412,6 +417,7 @@ async function linkOwner(link) {
   return null;
 }
 
+const loadRenewal = () => import("./account/provider_renewal.js");
 const loadVerification = () => loadForLink(() => import("./account/account_email.js"));
 
 // The Back button and a restored browser session take the page from the cache, without asking the server.
@@ -449,11 +455,15 @@ async function start() {
   await Promise.all([insist(() => herald.loadAbout()), secret || resume()]);
   const { about } = herald;
   byId("place").textContent = document.title = siteName(about);
+  if (herald.me?.renew && about.provider && !signup && !verification)
+    await loadRenewal()
+      .then(({ renewSilently }) => renewSilently(herald))
+      .catch(() => {});
   const owner = secret ? await linkOwner(secret) : null;
   if (!owner) forgetLink("link");
   if (secret && !owner) await resume();
-  /** @type {{login?: string, words?: string, isSpent?: true, hasSignedUp?: true} | undefined} */
-  let prompt;
+  /** @type {{login?: string, words?: string, isSpent?: true, hasSignedUp?: true, admin?: true} | undefined} */
+  let prompt = owner ?? undefined;
   if (signup) {
     const module = await loadForLink(() => import("./account/signup.js"));
     prompt = { login: await module?.signUp(herald, signup, insist, signOut) };

@@ -19,6 +19,7 @@ def shell(tmp_path, monkeypatch):
     needs.program("git")
     monkeypatch.setattr(sources, "ROOT", tmp_path)
     monkeypatch.setenv("TRAEFIK", "unused")
+    monkeypatch.setenv("GITEA", "unused")
     for name in "scripts/test", "tests/house/changed-files":
         (tmp_path / name).parent.mkdir(parents=True)
         shutil.copy(ROOT / name, tmp_path / name)

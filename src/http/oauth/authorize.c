@@ -20,6 +20,7 @@
 #include "http/oauth/provider.h"
 #include "http/oauth/unregistered.h"
 #include "oauth/scope.h"
+#include "upstream/options.h"
 
 #include <string.h>
 
@@ -370,6 +371,9 @@ static enum step_result step_continue(struct call *call) {
     if (is_for_site(state)) json_put_bool(&json, "protected_site", true);
     // forward_routes.c asks for a confirmation only after it has refused a form.
     if (is_for_site(state) && state->request.confirms) json_put_bool(&json, "unsent_form", true);
+    if (decision == OAUTH_NEEDS_SIGN_IN && upstream_options()->issuer[0] != '\0' &&
+        (session.present || state->request.not_before_ms > 0))
+        json_put_bool(&json, "fresh", true);
     if (state->request.login_hint[0] != '\0') json_put_text(&json, "login_hint", state->request.login_hint);
     return oauth_send_json(call, 200, &json);
 }

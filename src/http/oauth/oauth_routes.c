@@ -130,6 +130,7 @@ static const char *const schemas[] = {
     "        account:",
     "          $ref: '#/components/schemas/Uuid'",
     "          description: With `confirm`, that user. Send it as `Herald-Account` with the confirmation.",
+    "        fresh: {type: boolean, description: Present if the upstream provider must ask again.}",
     "        login_hint: {type: string, description: The username that the application suggests.}",
     "        scopes: {type: array, items: {type: string}}",
     "        location:",

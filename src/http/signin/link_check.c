@@ -14,7 +14,7 @@ static void respond_with_owner(struct call *call, const struct account *account)
     call_fresh(call);
     if ((buf_append_text(out, "{\"login\":") | value_write_text(out, str_of(account->login)) |
          buf_append_text(out, ",\"name\":") | value_write_text(out, str_of(account->name)) |
-         buf_append_text(out, "}")) != 0)
+         buf_append_text(out, account->admin ? ",\"admin\":true}" : "}")) != 0)
         call->conn->doomed = true;
     call->secret = true;
     call_json(call, 200);
@@ -61,6 +61,7 @@ static const char *const schemas[] = {
     "      properties:",
     "        login: {type: string}",
     "        name: {type: string}",
+    "        admin: {type: boolean, description: Present for an admin.}",
     NULL,
 };
 

@@ -64,7 +64,9 @@ export function authenticatorApp(state) {
       make(
         "p",
         "soft",
-        t("Off. With two-factor authentication, signing in needs your password and a code from an app on your phone."),
+        state.page.herald.me?.connected
+          ? t("Off. With two-factor authentication, signing in also needs a code from an app on your phone.")
+          : t("Off. With two-factor authentication, signing in needs your password and a code from an app on your phone."),
       ),
       inRow(button(t("Set up authenticator app"), () => setUpTotp(state))),
     );
@@ -74,9 +76,11 @@ export function authenticatorApp(state) {
       state,
       totp,
       t("Remove the authenticator app?"),
-      t(
-        "Your password alone will sign you in again, and your recovery codes will be deleted. Applications that require a second factor will no longer accept your sign-ins with a code.",
-      ),
+      state.page.herald.me?.connected
+        ? t("Signing in will no longer need a code, and your recovery codes will be deleted.")
+        : t(
+            "Your password alone will sign you in again, and your recovery codes will be deleted. Applications that require a second factor will no longer accept your sign-ins with a code.",
+          ),
     );
   return section(
     t("Authenticator app"),

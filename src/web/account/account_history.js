@@ -29,6 +29,11 @@ const titles = () => ({
   "signed_in totp": t("Signed in with the authenticator app"),
   "signed_in recovery_code": t("Signed in with a recovery code"),
   "signed_in passkey": t("Signed in with a passkey"),
+  "signed_in provider": t("Signed in with the identity provider"),
+  connected: t("Connected to the identity provider"),
+  disconnected: t("Disconnected from the identity provider"),
+  lapsed: t("Access paused, because the identity provider had not confirmed it"),
+  returned: t("Access restored by the identity provider"),
   grant_made: t("Signed in to an application"),
   link_made: t("Password link created"),
   password_changed: t("Password changed"),
@@ -101,7 +106,9 @@ function row({ at, event, by, address, detail, count, first_at: firstAt }, isGue
       "soft small",
       ...separated(
         make("time", { dateTime: at }, moment.format(Date.parse(at))),
-        !(by.kind === "user" && ["signed_in", "grant_made"].includes(event)) && event !== "expired" && actorOf(by, isGuest),
+        !(by.kind === "user" && ["signed_in", "grant_made"].includes(event)) &&
+          !["expired", "lapsed", "returned"].includes(event) &&
+          actorOf(by, isGuest),
         address && name(address),
         count > 1 &&
           tn("{count} time since {time}", "{count} times since {time}", count, { time: moment.format(Date.parse(firstAt)) }),

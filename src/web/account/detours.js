@@ -1,5 +1,7 @@
 // Keeps what a sign-in needs in order to continue after a reload, or after a detour to reset a password or add a second factor.
 
+// The key in sessionStorage for the trip to the upstream provider (provider.js).
+export const PROVIDER_TRIP = "provider trip";
 const APPLICATION = "application sign-in";
 // A reset link works for this long.
 const DETOUR_MS = 3_600_000;

@@ -23,10 +23,10 @@ import { isOutcomeUnknown } from "../refusals.js";
 import { inUserLanguage } from "../view_language.js";
 import { t, withNodes } from "../language.js";
 
-const LOGIN = { name: "login", label: t("Username"), autocomplete: "username" };
+export const LOGIN = { name: "login", label: t("Username"), autocomplete: "username" };
 const PASSWORD = { name: "password", label: t("Password"), type: "password", autocomplete: "current-password" };
 const NEW_PASSWORD = { ...PASSWORD, autocomplete: "new-password" };
-const CODE = {
+export const CODE = {
   name: "code",
   label: t("Authentication code"),
   hint: t("From your authenticator app, or a recovery code"),
@@ -89,9 +89,10 @@ export const hasPasskeys = ({ address }) =>
 
 /**
  * Like form(), for fields that include CODE. That field stays hidden until the server asks for a code.
- * @param {Field[]} fields @param {string} action @param {(values: Record<string, any>) => Promise<unknown>} send @param {Content} more
+ * @param {(Field | HTMLElement)[]} fields @param {string} action
+ * @param {(values: Record<string, any>) => Promise<unknown>} send @param {Content} more
  */
-function signInForm(fields, action, send, ...more) {
+export function signInForm(fields, action, send, ...more) {
   const whole = form(
     fields,
     action,
@@ -177,6 +178,27 @@ function passkeyButton({ herald, about }, done, mustKeep = false) {
   return one;
 }
 
+/** @param {Pick<Page, "herald" | "about">} page @param {ProviderErrand} errand */
+export const goToProvider = async (page, errand) =>
+  (await import("./provider.js").catch(explainImport)).leaveForProvider(page, errand);
+
+/**
+ * Returns the fields of a form, which starts with "Continue with NAME" if the server has a provider.
+ * @param {Pick<Page, "herald" | "about">} page @param {ProviderErrand | false} errand
+ * @param {Field[]} fields @param {Field[]} keep The checkbox, if there is one, applies to both ways.
+ */
+export function withProvider(page, errand, fields, ...keep) {
+  const { provider } = page.about;
+  if (!provider || !errand) return [...fields, ...keep];
+  // A dialog would cover a toast.
+  const wrong = make("p", { className: "wrong", role: "alert" });
+  const go = () => goToProvider(page, { keep: !!one.form?.querySelector("[name=keep]:checked"), ...errand });
+  const one = button(t("Continue with {provider}", { provider }), () => go().catch((why) => (wrong.textContent = why.message)), {
+    className: "main provider",
+  });
+  return [one, wrong, ...keep, ...(fields.length ? [make("p", "soft second-part", t("Or use a password:")), ...fields] : [])];
+}
+
 // The user is already signed in, so a failure only skips the offer to reactivate a passkey.
 /** @param {Herald} herald @returns {Promise<boolean>} */
 const hasSuspendedPasskey = (herald) =>
@@ -196,7 +218,7 @@ export function showGate(about, title, words, content, more) {
   // The menu reloads the page, which would lose the result of a finished step.
   if (content.querySelector("input")) content.append(languageMenu());
   byId("page").replaceChildren(make("main", "gate", content));
-  (content.querySelector("input") || content.querySelector("button"))?.focus();
+  /** @type {HTMLElement | null} */ (content.querySelector(".provider, input") || content.querySelector("button"))?.focus();
 }
 
 /** @param {string} sentence */
@@ -210,9 +232,10 @@ export const noAdminHint = () =>
  * Shows the sign-in screen. Resolves when the user has signed in or continues anonymously.
  * @param {Page} page @param {string} secret The token of a password reset link, or empty.
  * @param {string} [owner] The username of the link's owner.
- * @param {{name: string, destination: Content[0], login?: string}} [app] The application that the user signs in to, the
- * paragraph that says where the browser goes afterwards, and the username to suggest.
- * @param {{login?: string, words?: string, hasSignedUp?: true}} [prompt] The presets that follow from a sign-up or its e-mail.
+ * @param {{name: string, destination: Content[0], login?: string, fresh?: boolean}} [app] The application that the user signs in to,
+ * the paragraph that says where the browser goes afterwards, the username to suggest, and whether the provider must ask again.
+ * @param {{login?: string, words?: string, hasSignedUp?: true, admin?: true}} [prompt] The presets that follow from a sign-up
+ * or a link.
  * @returns {Promise<void>}
  */
 export function gate(page, secret, owner, app, prompt) {
@@ -258,7 +281,12 @@ export function gate(page, secret, owner, app, prompt) {
             ? t("Sign in to open your applications.")
             : (prompt?.words ?? t("Sign in to read and send messages.")),
         signInForm(
-          [{ ...LOGIN, value: (app ?? prompt)?.login }, PASSWORD, CODE, keepField(prompt?.hasSignedUp)],
+          withProvider(
+            page,
+            { mode: app?.fresh ? "fresh" : undefined },
+            [{ ...LOGIN, value: (app ?? prompt)?.login }, PASSWORD, CODE],
+            keepField(prompt?.hasSignedUp),
+          ),
           t("Sign in"),
           async ({ login, password, keep, code }) => {
             await herald.signIn(login, password, keep, code);
@@ -285,12 +313,16 @@ export function gate(page, secret, owner, app, prompt) {
           link(t("Already have an account? Sign in"), signIn),
         ),
       );
+    // An admin cannot be connected.
+    const connects = !!about.provider && about.has_admin && !prompt?.admin;
     const choose = () =>
       show(
-        t("Choose a password"),
-        t("Your username is {username}. You will sign in with it and this password.", { username: owner ?? "" }),
+        connects ? t("Choose how you sign in") : t("Choose a password"),
+        connects
+          ? t("Your username is {username}.", { username: owner ?? "" })
+          : t("Your username is {username}. You will sign in with it and this password.", { username: owner ?? "" }),
         signInForm(
-          [NEW_PASSWORD, CODE, keepField()],
+          withProvider(page, connects && { link: secret, login: owner, mode: "fresh" }, [NEW_PASSWORD, CODE], keepField()),
           t("Sign in"),
           async ({ password, code, keep }) => {
             const me = await herald
@@ -342,20 +374,32 @@ export function gate(page, secret, owner, app, prompt) {
   });
 }
 
+/** @param {Pick<Page, "herald" | "about">} page */
+const usesProvider = ({ herald, about }) => about.provider && /** @type {Me | null} */ (herald.me)?.connected;
+
 /**
- * Returns the form with which the page's user signs in again, with a password and any code, or with a passkey.
+ * Returns the form with which the page's user signs in again, with a password and any code, a passkey, or the provider.
  * @param {Pick<AppPage, "herald" | "about">} page @param {boolean} mustKeep Keeps the session, instead of offering the choice.
  * @param {() => void} done @param {Content} more
  */
 export function reauthenticationForm(page, mustKeep, done, ...more) {
   const { herald } = page,
-    login = herald.me?.login ?? "";
+    login = herald.me?.login ?? "",
+    errand = { login, ...(mustKeep && { keep: true }) },
+    keep = mustKeep ? [] : [{ ...KEEP, checked: herald.kept }];
+  if (usesProvider(page)) {
+    const whole = form(withProvider(page, errand, [], ...keep), "", async () => {}, ...more);
+    whole.querySelector(".row > .main")?.remove();
+    return whole;
+  }
   return signInForm(
-    [
-      { ...PASSWORD, label: t("Password for {username}", { username: login }) },
-      CODE,
-      ...(mustKeep ? [] : [{ ...KEEP, checked: herald.kept }]),
-    ],
+    // Connecting the account on another device ends this session.
+    withProvider(
+      page,
+      herald.state === "ended" && !herald.me?.admin && errand,
+      [{ ...PASSWORD, label: t("Password for {username}", { username: login }) }, CODE],
+      ...keep,
+    ),
     mustKeep ? t("Stay signed in") : t("Sign in"),
     async ({ password, code, keep }) => {
       await herald.signIn(login, password, mustKeep || keep, code);
@@ -384,7 +428,7 @@ export function signInAgain(page, signal) {
       page,
       false,
       signedIn,
-      ended && link(t("Forgot password?"), () => forgotPassword(page)),
+      ended && !usesProvider(page) && link(t("Forgot password?"), () => forgotPassword(page)),
       ended ? link(t("Use another account"), () => herald.signOut()) : closer(t("Not now")),
     );
     const dialog = box(
@@ -393,11 +437,15 @@ export function signInAgain(page, signal) {
         "p",
         {},
         ...withNodes(
-          ended
-            ? t(
-                "Your session has ended. Enter your password to continue, {username}. Your unsent text is kept, unless you use another account.",
-              )
-            : t("Enter your password to continue, {username}. Your unsent text is kept."),
+          usesProvider(page)
+            ? ended
+              ? t("Your session has ended, {username}. Your unsent text is kept, unless you use another account.")
+              : t("This needs a recent sign-in, {username}. You will return to this page, and can then repeat your last step.")
+            : ended
+              ? t(
+                  "Your session has ended. Enter your password to continue, {username}. Your unsent text is kept, unless you use another account.",
+                )
+              : t("Enter your password to continue, {username}. Your unsent text is kept."),
           { username: name(login) },
         ),
       ),

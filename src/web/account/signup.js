@@ -3,7 +3,7 @@ import { form, make, name, setPasswordMin, siteName } from "../dom.js";
 import { Refused } from "../herald.js";
 import { forgetLink, storeReceipt } from "./detours.js";
 import { inform } from "./forgot_password.js";
-import { keepField, link, newAccountFields, showGate } from "./signin.js";
+import { keepField, link, newAccountFields, showGate, withProvider } from "./signin.js";
 import { language, t } from "../language.js";
 
 /** @type {Record<string, string>} */
@@ -136,22 +136,28 @@ class Visit {
     const { about } = this.herald,
       [login, fullName, password] = newAccountFields(),
       groups = new Intl.ListFormat(language, { type: "unit" }).format(offer.groups.map((group) => group.name));
-    const steps = offer.needs_approval
+    let steps = offer.needs_approval
       ? t("Choose a username and a password. An admin must approve your account.")
       : t("Choose a username and a password.");
+    if (about.provider) steps = offer.needs_approval ? t("An admin must approve your account.") : "";
+    const signup = { secret: this.secret, needsApproval: offer.needs_approval, room: offer.groups[0]?.uuid };
     setPasswordMin(offer.password_min);
     showGate(
       about,
       t("Join {site}", { site: siteName(about) }),
       offer.guest ? `${t("You join as a guest, and will see only the rooms to which you are added.")} ${steps}` : steps,
       form(
-        [
-          { ...login, value: progress().unanswered },
-          about.private || offer.guest ? { ...fullName, hint: t("Optional. Only an admin can change it later.") } : fullName,
-          about.mail ? { ...EMAIL, hint: t("Optional. You need it to reset a forgotten password.") } : EMAIL,
-          password,
+        withProvider(
+          { herald: this.herald, about },
+          { signup },
+          [
+            { ...login, value: progress().unanswered },
+            about.private || offer.guest ? { ...fullName, hint: t("Optional. Only an admin can change it later.") } : fullName,
+            about.mail ? { ...EMAIL, hint: t("Optional. You need it to reset a forgotten password.") } : EMAIL,
+            password,
+          ],
           ...(offer.needs_approval ? [] : [keepField(true)]),
-        ],
+        ),
         offer.needs_approval ? t("Request account") : t("Create account"),
         (values) => this.#submit(offer, values),
         link(t("Already have an account? Sign in"), () => this.done(loginInput().value.trim())),

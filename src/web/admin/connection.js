@@ -39,7 +39,11 @@ export function connectionSection(about, entry, on) {
   const connect = () => {
     const dialog = box(
       `Connect ${entry.now.login} to ${provider}`,
-      make("p", {}, "The user is signed out, and loses the password, passkeys and unused links. App passwords and SSH keys stay."),
+      make(
+        "p",
+        {},
+        "The user is signed out, and loses the password, passkeys and unused links. App passwords and SSH keys stay.",
+      ),
       form(
         [subjectField(provider)],
         "Connect",

@@ -190,7 +190,8 @@ export const open = (root, { herald, about }) => {
         if (differs(backups, backup ?? null)) fill(backups, ...backupFacts(backup));
         const isFailing = listed.some((one) => one.name === "provider");
         upstream.hidden = !provider;
-        if (provider && differs(upstream, [provider, isFailing])) fill(upstream, ...providerFacts(provider, isFailing, about.provider));
+        if (provider && differs(upstream, [provider, isFailing]))
+          fill(upstream, ...providerFacts(provider, isFailing, about.provider));
         const path = `/v1/load?since=${steps[steps.length - 1]?.at || 0}`;
         const { cores, numbers, steps: more } = await herald.request("GET", path, undefined, { Prefer: "room-messages" });
         steps.push(

@@ -351,7 +351,11 @@ export class UserSelection extends Selection {
       disabled && make("p", "soft", "Any access that Herald cannot end is listed afterwards."),
       !disabled &&
         lapsed > 0 &&
-        make("p", "note", `This restores the app passwords and SSH keys of ${people(lapsed)} whom the provider has not confirmed in time.`),
+        make(
+          "p",
+          "note",
+          `This restores the app passwords and SSH keys of ${people(lapsed)} whom the provider has not confirmed in time.`,
+        ),
       !disabled &&
         expired > 0 &&
         make(

@@ -39,7 +39,10 @@ class RequestSelection extends Selection {
     const asGuest = checkbox(requests.length > 1 ? "Approve as guests" : "Approve as a guest", GUEST_HINT);
     /** @param {Person} request */
     const send = ({ uuid }) =>
-      this.herald.request(approves ? "POST" : "DELETE", `/v1/signup-requests/${uuid}${asGuest.input.checked ? "?guest=true" : ""}`);
+      this.herald.request(
+        approves ? "POST" : "DELETE",
+        `/v1/signup-requests/${uuid}${asGuest.input.checked ? "?guest=true" : ""}`,
+      );
     const confirm = button(
       approves ? "Approve" : "Reject",
       () => this.apply(dialog, requests, approves ? "approved" : "rejected", send),
@@ -86,7 +89,13 @@ function requestSection({ herald, about }, reload) {
         " ",
         name(request.name),
         guestMark(request),
-        details(roomsAndGroups(request), request.email, ...providerFacts(request, about.provider), date(request.created_at), request.created_from),
+        details(
+          roomsAndGroups(request),
+          request.email,
+          ...providerFacts(request, about.provider),
+          date(request.created_at),
+          request.created_from,
+        ),
       ),
     );
   const { foot, load } = list(body, ask, row, (count) => [count ? HOW_TO_DECIDE : "No requests are waiting."], Infinity);

@@ -132,7 +132,8 @@ async function credentialSections(herald, entry, path, changed) {
             name(entry.now.login),
             `. Sessions that began with a passkey end, and the others lose their second factor. The ${entry.now.provider_subject ? "provider" : "password"} alone will then sign in, so make sure that the request really comes from this user.`,
           ),
-          !entry.now.provider_subject && make("p", {}, "If the device may have been stolen, first check the user's e-mail address and set a new password."),
+          !entry.now.provider_subject &&
+            make("p", {}, "If the device may have been stolen, first check the user's e-mail address and set a new password."),
           form(
             [],
             "Reset",

@@ -1,6 +1,6 @@
 // The dialogs in which users choose their notifications for this device.
 import { reauthenticationForm } from "../account/signin.js";
-import { isEnabled, needsPush, permission, pushChoice, pushWorks } from "./chat_alerts.js";
+import { isEnabled, needsPush, permission, PUSH_LOST, pushChoice, pushWorks } from "./chat_alerts.js";
 import { notificationObstacle, pushObstacle, turnPushOff, turnPushOn } from "./chat_push.js";
 import { box, closer, inRow, make, toast } from "../dom.js";
 import { t } from "../language.js";
@@ -26,6 +26,8 @@ export function offerToKeep(herald) {
     ),
     reauthenticationForm({ herald, about: herald.about }, true, close, closer(t("Not now"))),
   );
+  // A connected user signs in on the provider's page. Afterwards the chat finds this choice, and subscribes.
+  if (herald.me?.connected) addEventListener("pagehide", () => pushChoice(herald).set(PUSH_LOST), { signal: closed.signal });
   // The user can also sign in elsewhere meanwhile, such as in another tab.
   herald.on("change", () => herald.kept && close(), closed.signal);
   return new Promise((done) => dialog.addEventListener("close", () => (closed.abort(), done(herald.kept))));

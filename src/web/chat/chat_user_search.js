@@ -69,7 +69,9 @@ export class Mentions {
       { isComplete, rows } = this.#members;
     if (isDirect || isPublic || (isGeneral && isLarge && !this.#hasAllMatches(text)) || (this.#hasFailed && !isComplete))
       return this.#state.people.all.filter((user) => !isDirect || user.uuid === uuid);
-    return [...(isComplete ? rows : this.#found).values()].filter(({ disabled, lapsed }) => !disabled || lapsed).sort(byDisplayName);
+    return [...(isComplete ? rows : this.#found).values()]
+      .filter(({ disabled, lapsed }) => !disabled || lapsed)
+      .sort(byDisplayName);
   }
 
   // Returns the names of the groups to choose from, or a promise while they are loaded.

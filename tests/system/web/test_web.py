@@ -17,7 +17,8 @@ from herald_harness.server import ROOT
 FIRST_LOAD_MOST = 120_000  # The bytes of an admin's page and its files, as they are sent.
 OLDEST_BROWSERS = "chrome100,firefox98,safari15.4"  # For signing in, as docs/faq.md says.
 PACK = [sys.executable, "-B", ROOT / "src/web/pack.py", "esbuild"]
-VERSION = re.compile(r"\.[0-9a-f]{16}(?=\.)")
+# Without these parts, an address names a file on its own. The login page has copies of some modules.
+VERSION = re.compile(r"\.[0-9a-f]{16}(?=\.)|(?<=/web/)login_")
 
 
 @pytest.fixture
@@ -144,7 +145,7 @@ def test_only_addresses_with_a_version_are_immutable(http):
             continue
         assert answer.header("cache-control") == "max-age=31536000, immutable", path
         assert http.request("GET", VERSION.sub("", path), check=False).header("cache-control") == "no-cache"
-        other = http.request("GET", VERSION.sub(".0123456789abcdef", path), check=False)
+        other = http.request("GET", re.sub("[0-9a-f]{16}", "0123456789abcdef", path), check=False)
         assert (other.status, other.header("cache-control")) == (404, "no-store")
 
 
@@ -214,7 +215,7 @@ def test_a_changed_file_gets_a_new_address_and_so_do_the_files_that_refer_to_it(
     ({"health": 'import("./dom.js");\n'}, "health.js refers to dom.js"),
     ({"health": "herald.pin();\n"}, "health.js calls pin()"),
     ({"herald": "function find() {\n  return this.history();\n}\n"}, "herald.js calls history()"),
-    ({"passkey": 'import { make } from "./dom.js";\n'}, "would start the web UI"),
+    ({"passkey": 'import("./app.js");\n'}, "would start the web UI"),
     ({"health": "const = 1;\n"}, "health.js:"),
     ({"herald": "class Other {\n  edit() {\n  }\n}\n"}, "herald.js has changed"),
 ])
