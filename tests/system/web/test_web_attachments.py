@@ -239,7 +239,7 @@ def test_a_missing_file_offers_a_retry(start, team, chat):
     chat.visit("bob", "7b").reads("Unavailable for now")
     chat.find(".image-notice button")
     chat.click("[download='notes.txt']")
-    chat.reads(f"notes.txt was not downloaded: {refusal.json['detail']}")
+    chat.reads(f"notes.txt was not downloaded: {refusal.json['detail'].capitalize()}.")
     team.server.stop()
     for file in image, notes:
         (chat.folder / file).rename(path_on_disk(team.server, file))

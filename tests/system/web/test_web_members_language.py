@@ -53,7 +53,7 @@ def test_no_marked_refusal_names_an_option_to_a_member(page):
     ("auth/webauthn.c", "the passkey's client data"), ("stream/publish.h", "herald.public_stream")])
 def test_a_refusal_for_programs_is_reworded_for_members(page, file, words):
     detail, *_ = re.findall(rf'"([^"\n]*{re.escape(words)}[^"\n]*)"', re.sub(r'"[\s\\]+"', "", (SOURCE / file).read_text()))
-    assert detail not in worded(page, [detail])[0]
+    assert detail.lower() not in worded(page, [detail])[0].lower()
 
 
 def test_a_large_file_is_not_blamed_on_the_servers_storage(page):
