@@ -8557,30 +8557,6 @@ components:
           type: object
           additionalProperties: {type: string}
         next: {type: [string, 'null']}
-    Activity:
-      description: >-
-        A message, which is any JSON object. The server overwrites `authenticated_user`. An incoming
-        webhook or an import adds `object.cards`, an array with an object for each Slack attachment.
-        It has an optional `color` as `#rrggbb`, and the lines of `object.content`, from 0, at which
-        its `title`, `text`, `fields` (an array) and `footer` start. `end` is the line after the card.
-        `labels` says at which of its colons each field's label ends, or 0 for no label. An edit must
-        leave out `cards`.
-      type: object
-      additionalProperties: true
-    MessageName:
-      description: The origin and number of a message, which are needed to edit or delete it.
-      type: array
-      prefixItems: [{type: string}, {type: integer, format: int64}]
-      minItems: 2
-      maxItems: 2
-    Accepted:
-      type: object
-      required: [authenticated_user]
-      properties:
-        authenticated_user: {$ref: '#/components/schemas/Login'}
-        id: {type: integer, format: int64, description: The ID of a stored room message.}
-        name: {$ref: '#/components/schemas/MessageName'}
-        stored: {const: false, description: The room message is delivered live and not stored.}
     Health:
       type: object
       required: [status]
@@ -8683,74 +8659,6 @@ components:
       description: The data of the events in the change feed. An event is named after its `kind`.
       type: object
       additionalProperties: {$ref: '#/components/schemas/Change'}
-    MessageEvents:
-      description: The data of the events in a subscription, by event name.
-      type: object
-      properties:
-        message: {$ref: '#/components/schemas/PublicMessage'}
-        room: {$ref: '#/components/schemas/RoomMessage'}
-        edited: {$ref: '#/components/schemas/RoomMessage'}
-        gone: {$ref: '#/components/schemas/MessageName'}
-        missed: {$ref: '#/components/schemas/MissedMessages'}
-        read: {$ref: '#/components/schemas/MovedReadMarker'}
-        changed: {const: rooms, description: Reload the user's rooms and their member lists.}
-        presence: {$ref: '#/components/schemas/PresenceEvent'}
-        members: {$ref: '#/components/schemas/MembersEvent'}
-        details: {$ref: '#/components/schemas/DetailsEvent'}
-        updated: {$ref: '#/components/schemas/UpdatedEvent'}
-        typing: {$ref: '#/components/schemas/TypingEvent'}
-        thread: {$ref: '#/components/schemas/ThreadEvent'}
-        habit: {$ref: '#/components/schemas/HabitEvent'}
-        heartbeat: {const: true, description: Sent only with the parameter `heartbeat`.}
-    PublicMessage:
-      description: A message of the public stream. Its event has no `event` line.
-      type: object
-      required: [activity, name]
-      properties:
-        activity: {$ref: '#/components/schemas/Activity'}
-        at: {type: integer, format: int64, description: Milliseconds since 1970. Absent if unknown.}
-        name: {$ref: '#/components/schemas/MessageName'}
-    RoomMessage:
-      description: A new or edited message. It has either `to` and `group`, or `with` and `peer`.
-      type: object
-      required: [author, at, name, activity]
-      properties:
-        to: {type: string, description: "The name of the group or user room, or `@general`."}
-        group: {$ref: '#/components/schemas/Uuid'}
-        with: {type: string, description: "The other user's login, or the UUID if deleted."}
-        peer: {$ref: '#/components/schemas/Uuid'}
-        id: {type: integer, format: int64, description: The ID of a stored message.}
-        stored: {const: false, description: The message is delivered live and not stored.}
-        author: {$ref: '#/components/schemas/Uuid'}
-        at: {type: integer, format: int64, description: Milliseconds since 1970.}
-        name: {$ref: '#/components/schemas/MessageName'}
-        activity: {$ref: '#/components/schemas/Activity'}
-        files: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/AttachedFile'}}
-        reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
-        pinned: {type: boolean}
-        thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}
-        in_room: {const: true, description: The reply is also in the timeline.}
-        mentioned_groups: {$ref: '#/components/schemas/MentionedGroups'}
-    MissedMessages:
-      oneOf:
-        - description: Public messages that are no longer available. Empty if their number is unknown.
-          type: array
-          items:
-            type: object
-            required: [id, count]
-            properties:
-              id: {type: string, description: The origin of the messages.}
-              count: {type: integer, format: int64}
-        - {const: rooms, description: Room messages may be missing. Reload the history.}
-    MovedReadMarker:
-      type: object
-      required: [read]
-      properties:
-        to: {type: string, description: "The name of the group or user room, or `@general`."}
-        group: {$ref: '#/components/schemas/Uuid'}
-        with: {type: string, description: "The other user's login, or the UUID if deleted."}
-        peer: {$ref: '#/components/schemas/Uuid'}
-        read: {type: integer, format: int64, description: The ID of the last message that was read.}
     Cluster:
       type: object
       required: [id, epoch, clock, majority, election, coordinator, members]
@@ -10241,6 +10149,98 @@ components:
         label: {type: string, description: The user's address or name at the provider.}
         login: {type: string, description: That account's login. Otherwise a proposal or empty.}
         waiting: {const: true, description: The user's sign-up awaits approval.}
+    Activity:
+      description: >-
+        A message, which is any JSON object. The server overwrites `authenticated_user`. An incoming
+        webhook or an import adds `object.cards`, an array with an object for each Slack attachment.
+        It has an optional `color` as `#rrggbb`, and the lines of `object.content`, from 0, at which
+        its `title`, `text`, `fields` (an array) and `footer` start. `end` is the line after the card.
+        `labels` says at which of its colons each field's label ends, or 0 for no label. An edit must
+        leave out `cards`.
+      type: object
+      additionalProperties: true
+    MessageName:
+      description: The origin and number of a message, which are needed to edit or delete it.
+      type: array
+      prefixItems: [{type: string}, {type: integer, format: int64}]
+      minItems: 2
+      maxItems: 2
+    Accepted:
+      type: object
+      required: [authenticated_user]
+      properties:
+        authenticated_user: {$ref: '#/components/schemas/Login'}
+        id: {type: integer, format: int64, description: The ID of a stored room message.}
+        name: {$ref: '#/components/schemas/MessageName'}
+        stored: {const: false, description: The room message is delivered live and not stored.}
+    MessageEvents:
+      description: The data of the events in a subscription, by event name.
+      type: object
+      properties:
+        message: {$ref: '#/components/schemas/PublicMessage'}
+        room: {$ref: '#/components/schemas/RoomMessage'}
+        edited: {$ref: '#/components/schemas/RoomMessage'}
+        gone: {$ref: '#/components/schemas/MessageName'}
+        missed: {$ref: '#/components/schemas/MissedMessages'}
+        read: {$ref: '#/components/schemas/MovedReadMarker'}
+        changed: {const: rooms, description: Reload the user's rooms and their member lists.}
+        presence: {$ref: '#/components/schemas/PresenceEvent'}
+        members: {$ref: '#/components/schemas/MembersEvent'}
+        details: {$ref: '#/components/schemas/DetailsEvent'}
+        updated: {$ref: '#/components/schemas/UpdatedEvent'}
+        typing: {$ref: '#/components/schemas/TypingEvent'}
+        thread: {$ref: '#/components/schemas/ThreadEvent'}
+        habit: {$ref: '#/components/schemas/HabitEvent'}
+        heartbeat: {const: true, description: Sent only with the parameter `heartbeat`.}
+    PublicMessage:
+      description: A message of the public stream. Its event has no `event` line.
+      type: object
+      required: [activity, name]
+      properties:
+        activity: {$ref: '#/components/schemas/Activity'}
+        at: {type: integer, format: int64, description: Milliseconds since 1970. Absent if unknown.}
+        name: {$ref: '#/components/schemas/MessageName'}
+    RoomMessage:
+      description: A new or edited message. It has either `to` and `group`, or `with` and `peer`.
+      type: object
+      required: [author, at, name, activity]
+      properties:
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        id: {type: integer, format: int64, description: The ID of a stored message.}
+        stored: {const: false, description: The message is delivered live and not stored.}
+        author: {$ref: '#/components/schemas/Uuid'}
+        at: {type: integer, format: int64, description: Milliseconds since 1970.}
+        name: {$ref: '#/components/schemas/MessageName'}
+        activity: {$ref: '#/components/schemas/Activity'}
+        files: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/AttachedFile'}}
+        reactions: {type: array, maxItems: 20, items: {$ref: '#/components/schemas/Reaction'}}
+        pinned: {type: boolean}
+        thread: {type: integer, format: int64, description: Only a reply has this ID of its root.}
+        in_room: {const: true, description: The reply is also in the timeline.}
+        mentioned_groups: {$ref: '#/components/schemas/MentionedGroups'}
+    MissedMessages:
+      oneOf:
+        - description: Public messages that are no longer available. Empty if their number is unknown.
+          type: array
+          items:
+            type: object
+            required: [id, count]
+            properties:
+              id: {type: string, description: The origin of the messages.}
+              count: {type: integer, format: int64}
+        - {const: rooms, description: Room messages may be missing. Reload the history.}
+    MovedReadMarker:
+      type: object
+      required: [read]
+      properties:
+        to: {type: string, description: "The name of the group or user room, or `@general`."}
+        group: {$ref: '#/components/schemas/Uuid'}
+        with: {type: string, description: "The other user's login, or the UUID if deleted."}
+        peer: {$ref: '#/components/schemas/Uuid'}
+        read: {type: integer, format: int64, description: The ID of the last message that was read.}
     Problem:
       description: "An error with its cause and remedy (RFC 9457)."
       type: object

@@ -17,6 +17,7 @@
 #include "http/mail/missed_routes.h"
 #include "http/messaging/features.h"
 #include "http/messaging/history.h"
+#include "http/messaging/message_schemas.h"
 #include "http/messaging/push_routes.h"
 #include "http/messaging/reactions.h"
 #include "http/messaging/user_room_routes.h"
@@ -307,6 +308,7 @@ static const struct api_section *const sections[] = {
     &incoming_api,     &push_api,        &files_api,       &download_api,        &avatars_api,
     &erasure_api,      &signups_api,     &unix_api,        &account_history_api, &leavers_api,
     &missed_api,       &user_status_api, &retention_api,   &group_names_api,     &upstream_api,
+    &messages_api,
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 
