@@ -1,5 +1,6 @@
 // The search for users ignores the width of characters, also after a migration.
 #include "place.h"
+#include "schema_12.h"
 
 static bool accept_account(const struct account *account, void *context) {
     (void)account, (void)context;

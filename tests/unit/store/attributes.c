@@ -1,5 +1,6 @@
 // Tests how CREATE, MODIFY and DELETE treat user attributes, and the migration that adds their table.
 #include "place.h"
+#include "schema_12.h"
 
 #define BOTH "first_name=Nora\nlast_name=van der Veen\n"
 

@@ -1,5 +1,6 @@
 // A database that an older Herald wrote: everything in it is there, and works as if written today.
 #include "place.h"
+#include "schema_12.h"
 #include "store/backup/restore.h"
 #include "store/messages/user_rooms.h"
 
