@@ -21,8 +21,8 @@ bool proof_keep(struct call *call, struct str text);
 bool proof_sign_in_read(struct call *call, struct str proof, const struct value *link, bool connects);
 
 step_function step_has_proof; // Jumps if the request has a proof.
-step_function
-    step_open_proof; // Fills call->edit->proof, unless a session has spent it. It needs step_current_keys.
+// Fills call->edit->proof, unless a session has spent it. It needs step_current_keys.
+step_function step_open_proof;
 extern const struct step proof_sign_in_steps[];
 
 // Makes the pending write connect its account to the proof's subject.

@@ -16,10 +16,9 @@ bool sessions_permit_setting(struct call *call);
 bool sessions_may_be_held(const struct call *call);
 
 // These parts of POST /v1/sessions also serve proof_sign_in.c.
-step_function step_has_link;  // Jumps if the body has a password link.
-step_function step_find_link; // Authenticates the request as that link's user.
-step_function
-    step_password_set; // Jumps if the password was not set or removed. Otherwise it clears the write.
+step_function step_has_link;     // Jumps if the body has a password link.
+step_function step_find_link;    // Authenticates the request as that link's user.
+step_function step_password_set; // Jumps if the write has failed, and otherwise clears it.
 extern const struct step new_session_steps[];
 
 enum session_ending {

@@ -109,6 +109,15 @@ enum outcome link_meet(struct store *store, const struct change *change, const s
     if (link.mailed && change->sets != CHANGE_SETS_SECRET) return OUTCOME_FORBIDDEN;
     use->removes_totp = strcmp(link.client, LINK_BY_MACHINE) == 0;
     use->suspends_passkeys = change->revised && strcmp(link.client, LINK_BY_MAIL) == 0;
+    // Connecting removes the passkeys, which access to the mailbox alone must not achieve.
+    int factors =
+        use->suspends_passkeys && change_connects(change) ? store_factors(store, &account->uuid, err) : 0;
+    if (factors < 0) return OUTCOME_FAILED;
+    if (factors & FACTOR_PASSKEY && change->signin.factors == 0)
+        return refuse_with(
+            answer, OUTCOME_FORBIDDEN,
+            TRANSLATABLE(
+                "this request needs a sign-in with your second factor; sign in again with your passkey"));
     int totp = use->removes_totp ? 0 : store_totp(store, &account->uuid, NULL, err);
     if (totp < 0) return OUTCOME_FAILED;
     if (totp == 1 && change->signin.factors == 0) return OUTCOME_CREDENTIAL;

@@ -7,6 +7,7 @@ from contextlib import closing
 import pytest
 from herald_harness import Server, new_name
 from herald_harness.factors import ADDRESS, Site, cookie_of, refusal
+from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.openid import tampered
 from herald_harness.signups import REQUESTS, Link, add_room, members, rooms_of
@@ -127,8 +128,10 @@ def test_a_proof_goes_with_no_other_credential(site, fields, field):
     assert refusal(site.session(proof="a", **fields)) == (422, "field_invalid", field)
 
 
-def test_connecting_needs_a_proof(site):
-    assert refusal(site.session(site.add_user(), connect=True)) == (422, "field_invalid", "proof")
+def test_connecting_needs_both_a_proof_and_the_wish(site):
+    user = site.add_user()
+    assert refusal(site.session(user, connect=True)) == (422, "field_invalid", "proof")
+    assert refusal(site.connect(site.sign_in(user), user.login, connect=False)) == WRONG_PROOF
 
 
 # --- connecting -------------------------------------------------------------------------------------------
@@ -219,6 +222,39 @@ def test_an_owner_with_an_authenticator_app_connects_after_presenting_it(site):
     assert refusal(site.connect(cookie, by_passkey.login)) == CODE_REQUIRED
     assert site.connect(cookie, by_passkey.login, code=app.next_code()).status == 201
     assert "passkey" not in site.kinds(by_passkey)
+
+
+def test_a_forgotten_password_connects_only_an_account_without_a_passkey(tmp_path, provider):
+    with closing(MailServer(tmp_path)) as mail:
+        for site in run_company(tmp_path, provider, provider_second_factor="yes", **mail.options()):
+            plain, guarded = add_user(site), add_user(site)
+            site.add_passkey(guarded)
+            for user, status in (plain, 201), (guarded, 403):
+                assert reset(site, user.login)[1] == "queued"
+                assert site.enter(user.login, link=mail.wait_link(user.email)).status == status
+            assert site.kinds(guarded) == ["passkey"]
+
+
+def test_no_route_of_the_provider_gets_around_a_required_factor(tmp_path, provider):
+    for site in run_company(tmp_path, provider):
+        local, with_passkey, connected = site.add_user(), site.add_user(), site.add_connected()
+        site.add_passkey(with_passkey)
+        setting = site.send(site.enrol(site.add_admin()).cookie, "PUT", "/v1/settings/herald.second_factor", b"on")
+        assert setting.status == 201
+        for user in local, with_passkey:
+            assert site.connect(site.sign_in(user), user.login).code == "second_factor_required"
+            assert refusal(site.enter(user.login)) == WRONG_PROOF
+        newcomer = site.proof(new_name())
+        assert site.sign_up(newcomer, signup=Link(site, approve=False).secret).status == 201
+        for response in (site.session(proof=newcomer), site.enter(local.login, link=site.link(local)),
+                         site.enter(connected.login, code="123456")):
+            cookie = cookie_of(response)
+            assert response.json["second_factor_step"] == "set_up"
+            assert site.send(cookie, "GET", "/v1/read").code == "second_factor_required"
+            assert site.connect(cookie, new_name()).code == "second_factor_required"
+        assert site.send(cookie, "POST", "/v1/challenges", {"kind": "passkey"}).status == 409
+        site.enrol(connected, cookie)
+        assert site.send(cookie, "GET", "/v1/read").status == 200
 
 
 # --- newcomers --------------------------------------------------------------------------------------------

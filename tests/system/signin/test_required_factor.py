@@ -206,7 +206,7 @@ def test_a_provider_counts_only_if_it_enforces_a_factor_and_a_password_connects_
     require(site)
     user, subject = site.add_user(), "a subject"
     connection = {"proof": get_proof(site.server, provider, subject)["proof"], "connect": True}
-    assert site.send(site.sign_in(user), "POST", "/v1/sessions", connection).status == 401
+    assert outcome(site.send(site.sign_in(user), "POST", "/v1/sessions", connection)) == REQUIRED
     cookie = cookie_of(sign_in(site.server, provider, subject, link=site.link(user)))
     assert reaches_chat(site, cookie) == (enforced == "yes")
     site.enrol(user, cookie)
