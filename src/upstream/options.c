@@ -86,20 +86,17 @@ const char *upstream_check_require(const struct upstream_options *options) {
         return NULL;
     if (strcmp(options->require, "everybody") != 0)
         return "provider_require must be CLAIM=VALUE without spaces around the sign, such as groups=staff, "
-               "or "
-               "everybody for a provider that has only your own users";
+               "or everybody for a provider that has only your own users";
     if (upstream_is_google(options))
         return "provider_require = everybody would accept every Google account; use hd=YOUR_DOMAIN";
     if (is_shared_entra(options))
         return "provider_require = everybody would accept Microsoft accounts of anybody; put your tenant's "
-               "ID "
-               "into provider, and use roles=herald";
+               "ID into provider, and use roles=herald";
     return NULL;
 }
 
 const char *upstream_check_subject(const struct upstream_options *options) {
     if (!text_has_caseless(CHANGEABLE_CLAIMS, str_of(options->subject))) return NULL;
     return "provider_subject names an address or a name, which can pass to another person; use sub, or oid "
-           "for "
-           "Entra";
+           "for Entra";
 }

@@ -173,11 +173,12 @@ static bool mentions_secret(struct str text) {
 
 // RFC 6749 prescribes invalid_client for a wrong secret. Keycloak sends unauthorized_client with status 401. Gitea sends
 // that code with status 400, also for a wrong code, so only its description differs.
-static enum upstream_verdict read_refusal(struct parser *parser, unsigned status, struct str body,
+static enum upstream_verdict read_refusal(struct upstream_signin *signin, unsigned status, struct str body,
                                           struct err *err) {
-    const struct value *refusal = read_object(parser, body);
+    const struct value *refusal = read_object(signin->parser, body);
     struct str code = value_member_text(refusal, "error");
-    bool is_about_client = str_equal_text(code, "invalid_client") ||
+    signin->invalid_client = str_equal_text(code, "invalid_client");
+    bool is_about_client = signin->invalid_client ||
                            (status == 401 && !str_equal_text(code, "invalid_grant")) ||
                            (str_equal_text(code, "unauthorized_client") &&
                             mentions_secret(value_member_text(refusal, "error_description")));
@@ -255,8 +256,7 @@ static enum upstream_verdict read_id_token(struct upstream_signin *signin, struc
 
 enum upstream_verdict upstream_read_tokens(struct upstream_signin *signin, unsigned status, struct str body,
                                            struct err *err) {
-    if (status >= 400 && status < 500 && status != 429)
-        return read_refusal(signin->parser, status, body, err);
+    if (status >= 400 && status < 500 && status != 429) return read_refusal(signin, status, body, err);
     const struct value *tokens = read_success(signin->parser, "token endpoint", status, body, err);
     if (tokens == NULL) return UPSTREAM_UNAVAILABLE;
     struct str access_token = value_member_text(tokens, "access_token");

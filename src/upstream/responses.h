@@ -53,6 +53,7 @@ struct upstream_signin {
     struct buf access_token;   // Only UPSTREAM_NEEDS_USERINFO sets it. The caller wipes it.
     char sub[UPSTREAM_SUBJECT_MAX + 1];
     bool has_claim;
+    bool invalid_client; // The token endpoint has sent exactly this error.
 };
 
 // Returns -1 with `err` unless the document is that of options->issuer and has safe endpoints.

@@ -50,6 +50,7 @@ class MockProvider:
     def __init__(self, strict: bool = False, tls: bool = False) -> None:
         self.strict = strict
         self.secret = new_secret()
+        self.checks_code_first = False  # A wrong code then hides a wrong secret.
         self.document: Claims = {}  # replaces fields of the discovery document
         self.id_token: Claims = {}  # replaces claims of every ID token
         self.userinfo: Claims = {}  # replaces claims of userinfo
@@ -159,6 +160,8 @@ class MockProvider:
         return 200, f'<!doctype html><title>Acme</title><form>{hidden}<input name="subject"><button>Sign in</button>'.encode()
 
     def _redeem(self, form: Claims) -> Reply:
+        if self.checks_code_first and form["code"] not in self._codes:
+            return 400, {"error": "invalid_grant"}
         if (form.get("client_id"), form.get("client_secret")) != (CLIENT_ID, self.secret):
             return 401, {"error": "invalid_client"}
         request, user = self._codes.pop(form["code"], ({}, {}))

@@ -20,6 +20,8 @@
 #define ADDRESS_SIZE   256
 #define DISCOVERY_PATH "/.well-known/openid-configuration"
 #define CHECK_CODE     "herald-checks-its-client-secret" // The provider's log may show it.
+#define CHECK_VERIFIER CHECK_CODE "-with-this-verifier"
+#define CHECK_SECRET   "herald-checks-with-a-wrong-secret"
 
 // One request, or the token request and the userinfo request of one job.
 struct exchange {
@@ -28,6 +30,7 @@ struct exchange {
     struct upstream_signin signin;
     struct buf text; // the request's body, or its Authorization header
     char url[UPSTREAM_URL_MAX + 1];
+    unsigned secret_version;
 };
 
 // Other threads use these fields, under the lock.
@@ -38,10 +41,10 @@ static struct {
     unsigned jobs; // queued or running
     bool wants_check;
     struct upstream_check latest;
-    struct upstream_metadata
-        metadata; // Only the client's thread writes it, and so reads it without the lock.
+    struct upstream_metadata metadata; // Only the client's thread writes it, and reads it without the lock.
     uint64_t cached_until_ms;
     char address[ADDRESS_SIZE], secret[UPSTREAM_SECRET_MAX + 1];
+    unsigned secret_version; // counts the secrets, from 1
 } shared = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 // These fields belong to the client's thread while it runs.
@@ -57,6 +60,9 @@ static struct client {
     uint64_t check_begun_ms, retry_ms; // The first one is 0 between checks.
     bool started, stopping;
     bool refused; // The provider has refused the secret in the latest check.
+    // These are versions of the secret, or 0. A sign-in has got invalid_client for `doubted`. For `disproved`, a check has
+    // also found that the provider ignores the secret of a wrong code.
+    unsigned doubted, disproved;
     struct log_backoff logged;
 } client;
 
@@ -89,8 +95,9 @@ static int add_field(struct buf *form, const char *name, struct str value) {
     return buf_printf(form, "&%s=", name) | oauth_form_encode(value, "", form);
 }
 
+// A `secret` of NULL stands for the real one.
 static void request_tokens(struct exchange *exchange, struct str code, const char *verifier,
-                           void (*done)(struct http_post *post)) {
+                           const char *secret, void (*done)(struct http_post *post)) {
     const struct upstream_options *options = upstream_options();
     struct buf *form = &exchange->text;
     int rc = buf_append_text(form, "grant_type=authorization_code");
@@ -100,9 +107,10 @@ static void request_tokens(struct exchange *exchange, struct str code, const cha
     lock();
     rc |= add_field(form, "redirect_uri", str_of(shared.address));
     rc |= oauth_form_encode(STR(UPSTREAM_CALLBACK), "", form);
-    rc |=
-        buf_reserve(form, 3 * strlen(shared.secret) + 32); // Growing would leave a copy of the secret behind.
-    rc |= add_field(form, "client_secret", str_of(shared.secret));
+    if (secret == NULL) secret = shared.secret;
+    rc |= buf_reserve(form, 3 * strlen(secret) + 32); // Growing would leave a copy of the secret behind.
+    rc |= add_field(form, "client_secret", str_of(secret));
+    exchange->secret_version = shared.secret_version;
     unlock();
     send_request(exchange, rc, shared.metadata.token, "Content-Type: application/x-www-form-urlencoded",
                  buf_str(form), done);
@@ -165,6 +173,8 @@ static void finish_exchange(struct exchange *exchange, enum upstream_verdict ver
     if (failed && !client.stopping &&
         log_backoff_is(&client.logged, job->err.text, "", loop_now(client.loop)))
         log_warn(L_MSG("a sign-in through the provider failed"), L_STR("why", job->err.text));
+    if (exchange->signin.invalid_client) client.doubted = exchange->secret_version;
+    if (verdict == UPSTREAM_OK) client.doubted = client.disproved = 0;
     // After a failed check, the timer repeats it anyway.
     if (upstream_check_latest().passed ? failed : verdict == UPSTREAM_OK) upstream_check_request();
     job->user = exchange->signin.user;
@@ -213,7 +223,7 @@ static void start_job(struct upstream_job *job) {
     }
     exchange->job = job;
     client.running++;
-    request_tokens(exchange, buf_str(&job->code), job->challenge.verifier, on_tokens);
+    request_tokens(exchange, buf_str(&job->code), job->challenge.verifier, NULL, on_tokens);
 }
 
 // --- checks -----------------------------------------------------------------------------------------------
@@ -242,14 +252,30 @@ static void finish_check(const char *cause, const char *remedy) {
     "check provider_client_id; write the provider's current client secret to provider_secret_file, and "     \
     "reload"
 
+static enum upstream_verdict read_check(struct err *err) {
+    enum upstream_verdict verdict = read_tokens(&client.check, "none", err);
+    buf_wipe(&client.check.signin.access_token);
+    return verdict;
+}
+
+static void on_wrong_secret_checked(struct http_post *post) {
+    (void)post;
+    if (read_check(&(struct err){0}) == UPSTREAM_WRONG) client.disproved = client.doubted;
+    client.doubted = 0;
+    finish_check(client.disproved == client.check.secret_version ? UPSTREAM_CLIENT_REFUSED : NULL,
+                 REMEDY_CLIENT);
+}
+
 // Visitors can provoke a rate limit or a firewall at the provider, so other refusals than the secret's do not count.
 static void on_secret_checked(struct http_post *post) {
     struct err err;
-    enum upstream_verdict verdict = read_tokens(&client.check, "none", &err);
-    buf_wipe(&client.check.signin.access_token);
+    enum upstream_verdict verdict = read_check(&err);
     client.refused = verdict == UPSTREAM_BAD_CLIENT || (client.refused && post->status == 429);
-    if (client.refused)
+    if (client.refused) client.doubted = 0;
+    if (client.refused || client.disproved == client.check.secret_version)
         finish_check(UPSTREAM_CLIENT_REFUSED, REMEDY_CLIENT);
+    else if (verdict == UPSTREAM_WRONG && client.doubted == client.check.secret_version)
+        request_tokens(&client.check, STR(CHECK_CODE), CHECK_VERIFIER, CHECK_SECRET, on_wrong_secret_checked);
     else
         finish_check(post->status == 0 || post->status >= 500 ? err.text : NULL, REMEDY_REACH);
 }
@@ -269,7 +295,7 @@ static void on_discovered(struct http_post *post) {
     shared.cached_until_ms = clock_monotonic_ms() + CACHE_MS;
     unlock();
     wake_send(client.wake);
-    request_tokens(&client.check, STR(CHECK_CODE), CHECK_CODE "-with-this-verifier", on_secret_checked);
+    request_tokens(&client.check, STR(CHECK_CODE), CHECK_VERIFIER, NULL, on_secret_checked);
 }
 
 static void start_check(void) {
@@ -332,7 +358,8 @@ int upstream_client_start(const char *address, const char *secret, struct err *e
 void upstream_client_reload(const char *address, const char *secret) {
     lock();
     str_copy(str_of(address), shared.address, sizeof shared.address);
-    if (secret != NULL) {
+    if (secret != NULL && strcmp(secret, shared.secret) != 0) {
+        shared.secret_version++;
         secret_wipe(shared.secret, sizeof shared.secret);
         str_copy(str_of(secret), shared.secret, sizeof shared.secret);
     }

@@ -6,6 +6,10 @@
 // sign-in decides about that problem. Only a *check* does: it fetches the discovery document, and then redeems a
 // made-up code to learn whether the provider accepts the client secret. A check runs at startup, after a reload, when
 // the cache is old, when a sign-in contradicts the latest check, on request, and repeatedly while checks fail.
+//
+// Some providers refuse a wrong code before they look at the secret. If a sign-in gets the error invalid_client although
+// the check passes, the check therefore repeats its request with a made-up secret. If the provider does not notice that
+// either, the sign-in was right, and all checks fail until a sign-in succeeds or the secret changes.
 #pragma once
 
 #include "http/upstream/proof.h"

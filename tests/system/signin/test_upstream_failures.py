@@ -51,19 +51,33 @@ def test_a_failed_discovery_is_named_in_the_status_the_log_and_the_response(star
     provider.document = {}
     for status, body, words in [(404, b"", "status 404"), (200, b"{", "JSON"), (200, b" " * 65537, "64 KiB")]:
         provider.fail(DISCOVERY, status=status, body=body)
-        assert words in challenge(server).json["detail"] and words in cause(server)
+        eventually(lambda words=words: words in challenge(server).json["detail"], f"a challenge says {words}")
+        assert words in cause(server)
     provider.recover()
     assert challenge(server).status == 201
     await_no_problem(server)
 
 
-def test_no_code_of_a_visitor_raises_the_problem(start, provider):
+def await_check(server, provider):
+    """Waits until a check has ended that began after this call. A reload asks for a check, and checks never overlap."""
+    for _ in range(2):
+        before = provider.count(DISCOVERY)
+        server.signal(signal.SIGHUP)
+        eventually(lambda before=before: provider.count(DISCOVERY) > before, "a check begins")
+
+
+@pytest.mark.parametrize("code_first", [False, True])
+def test_no_code_of_a_visitor_raises_the_problem(start, provider, code_first):
+    provider.checks_code_first = code_first
     server = start(**provider.options())
-    eventually(lambda: checks(provider), "the first check")
+    await_check(server, provider)
     respond = provider.respond
-    for reply in [(401, {"error": "invalid_client"}), (500, b""), (200, b"{"), (400, {"error": "invalid_grant"})]:
+    # A provider that checks the code first does not look at the client of a wrong code.
+    for reply in [(401, {"error": "unauthorized_client" if code_first else "invalid_client"}), (500, b""), (200, b"{"),
+                  (400, {"error": "invalid_grant"})]:
         provider.respond = lambda *request, reply=reply: reply if request[2].get("code") == "crafted" else respond(*request)
         assert post(server, "/v1/proofs", get_callback(server, provider, "eve") | {"code": "crafted"}).status in (401, 503)
+    await_check(server, provider)
     assert post(server, "/v1/proofs", get_callback(server, provider, "eve") | {"state": "crafted"}).status == 401
     provider.fail(TOKEN, status=429)  # Visitors can also provoke the provider's rate limit.
     for _ in range(3):  # The third check begins after the first one has ended.
@@ -86,6 +100,27 @@ def test_a_refused_secret_raises_the_problem_until_a_reload_brings_the_new_one(s
     await_no_problem(server)
     get_proof(server, provider, "ann")
     assert old not in server.log_text() and provider.secret not in server.log_text()
+
+
+@pytest.mark.parametrize("remedy", ["reload", "sign_in"])
+def test_a_sign_in_reveals_a_refused_secret_that_the_check_cannot_see(start, provider, remedy):
+    provider.checks_code_first = True
+    server = start(**provider.options())
+    old, provider.secret = provider.secret, "a new secret"
+    assert post(server, "/v1/proofs", get_callback(server, provider, "eve") | {"code": "wrong"}).status == 401
+    await_check(server, provider)
+    assert not cause(server)
+    assert ask_proof(server, provider, "ann").status == 503
+    await_cause(server, "provider_secret_file")
+    await_check(server, provider)  # Neither a check nor a reload of the same secret clears the problem.
+    assert cause(server) and server.count_log("problem=provider", msg="problem resolved") == 0
+    if remedy == "reload":
+        provider.secret_file.write_text(provider.secret)
+        server.signal(signal.SIGHUP)
+    else:
+        provider.secret = old
+        get_proof(server, provider, "ann")
+    await_no_problem(server)
 
 
 def test_a_reload_does_not_send_the_secret_of_the_next_provider_to_the_present_one(start, provider, tmp_path):
