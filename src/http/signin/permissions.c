@@ -142,7 +142,7 @@ static const char *cure(const struct call *call) {
         [WHO_KNOWN] = "log in with an account's login and password (Basic), or an admin token (Bearer)",
         [WHO_SIGNS_IN] = "",
         [WHO_MODERATOR] = "send an admin token (Bearer), or sign in as an admin or a moderator of the group",
-        [WHO_MONITOR] = "the option `metrics` restricts this route; " NEEDS_TOKEN " --scope metrics",
+        [WHO_MONITOR] = ("the option `metrics` restricts this route; " NEEDS_TOKEN " --scope metrics"),
         [WHO_SESSION] = "this route requires a session cookie; sign in with POST /v1/sessions",
         [WHO_ADMIN] = NEEDS_TOKEN,
     };
