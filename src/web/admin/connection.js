@@ -11,13 +11,17 @@ export const isShut = ({ disabled, lapsed }) => !!disabled && !lapsed;
 export const subjectField = (provider) => ({
   name: "provider_subject",
   label: `User ID at ${provider}`,
-  hint: "The value of the claim that the server option “provider_subject” names. Whoever has this ID can sign in as the user.",
+  hint: "The value of the claim that the server option “provider_subject” names. The provider’s user with this ID can then sign in to the account.",
 });
 
 /** @param {Partial<Person>} user @param {string} provider */
 function describeLapse({ lapses_at: time = "", lapsed, disabled, other_provider: other }, provider) {
   if (other)
-    return make("p", "note", `That is not this server’s provider, so the user cannot sign in${lapsed ? `, and lapsed on ${expiryText(time)}` : ""}.`);
+    return make(
+      "p",
+      "note",
+      `That is not this server’s provider, so the user cannot sign in${lapsed ? `, and lapsed on ${expiryText(time)}` : ""}.`,
+    );
   if (lapsed)
     return make(
       "p",

@@ -18,7 +18,7 @@ const details = (...parts) => make("span", "soft small line", name(parts.filter(
 /** @param {{guest?: boolean}} item */
 const guestMark = ({ guest }) => guest && make("span", "mark", "Guest");
 
-// A newcomer chooses the username and may choose the name, so the admin needs what the provider vouches for.
+// A newcomer chooses the username and may choose the name, so the admin needs the facts that the provider has confirmed.
 /** @param {SignupRequest} request */
 const providerFacts = ({ provider_subject: subject, email, email_verified: verified }, provider = "the provider") =>
   subject ? [email && !verified && "address not verified", `ID at ${provider}: ${subject}`] : [];
