@@ -13,7 +13,8 @@ CONFIRMED_MS = 1_600_000_000_000
 def add_connected(site: Provider, login: str = "", **fields: object) -> User:
     """The user's subject is `id-LOGIN`."""
     login = login or new_name()
-    return User(site.manage("POST", "/v1/identities", {"login": login, "provider_subject": f"id-{login}"} | fields)["uuid"], login, "")
+    made = site.manage("POST", "/v1/identities", {"login": login, "provider_subject": f"id-{login}"} | fields)
+    return User(made["uuid"], login, "")
 
 
 def record(site: Provider, user: User) -> Any:
@@ -21,7 +22,7 @@ def record(site: Provider, user: User) -> Any:
 
 
 def restart_with_lapsed(site: Provider, users: list[User], **options: Any) -> None:
-    """Marks the users as lapsed in the stopped server's database, so that no test needs a period short enough to end by accident."""
+    """Marks the users as lapsed in the stopped server's database, because a short period could end during a test."""
     site.server.stop()
     with contextlib.closing(sqlite3.connect(site.server.directory / "state.db")) as database, database:
         for user in users:

@@ -22,7 +22,8 @@ static enum cli_needs needs_of_show(const struct args *args) {
 static enum cli_needs needs_of_change(const struct args *args) {
     bool is_for_admins = args->noun == CLI_user || args->data || args->disabled || args->is_admin ||
                          args->is_guest || args->email_verified || args_listed(args, CLI_OPTION_first_name) ||
-                         args_listed(args, CLI_OPTION_last_name) || args_listed(args, CLI_OPTION_job_title) || args_listed(args, CLI_OPTION_provider_subject);
+                         args_listed(args, CLI_OPTION_last_name) || args_listed(args, CLI_OPTION_job_title) ||
+                         args_listed(args, CLI_OPTION_provider_subject);
     return is_for_admins ? FOR_OWNER_OR_ADMIN : FOR_OWNER_OR_TOKEN;
 }
 
@@ -94,8 +95,9 @@ static const struct cli_row subcommands[] = {
      .example = "dan"},
     {"disconnect", "LOGIN", 1, 1, "end sign-in through the provider, and print a password link",
      .run = user_disconnect_run,
-     .more = "The user is signed out, and loses app passwords and SSH keys. A disabled or lapsed account stays "
-             "disabled, and gets no link.\n" NEEDS_ADMIN,
+     .more =
+         "The user is signed out, and loses app passwords and SSH keys. A disabled or lapsed account stays "
+         "disabled, and gets no link.\n" NEEDS_ADMIN,
      .example = "judy"},
     {"delete", "LOGIN", 1, 1, "delete a user account", .needs_with = needs_of_change,
      .section = CLI_SHORT_FORMS, .run = account_delete, .long_form = "--delete", .short_form = "-d",

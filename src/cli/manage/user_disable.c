@@ -66,7 +66,8 @@ static enum exits change_user(struct run *run, const char *user, char uuid[UUID_
     if (outcome == EXIT_DONE && !run->disables) say_past_expiry(user, before_ms, run->expires_ms);
     if (outcome == EXIT_DONE && !run->disables && had_lapsed)
         say("%s had lapsed, and lapses again without a sign-in through the provider; herald user show LOGIN "
-            "has the date", user);
+            "has the date",
+            user);
     return outcome;
 }
 

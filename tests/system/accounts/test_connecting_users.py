@@ -101,12 +101,13 @@ def test_connecting_replaces_the_password_and_disconnecting_counts_as_a_new_one(
 
 def test_only_an_admin_with_full_rights_sets_or_sees_a_subject(site):
     user, other, boss = site.add_user(), add_connected(site), site.add_admin()
+    scoped = site.control("scoped_token_add", label="backups", scopes=["backup"])["token"]
     for value in "mine", None:
         body = {"provider_subject": value}
         assert refusal(patch(site, user, body, user=user.basic)) == (403, "forbidden", "provider_subject")
         assert patch(site, other, body, user=user.basic).status == 403
         assert site.request("PATCH", f"/v1/identities/{other.uuid}", body).status == 401
-        assert patch(site, other, body, token=site.control("scoped_token_add", label="backups", scopes=["backup"])["token"]).status == 403
+        assert patch(site, other, body, token=scoped).status == 403
     assert patch(site, boss, {"provider_subject": "boss"}).status == 403
     for target in other, site.lapsed["lena"]:
         seen = site.request("GET", f"/v1/identities/{target.uuid}", user=user.basic).json
@@ -159,7 +160,8 @@ def test_a_connected_account_gets_no_password_link_invitation_or_promotion(site,
 
 def test_a_subject_has_one_account_which_is_neither_an_admin_nor_a_bot(site):
     user, local, boss = add_connected(site), site.add_user(), site.add_admin()
-    for response in create(site, provider_subject=f"id-{user.login}"), patch(site, local, {"provider_subject": f"id-{user.login}"}):
+    taken = {"provider_subject": f"id-{user.login}"}
+    for response in create(site, **taken), patch(site, local, taken):
         assert "must disconnect that user first" in conflict(response)
     second = patch(site, user, {"provider_subject": "another"})
     assert DISCONNECT in conflict(second) and second.json["field"] == "provider_subject"
@@ -215,8 +217,9 @@ def test_the_filters_tell_connected_and_lapsed_users_from_invited_ones(site):
     connected, invited = add_connected(site).login, create(site).json["login"]
     local, shut = site.add_user().login, add_connected(site, disabled=True).login
     ours = {connected, invited, local, shut, "lena"}
-    for query, expected in {"connected=true": {connected, shut, "lena"}, "connected=false": {invited, local}, "lapsed=true": {"lena"},
-                            "lapsed=false&connected=true&order=login": {connected, shut}, "disabled=true": {shut, "lena"},
+    for query, expected in {"connected=true": {connected, shut, "lena"}, "connected=false": {invited, local},
+                            "lapsed=true": {"lena"}, "disabled=true": {shut, "lena"},
+                            "lapsed=false&connected=true&order=login": {connected, shut},
                             "without=password": {invited}, "without=password&connected=true": set(),
                             "without=second_factor": ours}.items():
         assert listed(site, query) & ours == expected, query
@@ -265,7 +268,8 @@ def test_without_a_provider_an_admin_can_only_disconnect(start, provider):
     site.server = start.restart(site.server)
     assert "connections" not in kinds()
     for response in create(site, provider_subject="x"), patch(site, site.add_user(), {"provider_subject": "x"}):
-        assert refusal(response) == (409, "provider_off", "provider_subject") and "set the option provider" in response.json["detail"]
+        assert refusal(response) == (409, "provider_off", "provider_subject")
+        assert "set the option provider" in response.json["detail"]
     assert record(site, user)["provider_subject"] and "provider_subject" not in patch(site, user, {"provider_subject": None}).json
 
 
@@ -353,9 +357,10 @@ def test_the_commands_refuse_bad_input_and_other_users(site, run, home):
     user, connected = site.add_user(), add_connected(site)
     for command in "add", "modify":
         assert DISCONNECT in run("user", command, user.login, "--provider-subject", "", status=USAGE).stderr
-    assert "either a subject or a password" in run("user", "add", "both", "--provider-subject", "x", "--new-password", new_secret(),
-                                                   status=REFUSED).stderr
-    for words in ("link", connected.login), ("link", connected.login, "--mail"), ("modify", connected.login, "--new-password", "x" * 20):
+    password, login = ("--new-password", new_secret()), connected.login
+    both = run("user", "add", "both", "--provider-subject", "x", *password, status=REFUSED)
+    assert "either a subject or a password" in both.stderr
+    for words in ("link", login), ("link", login, "--mail"), ("modify", login, *password):
         assert DISCONNECT in run("user", *words, status=REFUSED).stderr
     run("user", "disconnect", "nobody", status=REFUSED)
     assert "lapsed, connected or unconnected" in run("user", "list", "--status", "gone", status=USAGE).stderr

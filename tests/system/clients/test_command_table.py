@@ -29,7 +29,8 @@ INTERACTIVE = {"chat", "top", "settings watch", "credential totp", "credential r
 # The output is a set of files, which --json cannot describe.
 NO_JSON = {"mirror"}
 # These print values that the user must copy, or what else the change has affected.
-SEVERAL_LINES = {"app add", "app modify", "app secret", "register", "user disable", "user disconnect", "unix add", "admin private"}
+SEVERAL_LINES = {"app add", "app modify", "app secret", "register", "user disable", "user disconnect", "unix add",
+                 "admin private"}
 # The password of the first two is that of a new account, logout needs none, and only a token can act for a user.
 NO_PASSWORD = {"register", "logout", "token", "user token"}
 # The list has only invitations that wait or have failed, and the site's mail server accepts all.

@@ -12,7 +12,8 @@ from herald_harness.upstream import MockProvider, get_proof, post
 pytestmark = pytest.mark.long
 
 BOX = "Array.from(document.querySelectorAll('aside .tick')).find((one) => one.innerText.startsWith(a[0])).control"
-BUTTONS = "Array.from(document.querySelectorAll('aside button')).filter((one) => one.checkVisibility()).map((one) => one.innerText)"
+BUTTONS = """Array.from(document.querySelectorAll('aside button')).filter((one) => one.checkVisibility())
+    .map((one) => one.innerText)"""
 
 
 @pytest.fixture(scope="module")
@@ -52,7 +53,7 @@ def open_user(window, one):
 
 def has_rows(window, *rows):
     window.wait("""Array.from(document.querySelectorAll('.user-list tbody a'), (row) =>
-        [row.querySelector('bdi').textContent, ...Array.from(row.querySelectorAll('.mark'), (mark) => mark.textContent)].join(' '))
+        [row.querySelector('bdi').textContent, ...Array.from(row.querySelectorAll('.mark'), (one) => one.textContent)].join(' '))
         .join() === a[0]""", ",".join(rows))
 
 
@@ -64,7 +65,8 @@ def test_the_list_marks_and_filters_connected_and_lapsed_users(site, window):
     has_rows(window, cora, ivan, lena)
     check_screen(window, "connected-users")
     for label, rows in ("Lapsed", [lena]), ("Not connected", [ivan]), ("Connected", [cora, lena]):
-        window.click_found("Array.from(document.querySelectorAll('[data-filter=status] option')).find((one) => one.text === a[0])", label)
+        window.click_found("Array.from(document.querySelectorAll('[data-filter=status] option')).find((one) => one.text === a[0])",
+                           label)
         has_rows(window, *rows)
     show(window, "people?begins=x-")
     has_rows(window, cora, ivan, lena)
@@ -72,7 +74,8 @@ def test_the_list_marks_and_filters_connected_and_lapsed_users(site, window):
     window.reads("3 users selected")
     window.press("New passwords…")
     window.reads("Signs in through the provider")
-    assert window.run("return Array.from(document.querySelectorAll('.picklist input'), (one) => one.disabled)") == [True, False, True]
+    excluded = window.run("return Array.from(document.querySelectorAll('.picklist input'), (one) => one.disabled)")
+    assert excluded == [True, False, True]
 
 
 def test_an_admin_connects_and_disconnects_a_user(site, window):
@@ -109,7 +112,8 @@ def test_a_new_user_with_a_subject_gets_no_password(site, window):
     window.type("dialog [name=login]", "nina")
     window.type("dialog [name=provider_subject]", "99\n")
     window.reads("Connected to Acme ID as 99")
-    assert not window.run("return document.querySelector('dialog[open]')") and user(site.server, "nina")["provider_subject"] == "99"
+    assert not window.run("return document.querySelector('dialog[open]')")
+    assert user(site.server, "nina")["provider_subject"] == "99"
 
 
 def test_saving_a_lapsed_users_profile_keeps_the_lapse_and_the_box_disables_for_good(site, window):
@@ -190,7 +194,8 @@ def test_a_server_without_a_provider_shows_nothing_of_it(start, driver):
     open_user(window, site.add_user("ben"))
     window.press("Add user")
     window.find("dialog [name=login]")
-    text = window.run("return document.querySelector('aside').closest('main').textContent + document.querySelector('dialog').textContent").lower()
+    text = window.run("""return document.querySelector('aside').closest('main').textContent
+        + document.querySelector('dialog').textContent""").lower()
     assert not [word for word in ("provider", "connect", "lapse") if word in text]
     show(window, "health")
     window.reads("Backups")
