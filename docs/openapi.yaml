@@ -8314,7 +8314,7 @@ components:
         made: {type: integer, format: int32, description: "The number of users created. All counts cover this request only."}
         present: {type: integer, format: int32, description: "The number of users that already exist with the same name."}
         refused: {type: integer, format: int32}
-        no_password: {type: integer, format: int32, description: "The number of created users that have no password."}
+        no_password: {type: integer, format: int32, description: "The number of created users that have neither a password nor a provider_subject."}
         disabled: {type: integer, format: int32, description: The number of created accounts that are disabled.}
         joined: {type: integer, format: int32, description: The number of existing accounts that get a new group.}
         updated: {type: integer, format: int32, description: The number of existing accounts that `update` changes.}
@@ -8360,6 +8360,7 @@ components:
         password: {type: boolean, description: "Whether the file has a password for the user."}
         disabled: {type: boolean, description: Present if the file marks the user as disabled.}
         guest: {type: boolean, description: Present if the file marks the user as a guest.}
+        provider_subject: {type: string, description: Present if the file has one for the user.}
         expires_at: {type: string, format: date-time, description: Present if the file has a date.}
     PasswordHash:
       type: string

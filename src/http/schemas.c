@@ -142,8 +142,7 @@ const char *const core_schemas[] = {
      "name.\"}"),
     "        refused: {type: integer, format: int32}",
     ("        no_password: {type: integer, format: int32, description: \"The number of created users that "
-     "have no "
-     "password.\"}"),
+     "have neither a password nor a provider_subject.\"}"),
     ("        disabled: {type: integer, format: int32, description: The number of created accounts that are "
      "disabled.}"),
     ("        joined: {type: integer, format: int32, description: The number of existing accounts that get a "
@@ -206,6 +205,7 @@ const char *const core_schemas[] = {
     "        password: {type: boolean, description: \"Whether the file has a password for the user.\"}",
     "        disabled: {type: boolean, description: Present if the file marks the user as disabled.}",
     "        guest: {type: boolean, description: Present if the file marks the user as a guest.}",
+    "        provider_subject: {type: string, description: Present if the file has one for the user.}",
     "        expires_at: {type: string, format: date-time, description: Present if the file has a date.}",
     "    PasswordHash:",
     "      type: string",

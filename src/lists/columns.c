@@ -56,6 +56,7 @@ static const struct {
                        "Klasse, groupes, groupe, classe, grupos, grupo, clase"},
     [COLUMN_EXPIRES] = {"account_expires_at", "account_expires_at"},
     [COLUMN_GUEST] = {"guest", "guest, is guest, guest user, guest account"},
+    [COLUMN_SUBJECT] = {"provider_subject", "provider_subject"},
     [COLUMN_ADMIN] = {"admin", "admin"},
     [COLUMN_TITLE] = {"job_title", "job_title"},
     [COLUMN_BOT] = {"bot", "bot"},
@@ -76,7 +77,7 @@ static const char partial_names[] = "name, nom, nombre";
 // These columns hold an account status in some products and a state or province in others.
 static const char loose_statuses[] = "state, estado";
 // Herald's exports can have these columns. An import cannot set them, and skips them without a remark.
-static const char read_only[] = "last_active has_password second_factors";
+static const char read_only[] = "last_active has_password second_factors lapsed lapses_at";
 
 // --- names ----------------------------------------------------------------------------------------------
 

@@ -27,6 +27,7 @@ enum column {
     COLUMN_GROUPS,  // a file may have several of these
     COLUMN_EXPIRES, // has only one heading, because a column "expires" may be about a membership or a card
     COLUMN_GUEST,
+    COLUMN_SUBJECT, // connects the account to the upstream provider
     COLUMN_ADMIN, // used only in Herald's exports or with --columns, so that no admin is created by accident
     COLUMN_TITLE, // used under the same conditions, because only admins can set a job title
     COLUMN_BOT,   // used under the same conditions
@@ -119,7 +120,7 @@ int columns_choose(const char *text, struct columns_choice *args, struct err *er
 bool columns_chosen(const struct columns_choice *args);                      // true if any column was chosen
 bool columns_ignores(const struct columns_choice *args, enum column column); // Its heading is empty.
 // Returns a bit for each chosen column that exports usually omit in some JSON objects or LDIF entries: the
-// clear-text password, the groups, the expiry date, "guest", "disabled" and "deleted".
+// clear-text password, the groups, the expiry date, the subject, "guest", "disabled" and "deleted".
 // A missing "enabled" or status could mean either.
 unsigned columns_sparse(const struct columns_choice *args);
 bool columns_is_named(struct str heading, struct str name);

@@ -29,7 +29,8 @@ unsigned columns_sparse(const struct columns_choice *args) {
     unsigned set = 0;
     for (enum column i = 0; i < COLUMN_COUNT; i++) {
         bool sparse = i == COLUMN_DISABLED || i == COLUMN_DELETED || i == COLUMN_GROUPS ||
-                      i == COLUMN_EXPIRES || i == COLUMN_GUEST || (i == COLUMN_PASSWORD && args->clear);
+                      i == COLUMN_EXPIRES || i == COLUMN_GUEST || i == COLUMN_SUBJECT ||
+                      (i == COLUMN_PASSWORD && args->clear);
         if (sparse && args->names[i].len > 0) set |= 1u << i;
     }
     return set;

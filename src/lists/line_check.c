@@ -84,7 +84,21 @@ static int check_groups(const struct buf *groups, struct err *err) {
     return 0;
 }
 
-int line_check(const struct list_record *record, enum importer importer, struct err *err) {
+static int check_subject(const struct list_record *record, const struct line_options *options,
+                         struct err *err) {
+    if (record->subject.len == 0) return 0;
+    if (options->lacks_provider)
+        return err_set(err, ERR_INVALID,
+                       "the line has a provider_subject, but the server has no provider; set the server's "
+                       "option provider, or ignore the column with --columns provider_subject=");
+    if (options->importer == IMPORTER_ANONYMOUS)
+        return err_set(
+            err, ERR_INVALID,
+            "only an admin can import a provider_subject; use an admin token, or --data DIR on the server");
+    return line_is_admin(record) || line_is_bot(record) ? err_set(err, ERR_INVALID, LINE_SUBJECT_ROLE) : 0;
+}
+
+int line_check(const struct list_record *record, const struct line_options *options, struct err *err) {
     struct login login;
     struct email email;
     struct err why;
@@ -95,9 +109,9 @@ int line_check(const struct list_record *record, enum importer importer, struct 
     if (record->expires_ms != 0 && line_is_admin(record)) return err_set(err, ERR_INVALID, LINE_ADMIN_EXPIRY);
     if (record->guest && (line_is_admin(record) || line_is_bot(record)))
         return err_set(err, ERR_INVALID, LINE_GUEST_ROLE);
-    if (check_name(buf_str(&record->name), err) != 0) return -1;
+    if (check_subject(record, options, err) != 0 || check_name(buf_str(&record->name), err) != 0) return -1;
     if (record->email.len > 0 && email_parse(buf_str(&record->email), &email, err) != 0) return -1;
-    return importer == IMPORTER_ANONYMOUS ? 0 : check_groups(&record->groups, err);
+    return options->importer == IMPORTER_ANONYMOUS ? 0 : check_groups(&record->groups, err);
 }
 
 bool line_group_may_be_taken(struct str group, struct login *name) {

@@ -8,13 +8,24 @@
 
 enum importer { IMPORTER_ANONYMOUS, IMPORTER_TOKEN, IMPORTER_ADMIN };
 
-// Checks the login, name, e-mail address and group names. Only admins import groups, so the groups of an anonymous import
-// are not checked. Returns -1 with the cause in `err`.
-int line_check(const struct list_record *record, enum importer importer, struct err *err);
+struct line_options {
+    enum importer importer;
+    bool update;          // Set the names, the e-mail address, the status and the groups from the file.
+    bool replace_groups;  // Users also leave the groups that the file does not mention.
+    bool disable_missing; // The file replaces the list of users, so it is no move from another server.
+    bool lacks_provider;  // The server has no upstream provider.
+};
+
+// Checks the login, name, e-mail address, subject and group names. Only admins import groups, so the groups of an
+// anonymous import are not checked. Returns -1 with the cause in `err`.
+int line_check(const struct list_record *record, const struct line_options *options, struct err *err);
 #define LINE_ADMIN_EXPIRY                                                                                    \
     "an admin's account cannot expire; remove the date from this line, or remove the admin role first"
 #define LINE_GUEST_ROLE                                                                                      \
     "a guest cannot be an admin or a bot; correct the line, or remove the admin role first"
+#define LINE_SUBJECT_ROLE                                                                                    \
+    "an admin or a bot cannot sign in through the provider; empty this line's provider_subject, or remove "  \
+    "the admin role first"
 
 // Returns true, with the parsed name, if a room may have this group's name. Only the server can tell whether one has.
 bool line_group_may_be_taken(struct str group, struct login *name);
@@ -40,7 +51,8 @@ bool line_drop_verification(struct list_record *record);
 
 #define LINE_CONFIRMS_PASSWORD ",clear_password=password"
 #define LINE_GUEST_COLUMN      ",guest=guest"
-#define LINE_COLUMNS_SIZE      224
+#define LINE_SUBJECT_COLUMN    ",provider_subject=provider_subject"
+#define LINE_COLUMNS_SIZE      272
 // Writes the value of --columns with which another import reads every field of the record's body. It discards the
 // parser's values.
 void line_columns(const struct list_record *record, struct parser *parser, char out[LINE_COLUMNS_SIZE]);

@@ -17,15 +17,17 @@ enum effect {
     RESTRICTS = 1 << 26,   // An enabled full user becomes a guest.
     MARKS_GUEST = 1 << 27, // A disabled full user becomes a guest.
     UNRESTRICTS = 1 << 28, // A guest becomes a full user.
+    CONNECTS = 1 << 29,    // The provider's user with the line's subject gets the account.
 };
 
 enum need {
     UPDATE = 1 << 0,
-    NO_EXPORT = 1 << 1,     // In an update, the line does not come from an export.
-    NO_OTHER_UUID = 1 << 2, // The line has the account's UUID, or none.
-    OWN_UUID = 1 << 3,      // The line has the account's UUID.
-    NOT_DECLARED = 1 << 4,  // The file itself does not mark the address as verified.
-    PERSON = 1 << 5,        // The account is not a bot, or the list knows that it is.
+    NO_EXPORT = 1 << 1,       // In an update, the line does not come from an export.
+    NO_OTHER_UUID = 1 << 2,   // The line has the account's UUID, or none.
+    OWN_UUID = 1 << 3,        // The line has the account's UUID.
+    NOT_DECLARED = 1 << 4,    // The file itself does not mark the address as verified.
+    PERSON = 1 << 5,          // The account is not a bot, or the list knows that it is.
+    UUID_TO_CONNECT = 1 << 6, // It equals OWN_UUID, but has another remedy.
 };
 
 static const struct {
@@ -41,6 +43,7 @@ static const struct {
     {RESTRICTS, UPDATE},
     {MARKS_GUEST, 0},
     {UNRESTRICTS, UPDATE | OWN_UUID},
+    {CONNECTS, UPDATE | UUID_TO_CONNECT},
     {DESCRIBES_OWNER, PERSON},
     // It does not matter what else the line does, because the next run could add the groups or the role.
     {REPLACES_OWNER, OWN_UUID},
@@ -62,6 +65,9 @@ static const struct {
      "give it another login\nfor the same person, empty the line's UUID and try again\nif the users were "
      "first imported without "
      "the file's UUIDs, delete that column, or add --columns uuid="},
+    {UUID_TO_CONNECT, LINE_SUBJECT,
+     "the account exists, and a list connects it to the provider only with its UUID; add the "
+     "provider_subject to a file from herald user export, and import that with --update"},
     {PERSON, LINE_UNCLEAR_OWNER, " for a bot"},
     {OWN_UUID, LINE_UNCLEAR_OWNER, ""},
     {NOT_DECLARED, LINE_ADDRESS_TAKEN,
@@ -116,7 +122,8 @@ static unsigned find_effects(const struct line_plan *plan, const struct line_use
         effects |= account->guest ? UNRESTRICTS : account->disabled ? MARKS_GUEST : RESTRICTS;
     return effects | USES_ACCOUNT | plan->sets | flag_if(plan->sets_expiry, CHANGE_SETS_EXPIRY) |
            flag_if(plan->renames || plan->replaces_part || plan->changes_address, DESCRIBES_OWNER) |
-           flag_if(replaces_owner(plan, user, account), REPLACES_OWNER) | flag_if(revives, REVIVES);
+           flag_if(replaces_owner(plan, user, account), REPLACES_OWNER) | flag_if(revives, REVIVES) |
+           flag_if(plan->connects, CONNECTS);
 }
 
 static unsigned find_unmet(const struct line_user *user, const struct line_account *account,
@@ -126,8 +133,8 @@ static unsigned find_unmet(const struct line_user *user, const struct line_accou
                      flag_if(user->declared_verified, NOT_DECLARED);
     if (account == NULL) return unmet;
     bool has_uuid = !uuid_is_nil(&user->uuid), is_own = has_uuid && uuid_equal(&user->uuid, &account->uuid);
-    return unmet | flag_if(has_uuid && !is_own, NO_OTHER_UUID) | flag_if(!is_own, OWN_UUID) |
-           flag_if(account->bot && !user->bot, PERSON);
+    return unmet | flag_if(has_uuid && !is_own, NO_OTHER_UUID) |
+           flag_if(!is_own, OWN_UUID | UUID_TO_CONNECT) | flag_if(account->bot && !user->bot, PERSON);
 }
 
 struct line_plan line_gate(const struct line_plan *plan, const struct line_user *user,

@@ -2,8 +2,8 @@
 // finished plans through it.
 //
 // Without the account's UUID, a list may fill an empty name or address, or correct its spelling, and never replaces either.
-// Another UUID is another person. No list enables an account, or extends one that has expired. A table names what each
-// effect on an account needs, and an effect that the table lacks is refused.
+// Nor does it connect the account to the provider. Another UUID is another person. No list enables an account, or extends
+// one that has expired. A table names what each effect on an account needs, and an effect that the table lacks is refused.
 //
 // The checks that need the database follow on the server, in http/directory/import_guard.h.
 #pragma once

@@ -206,6 +206,7 @@ void list_close(struct list *reader) {
     buf_free(&reader->groups.names);
     buf_free(&reader->groups.members);
     seen_fini(&reader->seen);
+    seen_fini(&reader->subjects);
 }
 
 uint64_t list_position(const struct list *reader, uint64_t offset) {

@@ -177,15 +177,25 @@ static int take_groups(const struct members *members, size_t at, struct list_rec
     return 0;
 }
 
+// The API and the JSON exports describe a lapsed account with both "disabled" and "lapsed".
+static bool is_lapsed(const struct members *members) {
+    for (size_t i = 0; i < members->count; i++)
+        if (str_equal_text(members->names[i], "lapsed")) return value_is_true(members->values[i]);
+    return false;
+}
+
 static int take_member(enum column column, const struct members *members, size_t at, struct texts *texts,
                        struct err *err) {
     const struct value *value = members->values[at];
     enum value_kind kind = value ? value_kind(value) : VALUE_TEXT;
     struct str text = value ? value_text(value) : members->texts[at];
     if (kind == VALUE_NULL) return 0;
-    if (column >= COLUMN_EMAIL && column < COLUMN_UUID && column != COLUMN_EXPIRES) {
+    if (column >= COLUMN_EMAIL && column < COLUMN_UUID && column != COLUMN_EXPIRES &&
+        column != COLUMN_SUBJECT) {
         // These columns accept strings, numbers and booleans.
         if (kind == VALUE_BOOL) text = value_is_true(value) ? STR("1") : STR("0");
+        if (column == COLUMN_DISABLED && texts->own && value_is_true(value) && is_lapsed(members))
+            text = STR(LIST_LAPSED);
         if (kind == VALUE_ARRAY || kind == VALUE_OBJECT) {
             if (column == COLUMN_EMAIL) return 0;
             return err_set(err, ERR_INVALID, "the %s must be true or false", record_thing(column));

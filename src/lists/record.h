@@ -10,6 +10,8 @@ struct texts {
     char times[2][CLOCK_RFC3339_SIZE]; // storage for normalized timestamps
     bool locked;                       // A password or hash column marks the account as locked.
     bool digest;                       // The clear-text password looks like a digest.
+    bool drops_password;               // The row has a subject, so its password or hash is left out.
+    bool lapsed;                       // The column "disabled" has LIST_LAPSED.
     bool drops_factor;                 // The row has a second factor.
     enum list_id dropped_id;
     bool invalid;         // The caller has already set the error that refuses the row.

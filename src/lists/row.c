@@ -4,6 +4,7 @@
 #include "base/expiry_date.h"
 #include "lists/csv.h"
 #include "lists/record.h"
+#include "lists/subject_cell.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -12,25 +13,16 @@
 #define ATTRIBUTE_WORD(field, ...)   ", " #field
 #define EXPIRY_COLUMN                "account_expires_at"
 
-static const char *const all[ROW_COLUMNS_MOST] = {"login",
-                                                  "name",
-                                                  "uuid",
-                                                  "created_at",
-                                                  "modified_at",
-                                                  "created_from",
-                                                  "password_hash",
-                                                  "last_active",
-                                                  "has_password",
-                                                  "second_factors",
-                                                  "email",
-                                                  "email_verified",
-                                                  "disabled",
-                                                  "admin",
-                                                  "groups",
-                                                  "bot",
-                                                  "guest",
-                                                  EXPIRY_COLUMN,
-                                                  USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
+static const char *const all[ROW_COLUMNS_MOST] = {"login",         "name",
+                                                  "uuid",          "created_at",
+                                                  "modified_at",   "created_from",
+                                                  "password_hash", "last_active",
+                                                  "has_password",  "second_factors",
+                                                  "email",         "email_verified",
+                                                  "disabled",      "admin",
+                                                  "groups",        "bot",
+                                                  "guest",         "provider_subject",
+                                                  EXPIRY_COLUMN,   USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
 #define USUAL     6  // the number of default columns
 #define READ_ONLY 7  // the first column that an import cannot set
 #define OPTIONAL  10 // the first optional column
@@ -92,12 +84,12 @@ int row_choose(const char *list, struct row_columns *columns, struct err *err) {
         struct str name = {at, strcspn(at, ", ")};
         const char *column = find(name);
         if (!column || columns->count == ROW_COLUMNS_MOST)
-            return err_set(
-                err, ERR_INVALID,
-                "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
-                "created_from, email, email_verified, disabled, admin, groups, bot, guest, " EXPIRY_COLUMN
-                    USER_ATTRIBUTES(ATTRIBUTE_WORD) ", last_active, has_password, second_factors",
-                (int)name.len, name.ptr);
+            return err_set(err, ERR_INVALID,
+                           "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
+                           "created_from, email, email_verified, disabled, admin, groups, bot, guest, "
+                           "provider_subject, " EXPIRY_COLUMN USER_ATTRIBUTES(
+                               ATTRIBUTE_WORD) ", last_active, has_password, second_factors",
+                           (int)name.len, name.ptr);
         columns->names[columns->count++] = column;
         for (size_t i = READ_ONLY; i < OPTIONAL; i++) columns->read_only |= column == all[i];
         at += name.len;
@@ -120,13 +112,16 @@ bool row_is_computed(struct str text) {
     return i < text.len && text.ptr[i] && strchr("=+-@", text.ptr[i]);
 }
 
-static int write_text(struct buf *out, struct str text, bool first) {
+static int write_marked(struct buf *out, struct str text, bool first) {
     struct buf marked = {0};
-    if (!row_is_computed(text)) return csv_write(out, text, first);
     int status = buf_append_text(&marked, "'") || buf_append_str(&marked, text) ||
                  csv_write(out, buf_str(&marked), first);
     buf_free(&marked);
     return status;
+}
+
+static int write_text(struct buf *out, struct str text, bool first) {
+    return row_is_computed(text) ? write_marked(out, text, first) : csv_write(out, text, first);
 }
 
 // Writes group names as "7b; choir". A single name that would be split into two gets a trailing semicolon.
@@ -154,6 +149,11 @@ struct str row_last_active(const struct value *identity, char text[ROW_LAST_ACTI
     return str_of(text);
 }
 
+bool row_is_shut(const struct value *identity) {
+    return value_is_true(value_member(identity, "disabled")) &&
+           !value_is_true(value_member(identity, "lapsed"));
+}
+
 // Second factors cannot move, and the password alone must not open the account on another server. Herald 0.7.0 sends the
 // hash all the same.
 static bool is_withheld(const struct value *identity, struct str field) {
@@ -169,6 +169,10 @@ static int write_cell(struct buf *out, const struct value *identity, const char 
     if (strcmp(column, EXPIRY_COLUMN) == 0 && clock_parse(value_text(value), &expires_ms))
         return csv_write(out, str_of(expiry_format(expires_ms, date)), first);
     if (strcmp(column, "last_active") == 0) return write_text(out, row_last_active(identity, text), first);
+    if (strcmp(column, "disabled") == 0 && value_is_true(value) && !row_is_shut(identity))
+        return csv_write(out, STR(LIST_LAPSED), first);
+    if (strcmp(column, "provider_subject") == 0 && subject_cell_needs_mark(value_text(value)))
+        return write_marked(out, value_text(value), first);
     if (value_kind(value) == VALUE_ARRAY) return write_names(out, value, first);
     if (value_kind(value) == VALUE_BOOL)
         return csv_write(out, value_is_true(value) ? STR("yes") : STR("no"), first);
@@ -183,13 +187,14 @@ int row_write(struct buf *out, const struct value *identity, const struct row_co
 }
 
 int row_write_json(struct buf *out, struct parser *parser, const struct value *identity) {
-    if (!value_member(identity, "expires_at") && !value_member(identity, "second_factors"))
+    if (!value_member(identity, "expires_at") && !value_member(identity, "second_factors") &&
+        !value_member(identity, "lapses_at"))
         return value_write(parser, identity, out);
     struct value_walk walk = value_walk(identity);
     const struct value *value;
     for (const char *before = "{"; (value = value_next(&walk)); before = ",") {
         struct str name = str_equal_text(walk.name, "expires_at") ? STR(EXPIRY_COLUMN) : walk.name;
-        if (text_has("last_active not_active_since second_factors", name)) continue;
+        if (text_has("last_active not_active_since second_factors lapses_at", name)) continue;
         if (buf_append_text(out, before) || value_write_text(out, name) || buf_append_text(out, ":") ||
             (is_withheld(identity, name) ? buf_append_text(out, "null") : value_write(parser, value, out)))
             return -1;

@@ -1,13 +1,15 @@
 """Imports a file with `herald import`, or over HTTP as the web UI does."""
 
+import contextlib
 import re
 import shlex
+import sqlite3
 import urllib.parse
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from . import Http, admin, new_name
+from . import Http, admin, eventually, new_name
 from .command import DONE, herald_run, url
 from .server import ROOT
 
@@ -30,6 +32,19 @@ def recipe_in(message: str, login: str) -> list[list[str]]:
     found = re.search("free the login with herald (.*) and then herald (.*?);", message)
     assert found, message
     return [shlex.split(command.replace("LOGIN", login)) for command in found.groups()]
+
+
+def lapse(server: Any, *logins: str) -> None:
+    """Lets enabled, connected accounts lapse, by dating their last confirmation back a year."""
+    with contextlib.closing(sqlite3.connect(server.directory / "state.db", timeout=60)) as database, Http(server) as http:
+        with database:
+            database.executemany("UPDATE subjects SET confirmed_ms = confirmed_ms - 365 * 86400000 "
+                                 "WHERE account = (SELECT created FROM accounts WHERE login = ?)", [[one] for one in logins])
+        token = admin(server)
+        assert http.request("PUT", f"/v1/settings/{new_name()}", b"", token=token).status < 300  # A write wakes the schedule.
+        paths = [f"/v1/identities?login={one}" for one in logins]
+        eventually(lambda: all("lapsed" in http.request("GET", path, token=token).json for path in paths),
+                   "the accounts lapse")
 
 
 class Importer:

@@ -17,7 +17,8 @@ def credential(kind: str, secret: dict[str, Any], data: dict[str, Any]) -> dict[
 def user(login: str, *factors: str, **fields: Any) -> dict[str, Any]:
     """Returns a user with PASSWORD, and with a credential of each type in `factors`."""
     salt = b"sixteen bytes of"
-    value, coded_salt = (base64.b64encode(raw).decode() for raw in (hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), salt, 27500), salt))
+    digest = hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), salt, 27500)
+    value, coded_salt = (base64.b64encode(raw).decode() for raw in (digest, salt))
     password = credential("password", {"value": value, "salt": coded_salt, "additionalParameters": {}},
                           {"hashIterations": 27500, "algorithm": "pbkdf2-sha256", "additionalParameters": {}})
     return {"id": str(uuid.uuid4()), "username": login, "firstName": "Nora", "lastName": "Veen", "email": f"{login}@example.org",

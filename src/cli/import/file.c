@@ -100,10 +100,10 @@ static enum exits import_file(struct import *import) {
     struct stat stat;
     enum importer admin =
         import->api.is_token && !import->api.has_local_token ? IMPORTER_TOKEN : IMPORTER_ADMIN;
-    import->rules = (struct line_options){.importer = import->api.is_admin ? admin : IMPORTER_ANONYMOUS,
-                                          .update = args->update,
-                                          .replace_groups = args->replace_groups,
-                                          .disable_missing = args->disable_missing};
+    import->rules.importer = import->api.is_admin ? admin : IMPORTER_ANONYMOUS;
+    import->rules.update = args->update;
+    import->rules.replace_groups = args->replace_groups;
+    import->rules.disable_missing = args->disable_missing;
     import->still_disabled.names_all = args->dry_run && args->update; // The admin decides who returns.
     import->lost_factor.names_all = true;
     if (work_open(import, &err)) {
@@ -158,6 +158,7 @@ static enum exits check_server(struct import *import) {
                                     : NULL;
     if (about != NULL)
         import->privacy = value_is_true(value_member(about, "private")) ? PRIVACY_PRIVATE : PRIVACY_OPEN;
+    import->rules.lacks_provider = about != NULL && value_member(about, "provider") == NULL;
     ask_fini(&ask);
     return outcome;
 }

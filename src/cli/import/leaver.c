@@ -1,6 +1,7 @@
 // Disables the user of a line that is refused but marks that user as disabled. See line_plan_leaver.
 #include "cli/import/leaver.h"
 
+#include "lists/row.h"
 #include "render/plain.h"
 
 #include <string.h>
@@ -64,7 +65,7 @@ static void report_disabled(struct import *import, struct slot *slot, const stru
 }
 
 static enum line_leaver decide(struct import *import, struct slot *slot, const struct value *identity) {
-    struct line_account account = {.disabled = value_is_true(value_member(identity, "disabled")),
+    struct line_account account = {.disabled = row_is_shut(identity),
                                    .admin = value_is_true(value_member(identity, "admin"))};
     struct str uuid = value_member_text(identity, "uuid");
     if (slot->ask.status == 404) return LINE_LEAVER_IGNORED;

@@ -3,6 +3,7 @@
 
 #include "cli/connect/pages.h"
 #include "cli/output.h"
+#include "lists/row.h"
 #include "render/plain.h"
 
 #include <inttypes.h>
@@ -74,7 +75,7 @@ static int add_missing(void *context, struct buf *out, const struct value *ident
     bool refused = login_parse(login, &parsed, NULL) == 0 &&
                    seen_has(&missing->import->listed.refused, str_of(parsed.fold));
     if (refused && seen_put(&missing->matched, str_of(parsed.fold), 1) < 0) return -1;
-    if (value_is_true(value_member(identity, "disabled")) || value_is_true(value_member(identity, "admin")) ||
+    if (row_is_shut(identity) || value_is_true(value_member(identity, "admin")) ||
         value_is_true(value_member(identity, "bot")) || seen_has(&missing->of_apps, login))
         return 0;
     if (refused && !seen_has(&missing->import->listed.disabled, str_of(parsed.fold)))

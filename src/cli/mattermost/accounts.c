@@ -2,6 +2,7 @@
 //
 // A user matches the account with the same login and the same verified address, unless both have full names that
 // differ. A deactivated user matches only a disabled account, because a successor often gets both login and address.
+// A lapsed account could be that of a successor on holiday, so it counts as enabled.
 #include "cli/mattermost/job.h"
 
 #include "base/shell_word.h"

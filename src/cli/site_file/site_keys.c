@@ -88,6 +88,8 @@ static const struct {
      "a file knows a user by the login; rename the user with herald user modify, and then edit the file"},
     {SITE_USER, "new-password new-password-file password password-file remove-ssh-keys",
      "a file sets a password only for a new user; write initial-password-file"},
+    {SITE_USER, "provider-subject",
+     "a file cannot connect a user to the provider; use herald user import or herald user modify"},
     {SITE_USER, "avatar", "a file cannot set an avatar; use herald user modify"},
     {SITE_USER, "group groups", "list the user under members in the section groups"},
     {SITE_USER, "room rooms", "a file cannot add a user to a user room; use herald room add NAME LOGIN"},

@@ -39,6 +39,9 @@ int import_put_record(struct buf *out, const struct list_record *record) {
         rc |= buf_append_text(out, before) | value_write_text(out, next_text(&groups));
     rc |= buf_append_text(out, "]");
     if (record->guest) rc |= buf_append_text(out, ",\"guest\":true");
+    if (record->subject.len > 0)
+        rc |=
+            buf_append_text(out, ",\"provider_subject\":") | value_write_text(out, buf_str(&record->subject));
     if (record->expires_ms != 0) {
         char time[CLOCK_RFC3339_SIZE];
         clock_rfc3339(record->expires_ms, time);

@@ -4,6 +4,7 @@
 #include "lists/line_remedy.h"
 #include "store/directory/directory.h"
 #include "store/directory/privacy.h"
+#include "store/directory/subjects.h"
 #include "store/messages/user_rooms.h"
 #include "store/signin/apps.h"
 #include "wire/group_name.h"
@@ -162,7 +163,7 @@ const char *import_guard_groups(struct store *store, const struct buf *groups, s
     return NULL;
 }
 
-// --- addresses and UUIDs of other accounts -----------------------------------------------------------------
+// --- addresses, subjects and UUIDs of other accounts -------------------------------------------------------
 
 static bool is_verified_by_other(struct store *store, const char *fold, const struct account *owner,
                                  struct account *other) {
@@ -187,6 +188,22 @@ bool import_address_is_taken(struct store *store, const struct line_forecast *fo
         return false;
     (void)str_copy(str_of(login != NULL ? login : other.login), holder->login, sizeof holder->login);
     return true;
+}
+
+const char *import_guard_subject(struct store *store, const struct change *change,
+                                 const struct account *owner, struct buf *out) {
+    struct str issuer = change->extension.issuer, subject = change->extension.subject;
+    struct account holder;
+    struct err err;
+    struct stored_subject current;
+    int found = owner != NULL ? store_subject(store, owner, &current, &err) : 0;
+    if (found == 1 && str_equal_text(issuer, current.issuer)) return LINE_OTHER_SUBJECT;
+    if (found >= 0) found = store_find_subject(store, issuer, subject, &holder, &err);
+    if (found == 1)
+        err_set(&err, ERR_EXISTS,
+                "the account %s has this provider_subject; if it was renamed, correct the login in the file",
+                holder.login);
+    return found == 0 ? NULL : explain_failure(&err, out);
 }
 
 const char *import_check_conflicts(struct store *store, const struct change *change, struct buf *out) {

@@ -35,6 +35,10 @@ struct import_holder {
 bool import_address_is_taken(struct store *store, const struct line_forecast *forecast,
                              const struct change *change, const struct account *owner,
                              struct import_holder *holder);
+// Refuses the subject of `change` if an account has it, or if the line's account `owner`, which may be NULL, has another
+// subject of the same issuer.
+const char *import_guard_subject(struct store *store, const struct change *change,
+                                 const struct account *owner, struct buf *out);
 // Predicts the other conflicts that the store would find when it creates the account.
 const char *import_check_conflicts(struct store *store, const struct change *change, struct buf *out);
 

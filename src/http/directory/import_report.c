@@ -124,7 +124,7 @@ static bool add_missing(const struct account *account, void *context) {
     struct import *import = search->import;
     struct login login;
     import->missing.after = account->created;
-    if (account->disabled || account->admin || account->bot ||
+    if (account_is_shut(account) || account->admin || account->bot ||
         (account->guest && !import->reader.scan.has_guests) ||
         seen_has(&search->of_apps, bytes_of(&account->uuid)) ||
         (login_parse(str_of(account->login), &login, NULL) == 0 &&

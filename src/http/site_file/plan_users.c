@@ -10,6 +10,7 @@
 #include "lists/line_gate.h"
 #include "store/directory/account_expiry.h"
 #include "store/directory/attributes.h"
+#include "store/directory/subjects.h"
 
 struct user {
     bool exists;
@@ -29,6 +30,13 @@ bool site_find_account(struct site_entry *entry, const char *field, struct accou
     return SITE_REFUSE(entry, field,
                        "\"%.*s\": there is no such user; check the login, or add it under users",
                        (int)login.len, login.ptr);
+}
+
+// A file treats a lapsed account as enabled. It can therefore disable the account, and never needs to enable it.
+static int find_user(struct site_entry *entry, const struct login *login, struct account *account) {
+    int found = store_find(entry->plan->store, login->fold, account, NULL, &entry->err);
+    if (found == 1 && account->lapsed) account->disabled = account->lapsed = false;
+    return found;
 }
 
 // --- fields ------------------------------------------------------------------------------------------------
@@ -94,7 +102,7 @@ static bool read_rights(struct site_entry *entry, struct user *user) {
     const struct account *before = &user->before;
     struct account *after = &user->after;
     struct change *change = &user->change;
-    after->admin = change->is_admin = flag_or(entry, "admin", before->admin);
+    after->admin = change->is_admin = flag_or(entry, "admin", before->admin) && !before->connected;
     after->disabled = change->disabled = before->disabled || flag_or(entry, "disabled", false);
     if (after->admin != before->admin) change->sets |= CHANGE_SETS_ADMIN;
     if (after->disabled != before->disabled) change->sets |= CHANGE_SETS_DISABLED;
@@ -222,6 +230,9 @@ static void warn_of_account(struct site_entry *entry, const struct account *befo
                          "herald user enable");
     if (after->admin && value_member(entry->body, "admin") == NULL && !entry->only_disables)
         site_warn(entry, "stays an admin although the entry does not say so; write admin: yes or admin: no");
+    if (before->connected && flag_or(entry, "admin", false))
+        site_warn(entry, "does not become an admin, because the account signs in through the provider; use a "
+                         "separate account for administration, or first run herald user disconnect LOGIN");
     if (before->guest && !entry->only_disables && !flag_or(entry, "guest", false))
         site_warn(entry,
                   value_member(entry->body, "guest") != NULL
@@ -231,7 +242,7 @@ static void warn_of_account(struct site_entry *entry, const struct account *befo
                         "user modify LOGIN --guest no");
     if (after->guest && !before->guest)
         site_warn(entry, "the guest keeps the rooms that herald user show LOGIN lists");
-    if (!before->has_secret && value_member(entry->body, "password") != NULL)
+    if (!before->has_secret && !before->connected && value_member(entry->body, "password") != NULL)
         site_warn(
             entry,
             "the account has no password, because initial-password applies only to a new user; use herald "
@@ -269,7 +280,7 @@ bool site_plan_user(struct site_entry *entry) {
         return SITE_REFUSE(entry, "", "%s", entry->err.text);
     if (login_is_anonymous(login))
         return SITE_REFUSE(entry, "", "this login is reserved; choose another login");
-    int found = store_find(entry->plan->store, login->fold, &user.before, NULL, &entry->err);
+    int found = find_user(entry, login, &user.before);
     if (found < 0) return site_refuse_storage(entry);
     user.exists = found == 1;
     user.after = user.before;
@@ -294,9 +305,7 @@ bool site_plan_user(struct site_entry *entry) {
 bool site_plan_leaver(struct site_entry *entry) {
     struct user user = {.change = {.kind = CHANGE_MODIFY, .sets = CHANGE_SETS_DISABLED, .disabled = true}};
     struct login login;
-    int found = login_parse(entry->name, &login, NULL) == 0
-                    ? store_find(entry->plan->store, login.fold, &user.before, NULL, &entry->err)
-                    : 0;
+    int found = login_parse(entry->name, &login, NULL) == 0 ? find_user(entry, &login, &user.before) : 0;
     if (found < 0) return site_refuse_storage(entry);
     if (found == 0 || user.before.disabled) return true;
     user.change.uuid = user.before.uuid;

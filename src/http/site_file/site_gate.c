@@ -83,16 +83,16 @@ static void compare(const struct site_entry *entry, const struct account *before
                                .account = import_account(entry->plan->store, &(struct buf){0}, before)};
     bool stays_verified =
         before->verified && after->verified && line_is_same_address(out->user.email, out->account.email);
-    out->plan = (struct line_plan){.action = uuid_is_nil(&before->uuid) ? LINE_CREATE : LINE_UPDATE,
-                                   .sets = before->disabled != after->disabled ? CHANGE_SETS_DISABLED : 0u,
-                                   .sets_guest = before->guest != after->guest,
-                                   .verifies = after->verified && !stays_verified,
-                                   .frees_address = before->verified && !stays_verified,
-                                   .promotes = after->admin && !before->admin,
-                                   .extends = site_extends(before, after),
-                                   .joins = joins,
-                                   .changes_address =
-                                       differs(out->user.email, out->account.email, line_is_same_address)};
+    out->plan = (struct line_plan){
+        .action = uuid_is_nil(&before->uuid) ? LINE_CREATE : LINE_UPDATE,
+        .sets = account_is_shut(before) != account_is_shut(after) ? CHANGE_SETS_DISABLED : 0u,
+        .sets_guest = before->guest != after->guest,
+        .verifies = after->verified && !stays_verified,
+        .frees_address = before->verified && !stays_verified,
+        .promotes = after->admin && !before->admin,
+        .extends = site_extends(before, after),
+        .joins = joins,
+        .changes_address = differs(out->user.email, out->account.email, line_is_same_address)};
     compare_names(entry, before, after, out);
 }
 

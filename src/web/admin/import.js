@@ -30,6 +30,8 @@ const COLUMNS = {
   "": "Ignore",
 };
 
+const SUBJECT = { provider_subject: "ID at the provider" };
+
 // The options of an import, by query parameter. The last one only refines an update.
 const OPTIONS = [
   [
@@ -212,9 +214,11 @@ export const open = (root, page) => {
           look();
         },
       },
-      ...Object.entries({ [is]: is === "password_hash" ? "Password hash" : is, ...COLUMNS }).map(([value, text]) =>
-        make("option", { value, selected: value === is }, text),
-      ),
+      ...Object.entries({
+        [is]: is === "password_hash" ? "Password hash" : is,
+        ...(page.about.provider && SUBJECT),
+        ...COLUMNS,
+      }).map(([value, text]) => make("option", { value, selected: value === is }, text)),
     );
     return make("label", {}, name(title), select);
   };
@@ -234,7 +238,7 @@ export const open = (root, page) => {
         ...(parts ? [one.first_name ?? "", one.last_name ?? ""] : []),
         one.email,
         one.groups.join(", "),
-        one.password ? "••••••••" : "none",
+        one.provider_subject ? "Provider" : one.password ? "••••••••" : "none",
         (one.disabled ? "Disabled" : "Enabled") + (one.guest ? " guest" : ""),
         ...(dates ? [expiryCell(one.expires_at)] : []),
       ].map((text) => make("td", {}, name(text))),

@@ -246,7 +246,8 @@ def test_a_keycloak_realm_warns_of_lost_ids_and_second_factors_and_skips_service
         assert [login in factors for login in (plain, app, key, listed)] == [False, True, True, True]
         assert report.count("--columns uuid=id") == 1 and f"service-account-{client} is a bot or a service account" in report
     assert importer.user(f"service-account-{client}") is None and importer.signs_in(app, keycloak.PASSWORD)
-    assert not re.search("second factor|--columns uuid", importer.report(text, name="realm.json")), "existing accounts lose nothing"
+    # Existing accounts lose nothing.
+    assert not re.search("second factor|--columns uuid", importer.report(text, name="realm.json"))
     assert "--columns uuid" not in importer.report(f"id,login\n{uuid.uuid4()},{new_name()}\n", "preview")
 
 

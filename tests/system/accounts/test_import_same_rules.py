@@ -10,13 +10,15 @@ import csv
 import json
 import re
 from collections import Counter
+from random import Random
 from types import SimpleNamespace
 
 import pytest
 from herald_harness import Http, admin, control
 from herald_harness.command import DONE, herald_run, url
 from herald_harness.dice import new_dice
-from herald_harness.importer import flags_of
+from herald_harness.importer import flags_of, lapse
+from herald_harness.upstream import MockProvider
 from list_story import GAINS, NAMESAKES, Story, as_csv, by_login, play_round
 
 pytestmark = pytest.mark.open
@@ -28,9 +30,13 @@ KINDS = ["visitor", "admin", "bot", "disabled", *PUPILS]
 OPTIONS = {"update": 0.7, "replace_groups": 0.2, "allow_self_registered": 0.3, "verified": 0.7}
 UPDATES = {"update", "replace_groups"}
 COLUMNS = {"name": 0.7, "email": 0.8, "groups": 0.7, "disabled": 0.4, "email_verified": 0.3, "password": 0.4, "status": 0.3,
-           "account_expires_at": 0.6, "guest": 0.3}
+           "account_expires_at": 0.6, "guest": 0.3, "provider_subject": 0.4}
 FIELDS = ("login", "name", "first_name", "last_name", "email", "email_verified", "disabled", "admin", "bot",
-          "guest", "has_password")
+          "guest", "has_password", "provider_subject")
+
+
+def subject_of(login):
+    return f"subject of {login}"
 
 
 class Site:
@@ -42,7 +48,8 @@ class Site:
             self.ask("POST", "/v1/identities", {"login": f"visitor{school}", "name": "Jon Lee", "password": PASSWORD}, token=None)
             for kind, more in ("admin", {"password": PASSWORD}), ("bot", {"bot": True}), ("disabled", {"disabled": True}):
                 self.ask("POST", "/v1/identities", {"login": f"{kind}{school}", "name": "Jon Lee", **more})
-            for kind, more in ("a", {}), ("b", {}), ("c", {}), ("d", {"expires_at": "2998-07-31"}):
+            for kind, more in (("a", {}), ("b", {"provider_subject": subject_of(f"b{school}")}), ("c", {}),
+                               ("d", {"expires_at": "2998-07-31"})):
                 self.ask("POST", "/v1/identities",
                          {"login": f"{kind}{school}", "name": "Jon Lee", "email": f"{kind}@a.example", **more})
             assert control(server, command="admin_add", login=f"admin{school}")["ok"]
@@ -69,7 +76,7 @@ class Site:
         done = herald_run(self.home, "export", "--format", "csv", *(["--columns", columns] if from_web else []),
                           HERALD_SERVERS=url(self.server), HERALD_TOKEN=self.token)
         lines = sorted(csv.DictReader(done.stdout.splitlines()), key=lambda line: line["login"])
-        assert {line.get("disabled", "") for line in lines} <= {"", "yes"}
+        assert {line.get("disabled", "") for line in lines} <= {"", "yes", "lapsed"}
         return [line | {"disabled": line["disabled"] or "no"} for line in lines] if from_web else lines
 
     def by_command(self, lines, options, as_user):
@@ -94,11 +101,12 @@ class Site:
         return SimpleNamespace(counts=(created, len(refused)), refused=refused, notes=notes)
 
     def accounts(self):
-        """Returns the accounts by UUID."""
+        """Returns the accounts by UUID. As in a list, a lapsed account does not count as disabled."""
         page = self.ask("GET", "/v1/identities?groups=true&has_password=true&limit=1000")
         assert page["next"] is None
         return {one["uuid"]: {**{field: one.get(field) or "" for field in FIELDS},
-                              "expires_at": one.get("expires_at", "never")[:10],
+                              "disabled": (not one.get("lapsed") and one.get("disabled")) or "",
+                              "lapsed": one.get("lapsed", False), "expires_at": one.get("expires_at", "never")[:10],
                               "groups": {group.lower() for group in one.get("groups", [])}} for one in page["identities"]}
 
     def groups(self):
@@ -119,6 +127,7 @@ def random_line(random, login, school, account):
                                                  [30, 30, 15, 40, 30, 1])[0],
             "status": random.choice(["", "Member", "Member", "Single-Channel Guest", "Bot", "Deactivated"]),
             "guest": random.choices(["", "no", "yes"], [4, 2, 1])[0],
+            "provider_subject": random.choices(["", subject_of(login), subject_of(f"b{school}"), "1.08E+20"], [40, 20, 4, 1])[0],
             # Later lines overtake a line whose password is hashed.
             "password": random.choices(["", PASSWORD, "short"], [12, 1, 1])[0]}
 
@@ -164,6 +173,20 @@ def change_by_hand(random, sites, number):
                 site.ask("DELETE", f"/v1/reserved-logins/{login}")
             if reuses:
                 site.ask("POST", "/v1/identities", {"login": login})
+    if number % 4 != 0:
+        return
+    absent = [login for login, account in sorted(by_login(sites[0].accounts()).items())
+              if account["provider_subject"] and not account["disabled"] and not account["lapsed"] and random.random() < 0.6]
+    for site in sites:
+        lapse(site.server, *absent)
+
+
+def connecting_list(random, accounts):
+    """An admin adds subjects to a fresh export, and a few of them are another user's."""
+    logins = {uuid: account["login"] for uuid, account in sorted(accounts.items(), key=lambda item: item[1]["login"])}
+    return [{"login": login, "uuid": uuid,
+             "provider_subject": random.choices(["", subject_of(login), subject_of("b0")], [10, 5, 1])[0]}
+            for uuid, login in logins.items() if login[:-1] in KINDS]
 
 
 def check_access(before, after, lines, options):
@@ -178,8 +201,12 @@ def check_access(before, after, lines, options):
         if line.get("uuid", uuid) != uuid:
             assert new == old, "the export of another account took effect"
         assert new["guest"] or not old["guest"], f"{line} made {old} a full user"  # No export says "no".
+        assert not old["lapsed"] or new["lapsed"] or new["disabled"], f"{line} revived {old}"
+        assert old["provider_subject"] in ("", new["provider_subject"]), f"{old} became {new}"
+        assert not (new["provider_subject"] and (new["has_password"] or new["admin"] or new["bot"])), new
         if line.get("uuid") == uuid:
             continue
+        assert old["provider_subject"] == new["provider_subject"], f"{line} connected {old}"
         assert old["name"] in ("", new["name"]) or old["bot"], f"{old} became {new}"
         assert old["email"].lower() in ("", new["email"].lower()), f"{old} became {new}"
         name = line.get("name") or line.get("full name") or old["name"]
@@ -209,12 +236,16 @@ def check_dry_run(before, after, dry):
             fields = {field: value or "" for field, value in json.loads(rest[rest.index("{"):]).items()}
             expected[login] |= ({"email_verified": ""} if "email" in fields else {}) | fields
             expected[login]["expires_at"] = expected[login]["expires_at"][:10] or "never"
+            if "provider_subject" in fields:
+                expected[login]["has_password"] = ""
             if "name" in fields:  # The parts of the old name go with it.
                 expected[login] |= {part: fields.get(part, "") for part in ("first_name", "last_name")}
         elif verb == "disable":
             expected[login]["disabled"] = True
         else:
             (set.add if verb == "join" else set.remove)(expected[login]["groups"], rest.lower())
+    for account in expected.values():
+        account["lapsed"] &= not account["disabled"]
     assert actual == expected, "the import differs from its dry run"
 
 
@@ -228,6 +259,7 @@ def check_preview(before, after, preview):
         announcements = {f'to "{new["name"]}", and': "name" in changed, "expiry date changes": "expires_at" in changed,
                          f"address becomes {new['email']}": changed & {"email", "email_verified"},
                          "the account is ": "disabled" in changed, "gets new groups": new["groups"] - old["groups"],
+                         "is connected to the provider": "provider_subject" in changed,
                          "the user becomes a guest": "guest" in changed, "leaves ": old["groups"] - new["groups"]}
         for text, happened in announcements.items():
             assert (text in notes) == bool(happened), (text, notes, old, new)
@@ -247,10 +279,16 @@ def check_missing(before, after, lines, refused):
     return [before[uuid]["login"] for uuid in disabled]
 
 
+@pytest.fixture
+def provider():
+    with MockProvider() as mock:
+        yield mock
+
+
 @pytest.mark.parametrize("rounds, seed", [(12, 1), pytest.param(36, None, marks=pytest.mark.long)])
-def test_the_command_and_the_route_give_the_same_accounts_and_groups(start, home, rounds, seed):
+def test_the_command_and_the_route_give_the_same_accounts_and_groups(start, home, provider, rounds, seed):
     random, schools, lists, exports = new_dice(seed), range(4), [], []
-    one, other = sites = [Site(start(password_min=8), home, schools) for _ in range(2)]
+    one, other = sites = [Site(start(password_min=8, **provider.options()), home, schools) for _ in range(2)]
     for number in range(rounds):
         if number % 4 == 1:
             exports.append([site.export(from_web=number % 8 == 5) for site in sites])
@@ -261,6 +299,9 @@ def test_the_command_and_the_route_give_the_same_accounts_and_groups(start, home
             files, options = exports[-1], ["update"]
         elif number % 12 == 11:
             files = random.choice(exports)
+        elif number % 12 == 5:
+            salt, options = random.random(), sorted({*options, "update"})
+            files = [connecting_list(Random(salt), accounts) for accounts in before]
         elif number % 4 == 2:
             files, options = [suspicious_list(random, by_login(before[0]), number)] * 2, sorted({*options, "update"})
         else:

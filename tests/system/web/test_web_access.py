@@ -9,9 +9,11 @@ from herald_harness import eventually
 from herald_harness.admin_page import ADMIN, check_screen, load, sign_in, tick, unfold, with_admin
 from herald_harness.browser import Driver
 from herald_harness.factors import Site
+from herald_harness.importer import lapse
 from herald_harness.places import WallClock
 from herald_harness.released import RELEASED, unpack
 from herald_harness.unreliable_proxy import UnreliableProxy
+from herald_harness.upstream import MockProvider
 
 PUPILS = [f"pupil{number:03}" for number in range(247)]
 CHOIR = PUPILS[::2]
@@ -387,3 +389,22 @@ def test_a_filter_warns_only_if_it_reaches_back_before_the_recording(window, sta
     lists(window, unrecorded, f"{len(unrecorded)} users match")
     window.reads("recorded only since")
     check_screen(window, "access-warning")
+
+
+@pytest.mark.long
+def test_the_export_keeps_subjects_and_lapses_and_its_import_changes_nothing(window, start, tmp_path):
+    with MockProvider() as provider:
+        server = with_admin(start(**provider.options()))
+        load(server, "login,provider_subject\nida,108234567890123456789\ntom,7\n")
+        lapse(server, "tom")
+        enter(window, f"http://127.0.0.1:{server.http_port}")
+        lists(window, sorted([ADMIN[0], "ida", "tom"]), "3 users")
+        rows = export(window, tmp_path)
+        assert [(rows[login]["provider_subject"], rows[login]["disabled"]) for login in ("ida", "tom")] == [
+            ("'108234567890123456789", ""), ("7", "lapsed")]
+        window.press("Import users")
+        window.type("[type=file]:not([hidden])", str(tmp_path / "people.csv"))
+        window.reads("ID at the provider")
+        tick(window, "Update existing users")
+        window.wait("!document.body.innerText.includes('To change users who already exist')")
+        says(window, ".counts", "3 already exist")
