@@ -78,7 +78,8 @@ def test_a_suspended_user_loses_all_access_and_one_sign_in_brings_the_lasting_cr
         user, key = ways.user, new_key()
         site.add(user, ways.cookie, "ssh_key", key=key)
         subscribe(site, push, ways.cookie)
-        websocket, host = start.keep(WebSocket(site.server, **forward.basic(user.login, ways.password))), start.keep(Ldap(site.server))
+        websocket = start.keep(WebSocket(site.server, **forward.basic(user.login, ways.password)))
+        host = start.keep(Ldap(site.server))
         websocket.begun()
         host.bind(ways.directory["bind_dn"], ways.directory["client_secret"])
 
