@@ -37,6 +37,8 @@ from .unix import add_unix
 from .user_rooms import UserRoom
 from .webhooks import UNUSED_URL, add_incoming, listed
 
+FACTOR_SETTING = "/v1/settings/herald.second_factor"
+
 
 class Services:
     """The other servers that the writes need. Each node must have `options`."""
@@ -560,21 +562,21 @@ def write_guests(site: WritingSite) -> None:
         site.change_user(user, guest=False)
 
 
+def write_refused_factor(site: WritingSite) -> None:
+    """The previous release stores any key, but would not enforce this one. A newer node therefore waits for level 35."""
+    if site.level < 35 and site.request("GET", "/v1/identities?guest=true", token=site.admin).status == 200:
+        assert site.request("PUT", FACTOR_SETTING, b"on", user=site.add_admin().basic).code == "upgrade_pending"
+
+
 def write_required_factor(site: WritingSite) -> None:
-    """An older node would not enforce herald.second_factor, so turning it on needs level 35."""
-    if site.request("GET", "/v1/identities?guest=true", token=site.admin).status != 200:
-        return  # This node runs the previous release, which stores any key.
-    chief, user, path = site.add_admin(), site.add_user(), "/v1/settings/herald.second_factor"
-    cookie = site.enrol(chief).cookie
+    """It must come last, because the logouts for the closed receivers of earlier writers stay due."""
+    user, cookie = site.add_user(), site.enrol(site.add_admin()).cookie
     with LogoutReceiver(site) as receiver:
         site.tokens(receiver.app, site.sign_in(user))
-        response = site.send(cookie, "PUT", path, b"on")
-        if site.level < 35:
-            assert response.code == "upgrade_pending", response
-            return
-        assert response.status == 201 and list(receiver.await_sessions().values()) == [user.uuid]
+        assert site.send(cookie, "PUT", FACTOR_SETTING, b"on").status == 201
+        assert receiver.verify(eventually(receiver.accepted, "the logout arrives")[0])["sub"] == user.uuid
         site.add_passkey(user)
-    assert site.send(cookie, "DELETE", path).status == 204
+    assert site.send(cookie, "DELETE", FACTOR_SETTING).status == 204
 
 
 def write_workspace(site: WritingSite) -> None:
@@ -593,9 +595,10 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     23: [write_logouts, write_ends_of_access, write_notification_choices, write_thread],
     27: [write_follows, write_program_rooms],
     29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions, write_guest_links, write_guests,
-         write_required_factor],
+         write_refused_factor],
     31: [write_job_title],
     33: [write_group_rooms, write_favorites],
+    35: [write_required_factor],
 }
 
 
