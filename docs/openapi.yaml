@@ -8762,7 +8762,9 @@ components:
                 type: string
                 x-extensible-enum: [second_factor, unix_account]
                 description: What the user still needs to open it. Present only with all.
-        has_grants: {const: true, description: The user is signed in to an application. Tokens do not get it.}
+        has_grants:
+          const: true
+          description: Present if the user is signed in to an application. Admin tokens do not get it.
         public_messages:
           type: boolean
           description: Present if the public stream has messages. The web UI then starts in the chat.

@@ -57,7 +57,8 @@ void desk_register(struct desk *desk, struct request *request) {
         desk_answer(request, VERDICT_TAKEN, "", refusal);
         return;
     }
-    if ((refusal = policy_refuse_new_login(&request->login)) != NULL) {
+    refusal = policy_refuse_new_login(&request->login);
+    if (refusal != NULL) {
         desk_answer(request, VERDICT_TAKEN, "", refusal);
         return;
     }

@@ -221,7 +221,7 @@ def test_an_admin_replaces_and_removes_an_avatar_by_keyboard_and_is_told_of_erro
     choose(chat, tmp_path, png(64, 64, lambda x, y: BLUE if x < 32 else RED))
     has_focus(chat, "Save")
     chat.keys("Enter")
-    chat.reads("Uploads are turned off")
+    chat.reads("uploads are turned off")
     chat.check_screen("avatar-preview")
     team.set("herald.files.size", "1GiB")
     chat.confirm()

@@ -207,7 +207,7 @@ def test_refusals_are_translated_and_a_taken_username_leads_to_the_sign_in(site,
         page.submit(**fields)
         shows(page, refusal)
     page.submit(login="ann", password=PASSWORD)
-    shows(page, "This username is taken. If", "signup-taken")
+    shows(page, "This username is taken. If it is yours, sign in", "signup-taken")
     page.press("Sign in with this username")
     shows(page, "Sign in to read")
     assert field(page, "login")["value"] == "ann"
