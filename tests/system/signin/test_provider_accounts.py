@@ -176,12 +176,13 @@ def test_connecting_needs_what_a_new_password_needs(site):
 
 def test_no_proof_reaches_an_admin_a_bot_or_a_second_account(site):
     connected, admin, local = site.add_connected(), site.add_admin(), site.add_user()
+    site.add_admin()  # Otherwise the last admin's password could not be removed anyway.
     for response in (site.connect(site.sign_in(admin), new_name()),
                      site.enter(new_name(), link=site.link(site.add_user(bot=True))),
                      site.connect(site.sign_in(local), connected.login),
                      site.enter(connected.login, link=site.link(local)),
                      site.connect(cookie_of(site.enter(connected.login)), new_name())):
-        assert (response.status, response.header("set-cookie")) == (409, None), response
+        assert (response.code, response.header("set-cookie")) == ("connection_conflict", None), response
     assert site.session(admin).status == site.session(local).status == 201
 
 
