@@ -8292,7 +8292,7 @@ components:
           description: A sign-up link's secret. It needs `password` or `proof`.
         proof:
           type: string
-          description: From `POST /v1/proofs`. The account gets its subject and address, and no password.
+          description: From `POST /v1/proofs`. It gives a subject and an address, but no password.
         uuid:
           type: string
           description: "The UUID of an account migrated from another server. Setting `uuid`, `created_at`, `modified_at` or `created_from` requires an admin token."
@@ -9861,7 +9861,7 @@ components:
         name: {type: string}
         email: {type: string, description: It may be empty.}
         email_verified: {type: boolean, description: Only the provider verifies a request's address.}
-        provider_subject: {type: string, description: Only a newcomer from the provider has this field.}
+        provider_subject: {type: string, description: Only newcomers from the provider have it.}
         groups: {$ref: '#/components/schemas/SignupGroups'}
         guest: {$ref: '#/components/schemas/SignupGuest'}
         rooms: {$ref: '#/components/schemas/SignupRooms'}

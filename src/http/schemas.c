@@ -112,8 +112,7 @@ const char *const core_schemas[] = {
     "          description: A sign-up link's secret. It needs `password` or `proof`.",
     "        proof:",
     "          type: string",
-    "          description: From `POST /v1/proofs`. The account gets its subject and address, and no "
-    "password.",
+    "          description: From `POST /v1/proofs`. It gives a subject and an address, but no password.",
     "        uuid:",
     "          type: string",
     ("          description: \"The UUID of an account migrated from another server. Setting `uuid`, "

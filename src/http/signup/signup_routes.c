@@ -161,8 +161,7 @@ static const char *const schemas[] = {
     "        name: {type: string}",
     "        email: {type: string, description: It may be empty.}",
     "        email_verified: {type: boolean, description: Only the provider verifies a request's address.}",
-    "        provider_subject: {type: string, description: Only a newcomer from the provider has this "
-    "field.}",
+    "        provider_subject: {type: string, description: Only newcomers from the provider have it.}",
     "        groups: {$ref: '#/components/schemas/SignupGroups'}",
     "        guest: {$ref: '#/components/schemas/SignupGuest'}",
     "        rooms: {$ref: '#/components/schemas/SignupRooms'}",

@@ -91,7 +91,8 @@ def test_a_proof_opens_one_session_of_its_subjects_account(site):
     site.sign_out(cookie_of(responses[0]))
     assert refusal(site.session(proof=proof)) == WRONG_PROOF
     assert refusal(site.sign_up(proof)) == WRONG_PROOF
-    assert {event["detail"]["method"] for event in site.events(user.uuid) if event["event"] == "signed_in"} == {"password", "provider"}
+    methods = {event["detail"]["method"] for event in site.events(user.uuid) if event["event"] == "signed_in"}
+    assert methods == {"password", "provider"}
     site.server.wait_log(f"event=signed_in .*login={user.login} .*method=provider")
 
 
@@ -303,7 +304,8 @@ def test_connecting_an_account_withdraws_the_subjects_request(site):
     assert site.request("POST", f"{REQUESTS}/{request['id']}", token=site.admin).status == 404
 
 
-@pytest.mark.parametrize("fields", [{"password": "a good password"}, {"email": "a@example.org"}, {"admin": True}, {"login": "root"}])
+@pytest.mark.parametrize("fields", [{"password": "a good password"}, {"email": "a@example.org"}, {"admin": True},
+                                    {"login": "root"}])
 def test_a_newcomer_chooses_only_an_ordinary_login_and_a_name(site, fields):
     assert refusal(site.sign_up(site.proof(new_name()), **fields)) == (422, "field_invalid", *fields)
 
