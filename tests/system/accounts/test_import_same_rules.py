@@ -256,7 +256,7 @@ def check_preview(before, after, preview):
         new, notes = after[uuid], "; ".join(note["why"] for note in preview.notes if note["login"] == old["login"])
         changed = {field for field in old if old[field] != new[field]}
         notes = notes.replace("is disabled, although", "the account is disabled")
-        announcements = {f'to "{new["name"]}", and': "name" in changed, "expiry date changes": "expires_at" in changed,
+        announcements = {f'" to "{new["name"]}"': "name" in changed, "expiry date changes": "expires_at" in changed,
                          f"address becomes {new['email']}": changed & {"email", "email_verified"},
                          "the account is ": "disabled" in changed, "gets new groups": new["groups"] - old["groups"],
                          "is connected to the provider": "provider_subject" in changed,
