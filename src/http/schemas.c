@@ -434,8 +434,8 @@ const char *const core_schemas[] = {
     "        address: {type: string, description: The option `address`. Absent if unset.}",
     "        private: {type: boolean, description: Present if the server is private.}",
     "        mail: {type: boolean, description: Present if the server can send e-mail.}",
-    "        provider: {type: string, description: The name of the upstream OpenID provider. Absent without "
-    "one.}",
+    ("        provider: {type: string, description: The name of the upstream OpenID provider. Absent without "
+     "one.}"),
     "        public_stream: {type: boolean, description: Present only while `herald.public_stream` is off.}",
     "        stream_port: {type: integer, format: int32, description: The TCP port of the stream protocol.}",
     "        stream_tls: {type: boolean, description: Whether that port accepts TLS.}",
