@@ -17,6 +17,7 @@ from .files import Files
 from .foreign_hashes import CHEAP_SCRYPT, HASHES, PASSWORD, let_in, move
 from .forward import Site as ProtectedSite
 from .http import Answer
+from .lapses import await_lapse
 from .lifetimes import Sessions
 from .logouts import LogoutReceiver
 from .mail_requests import add_user, reset
@@ -28,12 +29,13 @@ from .push import PushService
 from .receiver import Receiver
 from .replicas import reports, tables_of
 from .room_requests import path_of
-from .server import Server
+from .server import Server, run
 from .signups import write_guest_signups, write_signups
 from .site_files import Site as SiteFiles
 from .site_files import secret
 from .ssh_keys import encode_key
 from .unix import add_unix
+from .upstream import MockProvider, get_proof
 from .user_rooms import UserRoom
 from .webhooks import UNUSED_URL, add_incoming, listed
 
@@ -41,16 +43,22 @@ FACTOR_SETTING = "/v1/settings/herald.second_factor"
 
 
 class Services:
-    """The other servers that the writes need. Each node must have `options`."""
+    """The other servers that the writes need. Each node must have `options()`."""
 
     def __init__(self, folder: Path) -> None:
         self.home = folder / "home"
         self.home.mkdir(exist_ok=True)
         self.smtp, self.push, self.receiver = MailServer(folder), PushService(), Receiver()
-        self.options = {"address": ADDRESS, "forwarded_from": "127.0.0.1", "push_origins": self.push.origin} | self.smtp.options()
+        self.upstream = MockProvider()
+
+    def options(self) -> dict[str, Any]:
+        """Returns those that the program in HERALDD knows."""
+        known = run("--help").stdout
+        options = self.upstream.options("10s", ADDRESS, forwarded_from="127.0.0.1", push_origins=self.push.origin)
+        return {name: value for name, value in (options | self.smtp.options()).items() if f"--{name.replace('_', '-')}" in known}
 
     def close(self) -> None:
-        with closing(self.smtp), closing(self.push):
+        with closing(self.smtp), closing(self.push), closing(self.upstream):
             self.receiver.close()
 
 
@@ -579,6 +587,38 @@ def write_required_factor(site: WritingSite) -> None:
     assert site.send(cookie, "DELETE", FACTOR_SETTING).status == 204
 
 
+def write_connected_accounts(site: WritingSite) -> None:
+    """Connections need level 35. It leaves no connected account enabled, because that would lapse during a later check."""
+    if "provider" not in site.request("GET", "/v1/about").json:
+        return  # This node runs the previous release.
+    owner, invited, assigned = (site.add_user() for _ in range(3))
+    created, newcomer, waiting = (new_name() for _ in range(3))
+
+    def proof(subject: str) -> Any:
+        return get_proof(site.server, site.services.upstream, subject)["proof"]
+    responses = [site.send(site.sign_in(owner), "POST", "/v1/sessions", {"proof": proof(owner.login), "connect": True}),
+                 site.session(proof=proof(invited.login), link=site.link(invited)),
+                 site.request("PATCH", f"/v1/identities/{assigned.uuid}", {"provider_subject": assigned.login}, token=site.admin),
+                 site.request("POST", "/v1/identities", {"login": created, "provider_subject": created}, token=site.admin),
+                 *(site.request("POST", "/v1/identities", {"proof": proof(one), "login": one}) for one in (newcomer, waiting))]
+    if site.level < 35:
+        assert all(one.code == "upgrade_pending" and "upgrade" in one.json["detail"] for one in responses), responses
+        assert [site.session(user).status for user in (owner, invited, assigned)] == [201] * 3
+        return
+    assert [one.status for one in responses] == [201, 201, 200, 201, 202, 202], responses
+    site.manage("POST", f"/v1/signup-requests/{responses[4].json['id']}")
+    site.change_user(assigned, provider_subject=None)
+    await_lapse(site, invited)
+    assert site.session(proof=proof(invited.login)).status == 201
+    path = f"/v1/identities/{invited.uuid}"
+    lapses_at = site.manage("GET", path)["lapses_at"]
+    eventually(lambda: proof(invited.login) and site.manage("GET", path)["lapses_at"] > lapses_at, "a proof confirms the account")
+    site.manage("DELETE", path)
+    site.change_user(owner, disabled=True)
+    eventually(lambda: all(one["disabled"] for one in site.manage("GET", "/v1/identities?connected=true")["identities"]),
+               "the other accounts lapse", 60)
+
+
 def write_workspace(site: WritingSite) -> None:
     """This has fixed names, so only its first call for a cluster writes."""
     if not tables_of(site.server)["blocks"]["account"]:
@@ -597,7 +637,7 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions, write_guest_links, write_guests,
          write_refused_factor],
     31: [write_job_title],
-    33: [write_group_rooms, write_favorites],
+    33: [write_group_rooms, write_favorites, write_connected_accounts],
     35: [write_required_factor],
 }
 

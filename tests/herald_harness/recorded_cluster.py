@@ -30,7 +30,7 @@ from .released import RELEASED
 from .replicas import await_equal_tables
 from .room_requests import path_of, settled
 from .rooms import Person, Pupil
-from .server import Server, run
+from .server import Server
 
 LAGGING = 2
 ANN, ROOM = Person("ann", "ann-password", ""), "to=recorded"
@@ -114,13 +114,11 @@ def write(cluster: RecordedCluster, services: Services) -> None:
 
 
 def record(recording: Path, folder: Path) -> None:
-    known = run("--help").stdout
     with contextlib.ExitStack() as stack:
         services = stack.enter_context(contextlib.closing(Services(folder)))
-        supported = {name: value for name, value in services.options.items() if f"--{name.replace('_', '-')}" in known}
 
         def start(data: Path, **options: Any) -> Server:
-            server = Server(data, **supported | options)
+            server = Server(data, **services.options() | options)
             stack.callback(server.finish)
             return server
         cluster = RecordedCluster(start, folder)

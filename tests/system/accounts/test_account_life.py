@@ -18,6 +18,7 @@ from herald_harness.access_ends import ENDS, HARMLESS, convert_twice, read_acces
 from herald_harness.avatars import avatar_path, png
 from herald_harness.expiry import await_disabled
 from herald_harness.factors import ADDRESS, Site, cookie_of, credentials_of
+from herald_harness.lapses import let_lapse
 from herald_harness.mail_requests import add_user, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.push import PushService
@@ -25,7 +26,7 @@ from herald_harness.receiver import Receiver
 from herald_harness.server import ROOT, Server
 from herald_harness.ssh_keys import new_key
 from herald_harness.unix import add_unix
-from herald_harness.upstream import MockProvider
+from herald_harness.upstream import MockProvider, get_proof
 from herald_harness.ways_in import WaysIn, publish_marker
 
 
@@ -71,8 +72,8 @@ def post(site, author, room, text):
 
 @pytest.fixture
 def held(site, event):
-    """A user who holds everything, but a future guest is no bot. The application admits the user only through the group."""
-    bot = "guest" not in event
+    """A user who holds everything, but no guest or connected user is a bot. The application admits only the group."""
+    bot = "guest" not in event and "Connect" not in event
     user, friend = add_user(site, first_name="Ida", last_name="de Wit", bot=bot, expires_at="2097-07-31"), add_user(site)
     group = site.add_group(user, friend)
     app = site.add_app(groups=[group["name"]])
@@ -177,6 +178,27 @@ def use_admin_link(site, held):
     site.change_user(held.user, expires_at="2097-07-31")
 
 
+def connect(site, held):
+    site.change_user(held.user, provider_subject=held.user.login)
+
+
+def connect_with_link(site, held):
+    proof = get_proof(site.server, site.upstream, held.user.login)["proof"]
+    assert site.session(proof=proof, link=held.link, code=held.codes.pop()).status == 201
+
+
+def lapse_and_return(site, held):
+    connect(site, held)
+    let_lapse(site, held.user)
+    assert site.basic(held.user, held.app_password).status == 401
+    get_proof(site.server, site.upstream, held.user.login)
+
+
+def connect_and_disconnect(site, held):
+    connect(site, held)
+    site.change_user(held.user, provider_subject=None)
+
+
 def leave_and_return(site, held):
     site.manage("DELETE", membership(held, held.user.uuid))
     assert not site.accepts(held.tokens) and site.refresh(held.app, held.tokens).status == 400
@@ -198,6 +220,10 @@ EVENTS = {
     "Reset with a link from an admin": lambda site, held: use_link(site, held, held.link),
     'Reset with "Forgot password?"': lambda site, held: use_link(site, held, held.mailed_link),
     "Reset with `herald admin link`": use_admin_link,
+    "Connect to the provider": connect,
+    "Connect with a link": connect_with_link,
+    "Connect, lapse, then return": lapse_and_return,
+    "Connect, then disconnect": connect_and_disconnect,
     "Reset of second factors": lambda site, held: site.manage("DELETE", credentials_of(held.user)),
     "New address": lambda site, held: site.change_user(held.user, email=f"{new_name()}@example.org"),
     "New full name": lambda site, held: site.change_user(held.user, name="Ida Smit"),
@@ -242,8 +268,10 @@ def probe_links(site, held):
 
 def probe_authenticator(site, held):
     """Sets a new password in order to sign in, so it must come after the probes of the other credentials."""
-    sign_in = {"login": held.user.login, "password": new_secret()}
-    site.manage("PATCH", f"/v1/identities/{owner(site, held)['uuid']}", {"password": sign_in["password"]})
+    sign_in, account = {"login": held.user.login, "password": new_secret()}, owner(site, held)
+    if "provider_subject" in account:
+        site.change_user(held.user, provider_subject=None)
+    site.manage("PATCH", f"/v1/identities/{account['uuid']}", {"password": sign_in["password"]})
     needs_code = site.session(**sign_in).status != 201
     assert needs_code == has_credential(site, held, "totp")
     if needs_code:
