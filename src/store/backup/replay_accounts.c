@@ -151,7 +151,7 @@ static int modify_without_password(struct replay *replay, const struct named *na
 static int remove_password(struct replay *replay, const struct named *named, const struct account *account,
                            const char *reason) {
     if (!account->has_secret) return 0;
-    if (modify_without_password(replay, named, &(struct change){0}) != 0) return -1;
+    if (modify_without_password(replay, named, &(struct change){.kind = CHANGE_MODIFY}) != 0) return -1;
     return replay_list(replay, (struct undo){"user link", {account->login}}, "%s has no password, because %s",
                        account->login, reason);
 }
