@@ -258,7 +258,7 @@ export async function continueTrip(page, query) {
   const belongs = query.has("state") ? query.get("state") === trip?.state : trip?.proven && navigation?.type === "reload";
   if (trip && (belongs || trip.mode === "silent"))
     return new Callback(page, trip).run(belongs ? query : new URLSearchParams({ error: "" }));
-  // Whoever has sent the user here must not choose the page's text, so no error is quoted.
+  // Any site can link to this page, so the error in its query is not quoted.
   const words = t("This sign-in has expired, or was started in another browser or tab."),
     // The invitation of an abandoned trip may be somebody else's.
     again = async () => location.replace(pageOf(herald.address, trip ?? {}, trip && !trip.link ? trip.hash : ""));
