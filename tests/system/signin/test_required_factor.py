@@ -6,12 +6,13 @@ import sqlite3
 import uuid
 
 import pytest
-from herald_harness import Http, eventually, forward, openapi
+from herald_harness import Http, eventually, forward, openapi, site_files
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import Command, herald_run, url
 from herald_harness.directory import OPTIONS, Ldap, bind_request, user_dn
 from herald_harness.factors import ADDRESS, Authenticator, Passkey, Site, cookie_of, credentials_of
 from herald_harness.http import basic, encode_request
+from herald_harness.lifetimes import full_disk
 from herald_harness.logouts import LogoutReceiver
 from herald_harness.openid import SAME_ORIGIN, User, sid_of
 from herald_harness.push import PushService, settle
@@ -87,14 +88,15 @@ def test_a_password_reaches_only_the_enrolment_and_the_sign_out(start):
     service, receiver = start.keep(PushService()), start.keep(Receiver())
     site = new_site(start, push_origins=service.origin)
     cleanup = start.keep(contextlib.ExitStack())
-    ways, enrolled = WaysIn(site, receiver, cleanup), WaysIn(site, receiver, cleanup, "code")
+    ways = WaysIn(site, receiver, cleanup)
+    socket = start.keep(WebSocket(site.server, Authorization=basic(ways.user.basic))).begun()
+    enrolled = WaysIn(site, receiver, cleanup, "code")
     user, bot, admin = ways.user, site.add_user(bot=True), site.add_admin()
     app, phone = ways.apps["Tokens"], service.subscribe(site.server, user.basic)
     enrolled_phone = service.device()
     enrolled_phone.server, enrolled_phone.cookie = site.server, cookie_of(
         site.session(passkey=site.add_passkey(enrolled.user, enrolled.cookie).get(site.challenge()["challenge"]), keep=True))
     enrolled_phone.subscribe()
-    socket = start.keep(WebSocket(site.server, Authorization=basic(user.basic))).begun()
     bound, bots_tcp = start.keep(Ldap(site.server)), site.server.client().login(*bot.basic)
     assert bound.bind(user_dn(user.login), user.password) == 0
     unredeemed, pending = site.code(app, ways.cookie), site.pending(site.authorize(app))
@@ -135,9 +137,6 @@ def test_a_password_reaches_only_the_enrolment_and_the_sign_out(start):
     assert site.pending(site.authorize(app, ways.cookie))
     assert "code" not in site.returned(app, site.authorize(app, ways.cookie, prompt="none"))
     assert all(ways.probe_logouts().values()) and not any(enrolled.probe_logouts().values())
-    for stream in ways.streams.values():
-        eventually(lambda stream=stream: stream.event() is None, "the stream ends")
-    eventually(lambda: socket.frame()[0] == CLOSE, "the WebSocket closes")
     enrolled_phone.wait()
     settle(site.server, last.json["name"][1])
     assert phone.requests() == []
@@ -147,6 +146,11 @@ def test_a_password_reaches_only_the_enrolment_and_the_sign_out(start):
     marker = publish_marker(site, bot)
     assert all(enrolled.probe_connections(marker).values())
     assert bots_tcp.expect("ACTIVITY_BROADCAST")["activity"]["marker"] == marker
+
+    # The server checks a stream five seconds after it has opened, so these opened first. The enrolment would also end them.
+    for stream in ways.streams.values():
+        eventually(lambda stream=stream: stream.event() is None, "the stream ends")
+    eventually(lambda: socket.frame()[0] == CLOSE, "the WebSocket closes")
 
     site.enrol(user, ways.cookie)
     assert reaches_chat(site, ways.cookie) and "needs_second_factor" not in session_of(site, ways.cookie)
@@ -197,6 +201,18 @@ def test_only_a_recent_sign_in_of_an_admin_or_the_server_changes_the_setting(sta
     assert not reaches_chat(site, cookie)
     assert herald_run(home, "settings", "delete", KEY, "--data", str(site.server.directory)).returncode == 0
     assert reaches_chat(site, cookie) and site.basic(user, user.password).status == 200
+
+
+def test_a_site_file_changes_the_setting_also_for_sessions_in_memory(start, home):
+    site = new_site(start)
+    file, user, enrolled = site_files.Site(site.server, home), site.add_user(), site.add_user()
+    app = site.enrol(enrolled)
+    with full_disk(site.server):
+        cookies = site.sign_in(user), cookie_of(site.session(enrolled, code=app.next_code()))
+    assert file.select("SELECT count(*) FROM sessions") == [(2,)], "only the sessions that have enrolled are stored"
+    for value, expected in ("on", [False, True]), ("off", [True, True]):
+        assert len(file.converge(f"settings:\n  {KEY}: {value}\n")) == 1
+        assert [reaches_chat(site, cookie) for cookie in cookies] == expected
 
 
 @pytest.mark.parametrize("enforced", ["yes", "no"])
