@@ -18,8 +18,11 @@ int identity_json_write(struct buf *out, struct store *store, const struct accou
                         struct identity_more more) {
     struct stored_subject stored;
     int found = more.own ? store_subject(store, account, &stored, NULL) : 0;
-    if (found == 1) more.subject = stored.subject;
-    if (found == 1 && strcmp(stored.issuer, upstream_options()->issuer) != 0) more.issuer = stored.issuer;
+    if (found == 1) {
+        more.subject = stored.subject;
+        more.issuer = stored.issuer;
+        more.is_other_issuer = strcmp(stored.issuer, upstream_options()->issuer) != 0;
+    }
     if (found == 1 && !account->lapsed) more.lapses_ms = lapse_time(stored.confirmed_ms);
     // Neither a later outage nor another period moves a lapse that has happened. Its event is kept for a year.
     if (found == 1 && account->lapsed) {

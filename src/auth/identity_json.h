@@ -3,7 +3,7 @@
 
 #include "store/directory/directory_json.h"
 
-// Works like identity_write, and adds `provider_subject`, `lapses_at` and `other_provider` to the private fields of a
+// Works like identity_write, and adds the subject, its issuer and the date of lapse to the private fields of a
 // connected account. Returns -1 if the database cannot be read or memory runs out.
 int identity_json_write(struct buf *out, struct store *store, const struct account *account,
                         struct identity_more more);

@@ -48,6 +48,7 @@ const char *const core_schemas[] = {
     "        disabled: {const: true, description: \"The user cannot authenticate.\"}",
     "        expires_at: {$ref: '#/components/schemas/Time'}",
     "        provider_subject: {type: string, description: The ID at the provider. It is private.}",
+    "        provider_issuer: {type: string, description: The provider that has issued the subject.}",
     "        lapses_at: {$ref: '#/components/schemas/Time'}",
     "        other_provider: {type: string, description: The subject's issuer if it is not the server's.}",
     "        lapsed: {const: true, description: Disabled until the provider confirms the user again.}",
@@ -436,6 +437,7 @@ const char *const core_schemas[] = {
     "        mail: {type: boolean, description: Present if the server can send e-mail.}",
     ("        provider: {type: string, description: The name of the upstream OpenID provider. Absent without "
      "one.}"),
+    "        provider_issuer: {type: string, description: That provider's issuer.}",
     "        public_stream: {type: boolean, description: Present only while `herald.public_stream` is off.}",
     "        stream_port: {type: integer, format: int32, description: The TCP port of the stream protocol.}",
     "        stream_tls: {type: boolean, description: Whether that port accepts TLS.}",

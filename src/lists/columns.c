@@ -77,7 +77,8 @@ static const char partial_names[] = "name, nom, nombre";
 // These columns hold an account status in some products and a state or province in others.
 static const char loose_statuses[] = "state, estado";
 // Herald's exports can have these columns. An import cannot set them, and skips them without a remark.
-static const char read_only[] = "last_active has_password second_factors lapsed lapses_at";
+static const char read_only[] =
+    "last_active has_password second_factors lapsed lapses_at other_provider provider_issuer";
 
 // --- names ----------------------------------------------------------------------------------------------
 
@@ -348,6 +349,7 @@ static void find_past(const struct columns_choice *args, const struct headings *
     for (enum column i = COLUMN_ADMIN; i <= COLUMN_BOT && ours; i++)
         if (!args->given[i]) (void)find_known(known[i].names, all, &columns->at[i], NULL);
     columns->export.has_password = find_one("has_password", all);
+    columns->issuer = find_one("provider_issuer", all);
     columns->export.uuid = find_one("uuid", all);
     columns->export.created = find_one("created_at", all);
     columns->lone_uuid = args->moves && !ours && !args->given[COLUMN_UUID];

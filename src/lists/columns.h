@@ -93,6 +93,7 @@ struct column_places {
     size_t secrets[2]; // The password and hash columns by their headings, even if --columns ignores them.
     size_t entry_uuid; // The column entryUUID, unless --columns has a choice for the UUID.
     size_t sub;        // The same for the column sub, which holds the subject of OpenID Connect.
+    size_t issuer;     // The column provider_issuer. --columns cannot ignore it.
     struct {
         size_t id;     // Keycloak sends this column as the sub. It is absent like `entry_uuid`.
         size_t totp;   // The user has an authenticator app.

@@ -91,6 +91,12 @@ static int check_subject(const struct list_record *record, const struct line_opt
         return err_set(err, ERR_INVALID,
                        "the line has a provider_subject, but the server has no provider; set the server's "
                        "option provider, or ignore the column with --columns provider_subject=");
+    if (record->issuer.len > 0 && !str_equal(buf_str(&record->issuer), options->issuer))
+        return err_set(
+            err, ERR_INVALID,
+            "the provider_issuer is not this server's provider, so the provider_subject could mean "
+            "another person; enter the user's new subject and empty the provider_issuer, or ignore the "
+            "column with --columns provider_subject=");
     if (options->importer == IMPORTER_ANONYMOUS)
         return err_set(
             err, ERR_INVALID,

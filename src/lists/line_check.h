@@ -14,6 +14,7 @@ struct line_options {
     bool replace_groups;  // Users also leave the groups that the file does not mention.
     bool disable_missing; // The file replaces the list of users, so it is no move from another server.
     bool lacks_provider;  // The server has no upstream provider.
+    struct str issuer;    // that of the server's provider; borrowed, and empty if it is unknown
 };
 
 // Checks the login, name, e-mail address, subject and group names. Only admins import groups, so the groups of an

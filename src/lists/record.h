@@ -8,6 +8,7 @@ struct texts {
     struct str of[COLUMN_COUNT];       // the pointer is NULL if the column is missing
     bool literal[COLUMN_COUNT];        // the value was quoted
     char times[2][CLOCK_RFC3339_SIZE]; // storage for normalized timestamps
+    struct str issuer;                 // the provider_issuer, or empty
     bool locked;                       // A password or hash column marks the account as locked.
     bool digest;                       // The clear-text password looks like a digest.
     bool drops_password;               // The row has a subject, so its password or hash is left out.

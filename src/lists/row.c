@@ -13,16 +13,27 @@
 #define ATTRIBUTE_WORD(field, ...)   ", " #field
 #define EXPIRY_COLUMN                "account_expires_at"
 
-static const char *const all[ROW_COLUMNS_MOST] = {"login",         "name",
-                                                  "uuid",          "created_at",
-                                                  "modified_at",   "created_from",
-                                                  "password_hash", "last_active",
-                                                  "has_password",  "second_factors",
-                                                  "email",         "email_verified",
-                                                  "disabled",      "admin",
-                                                  "groups",        "bot",
-                                                  "guest",         "provider_subject",
-                                                  EXPIRY_COLUMN,   USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
+static const char *const all[ROW_COLUMNS_MOST] = {"login",
+                                                  "name",
+                                                  "uuid",
+                                                  "created_at",
+                                                  "modified_at",
+                                                  "created_from",
+                                                  "password_hash",
+                                                  "last_active",
+                                                  "has_password",
+                                                  "second_factors",
+                                                  "email",
+                                                  "email_verified",
+                                                  "disabled",
+                                                  "admin",
+                                                  "groups",
+                                                  "bot",
+                                                  "guest",
+                                                  "provider_subject",
+                                                  "provider_issuer",
+                                                  EXPIRY_COLUMN,
+                                                  USER_ATTRIBUTES(ATTRIBUTE_COLUMN)};
 #define USUAL     6  // the number of default columns
 #define READ_ONLY 7  // the first column that an import cannot set
 #define OPTIONAL  10 // the first optional column
@@ -87,7 +98,7 @@ int row_choose(const char *list, struct row_columns *columns, struct err *err) {
             return err_set(err, ERR_INVALID,
                            "unknown column %.*s; use login, name, uuid, created_at, modified_at, "
                            "created_from, email, email_verified, disabled, admin, groups, bot, guest, "
-                           "provider_subject, " EXPIRY_COLUMN USER_ATTRIBUTES(
+                           "provider_subject, provider_issuer, " EXPIRY_COLUMN USER_ATTRIBUTES(
                                ATTRIBUTE_WORD) ", last_active, has_password, second_factors",
                            (int)name.len, name.ptr);
         columns->names[columns->count++] = column;
@@ -194,7 +205,7 @@ int row_write_json(struct buf *out, struct parser *parser, const struct value *i
     const struct value *value;
     for (const char *before = "{"; (value = value_next(&walk)); before = ",") {
         struct str name = str_equal_text(walk.name, "expires_at") ? STR(EXPIRY_COLUMN) : walk.name;
-        if (text_has("last_active not_active_since second_factors lapses_at", name)) continue;
+        if (text_has("last_active not_active_since second_factors lapses_at other_provider", name)) continue;
         if (buf_append_text(out, before) || value_write_text(out, name) || buf_append_text(out, ":") ||
             (is_withheld(identity, name) ? buf_append_text(out, "null") : value_write(parser, value, out)))
             return -1;

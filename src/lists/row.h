@@ -7,7 +7,7 @@
 #include "wire/value.h"
 
 // The functions that append to a buffer return -1 if out of memory. A row includes its line ending.
-#define ROW_COLUMNS_MOST (19 + USER_ATTRIBUTE_COUNT)
+#define ROW_COLUMNS_MOST (20 + USER_ATTRIBUTE_COUNT)
 
 // The columns to write, in order.
 struct row_columns {
@@ -16,7 +16,7 @@ struct row_columns {
     bool read_only; // They include last_active, has_password or second_factors, which are never a default.
 };
 // These functions use bit masks of the optional CSV columns: email, email_verified, disabled, admin, groups,
-// bot, guest, provider_subject, account_expires_at and the user attributes.
+// bot, guest, provider_subject, provider_issuer, account_expires_at and the user attributes.
 unsigned row_filled(const struct value *identity);        // the columns for which this account has a value
 unsigned row_included(const struct row_columns *columns); // the columns that the file has
 int row_names(unsigned set, struct buf *out); // appends "email, groups"; returns -1 if out of memory
@@ -39,7 +39,7 @@ int row_heading(struct buf *out, const struct row_columns *columns);
 // Writes a row. A value that a spreadsheet would treat as a formula (= + - @) gets a leading apostrophe.
 int row_write(struct buf *out, const struct value *identity, const struct row_columns *columns);
 // Writes the account for JSON Lines, without a line ending. "expires_at" gets the name that an import reads, and
-// "lapses_at" and the fields of `activity=true` are left out.
+// "lapses_at", "other_provider" and the fields of `activity=true` are left out.
 // Neither function writes the hash of an account that lists a second factor.
 int row_write_json(struct buf *out, struct parser *parser, const struct value *identity);
 bool row_is_computed(struct str text);  // true if a spreadsheet would treat it as a formula

@@ -92,6 +92,7 @@ static enum list_id find_dropped_id(const struct str *cells, const struct column
 void row_doubts_check(struct list *reader, const struct str *cells, const struct column_places *row,
                       struct texts *texts) {
     check_login(reader, cells, row);
+    if (row->issuer != COLUMN_ABSENT) texts->issuer = record_trim(cells[row->issuer]);
     texts->dropped_id = find_dropped_id(cells, row);
     texts->drops_factor = row->keycloak.totp != COLUMN_ABSENT &&
                           account_status_truth(record_trim(cells[row->keycloak.totp])) == 1;

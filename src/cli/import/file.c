@@ -159,6 +159,8 @@ static enum exits check_server(struct import *import) {
     if (about != NULL)
         import->privacy = value_is_true(value_member(about, "private")) ? PRIVACY_PRIVATE : PRIVACY_OPEN;
     import->rules.lacks_provider = about != NULL && value_member(about, "provider") == NULL;
+    (void)str_copy(value_member_text(about, "provider_issuer"), import->issuer, sizeof import->issuer);
+    import->rules.issuer = str_of(import->issuer);
     ask_fini(&ask);
     return outcome;
 }

@@ -155,10 +155,8 @@ static const struct cli_row subcommands[] = {
          "admin token recreates the same users. Password hashes are included only with --with-secrets.",
      .manual =
          "The imported users keep their UUIDs, timestamps and order. CSV has the columns `email, "
-         "email_verified, disabled, groups, guest, provider_subject, account_expires_at, first_name, "
-         "last_name` and "
-         "`job_title` if an "
-         "account "
+         "email_verified, disabled, groups, guest, provider_subject, provider_issuer, account_expires_at, "
+         "first_name, last_name` and `job_title` if an account "
          "has a value for them. "
          "For admins, --columns can also name `last_active`, `has_password` and `second_factors`, which an "
          "import skips. "

@@ -55,7 +55,9 @@ void about_get(struct call *call) {
     if (mailer_is_enabled(worker->server->mailer)) rc |= buf_append_text(body, ",\"mail\":true");
     if (upstream_options()->issuer[0])
         rc |= buf_append_text(body, ",\"provider\":") |
-              value_write_text(body, str_of(upstream_options()->name));
+              value_write_text(body, str_of(upstream_options()->name)) |
+              buf_append_text(body, ",\"provider_issuer\":") |
+              value_write_text(body, str_of(upstream_options()->issuer));
     if (!proposer_public_stream(worker->proposer)) rc |= buf_append_text(body, ",\"public_stream\":false");
     if (settings->address[0])
         rc |= buf_append_text(body, ",\"address\":") | value_write_text(body, str_of(settings->address));

@@ -75,8 +75,9 @@ int identity_write(struct buf *out, const struct account *account, const struct 
     if (more->own) rc |= put_own(out, account);
     if (more->subject != NULL)
         rc |= buf_append_text(out, ",\"provider_subject\":") | value_write_text(out, str_of(more->subject)) |
+              buf_append_text(out, ",\"provider_issuer\":") | value_write_text(out, str_of(more->issuer)) |
               time_write(out, "lapses_at", more->lapses_ms);
-    if (more->issuer != NULL)
+    if (more->is_other_issuer)
         rc |= buf_append_text(out, ",\"other_provider\":") | value_write_text(out, str_of(more->issuer));
     if (more->groups.len > 0) rc |= buf_append_text(out, ",\"groups\":") | buf_append_str(out, more->groups);
     if (more->has_password)

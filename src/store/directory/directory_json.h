@@ -14,7 +14,8 @@ struct identity_more {
     struct str groups;                     // a JSON array of group names to include, or empty
     const struct last_active *last_active; // the last activity to include, or NULL
     const char *subject;                   // the subject at the provider to include, or NULL
-    const char *issuer;                    // its issuer to include, or NULL
+    const char *issuer;                    // It is included with the subject.
+    bool is_other_issuer;                  // The issuer is not the server's provider.
     int64_t lapses_ms;                     // It is included with the subject.
     int factors;                           // the FACTOR_... bits, which are included with the last activity
 };

@@ -13,6 +13,7 @@ interface Person {
   second_factors?: string[];
   expires_at?: string;
   provider_subject?: string;
+  provider_issuer?: string;
   other_provider?: string;
   lapses_at?: string;
   lapsed?: true;

@@ -36,7 +36,7 @@ const REWORDINGS = [
   ],
   [/use herald user disable LOGIN/, "disable the user under Users"],
   [/herald user import --update/, "“Update existing users”"],
-  [/ignore the column with --columns provider_subject=/, "choose Ignore for that column"],
+  [/ignore the column with --columns provider_subject=/, "choose Ignore for the column provider_subject"],
   [/first run herald user disconnect LOGIN/, "first disconnect the account under Users"],
   [/add the provider_subject to a file from herald user export.*/, "add a column uuid, or connect the account under Users"],
   [/add --allow-self-registered/, "select “Allow self-registered accounts”"],

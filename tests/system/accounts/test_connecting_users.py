@@ -111,7 +111,7 @@ def test_only_an_admin_with_full_rights_sets_or_sees_a_subject(site):
     assert patch(site, boss, {"provider_subject": "boss"}).status == 403
     for target in other, site.lapsed["lena"]:
         seen = site.request("GET", f"/v1/identities/{target.uuid}", user=user.basic).json
-        assert seen["login"] == target.login and not {"provider_subject", "lapses_at", "lapsed"} & seen.keys()
+        assert seen["login"] == target.login and not {"provider_subject", "provider_issuer", "lapses_at", "lapsed"} & seen.keys()
     for name in "connected", "lapsed":
         assert refusal(site.request("GET", f"/v1/identities?{name}=true", user=user.basic)) == (403, "forbidden", name)
     assert patch(site, user, {"provider_subject": new_name()}, user=boss.basic).status == 200

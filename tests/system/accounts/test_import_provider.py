@@ -120,13 +120,33 @@ def test_an_edited_export_moves_accounts_to_a_new_provider_and_revives_none(way,
     importer = Importer(way, start(**provider.options()), home, tmp_path)
     (lapsed,), kept = add_lapsed(importer, 1), importer.add(provider_subject="7")
     text = Site(importer.server, home).by_hand("user", "export", "--format", "csv")
-    text = text.replace(f"'{importer.user(lapsed)['provider_subject']}", "new")
+    text = text.replace(f"'{importer.user(lapsed)['provider_subject']},{provider.issuer}", "new,")
     importer.server.stop()
     with MockProvider() as successor:
         importer = Importer(way, start.restart(importer.server, **successor.options()), home, tmp_path)
         predicted(importer, text, "update")
         assert (status(importer, lapsed), importer.user(kept)["provider_subject"]) == ("lapsed", "7")
         assert [sign_in(importer.server, successor, subject).status for subject in ("new", "7")] == [201, 401]
+
+
+@pytest.mark.parametrize("way", ["command", "http"])
+def test_an_export_never_takes_its_subjects_to_another_provider(way, start, provider, home, tmp_path):
+    same = Importer(way, start(**provider.options()), home, tmp_path)
+    login = same.add(provider_subject="7")
+    exports = {f"a.{kind}": Site(same.server, home).by_hand("user", "export", "--format", kind) for kind in ("csv", "jsonl")}
+    same.server.stop()
+    with MockProvider() as successor:
+        same = Importer(way, start.restart(same.server, **successor.options()), home, tmp_path)
+        empty = Importer(way, start(**successor.options()), home, tmp_path)
+        exports["late.jsonl"] = json.dumps(same.user(login))
+        same.modify(login, provider_subject=None)
+        for name, text in exports.items():
+            reports = predicted(empty, text, name=name), predicted(same, text, "update", name=name)
+            assert (empty.user(login), same.user(login).get("provider_subject")) == (None, None)
+            assert all("provider_issuer is not this server's provider" in report for report in reports)
+        done, report = empty("late.jsonl", exports["late.jsonl"], "provider_subject=")
+        assert done and "provider_subject" not in empty.user(login), report
+        assert not any(column in report for column in ("provider_issuer", "other_provider", "lapses_at"))
 
 
 def test_admins_bots_and_taken_or_repeated_subjects_are_refused_line_by_line(importer, provider):

@@ -402,6 +402,7 @@ def test_the_export_keeps_subjects_and_lapses_and_its_import_changes_nothing(win
         rows = export(window, tmp_path)
         assert [(rows[login]["provider_subject"], rows[login]["disabled"]) for login in ("ida", "tom")] == [
             ("'108234567890123456789", ""), ("7", "lapsed")]
+        assert rows["ida"]["provider_issuer"] == provider.issuer
         window.press("Import users")
         window.type("[type=file]:not([hidden])", str(tmp_path / "people.csv"))
         window.reads("ID at the provider")
