@@ -11,10 +11,11 @@
 #define HOUR_MS             (60 * MINUTE_MS)
 #define POSTPONEMENT_MAX_MS (30 * 24 * HOUR_MS) // rule 2
 
-static _Atomic int64_t resumed_ms, restarted_ms, restored_ms;
+static _Atomic int64_t resumed_ms, stopped_ms, restarted_ms, restored_ms;
 
 void lapse_set_record(const struct lapse_record *record) {
     resumed_ms = record->resumed_ms;
+    stopped_ms = record->stopped_ms;
     restarted_ms = record->restarted_ms;
     restored_ms = record->restored_ms;
 }
@@ -31,7 +32,8 @@ static int64_t clamp(int64_t value, int64_t least, int64_t most) {
 static int64_t postpone(int64_t confirmed_ms, int64_t wanted_ms) {
     int64_t own_ms = confirmed_ms + period_ms();
     if (own_ms <= restored_ms) return own_ms;
-    int64_t limited_ms = clamp(wanted_ms, own_ms, own_ms + POSTPONEMENT_MAX_MS);
+    int64_t limit_ms = own_ms + POSTPONEMENT_MAX_MS, limited_ms = clamp(wanted_ms, own_ms, limit_ms);
+    if (limit_ms <= stopped_ms) return limited_ms; // rule 3
     return clamp(restarted_ms + period_ms() / 4, limited_ms, INT64_MAX);
 }
 

@@ -4,7 +4,8 @@
 //  1. An account's *own date* is one period (the option provider_lapse) after its last confirmation.
 //  2. After an interruption (store/directory/lapses.h) of at least lapse_interruption_ms, a quarter of the period
 //     remains. All interruptions together postpone a lapse by at most 30 days beyond the own date.
-//  3. That limit does not apply to a stop of more than a week, because a jump of the clock looks the same.
+//  3. A stop of more than a week gives its quarter even beyond that limit, so that neither it nor a jump of the clock lets
+//     everybody lapse. It must have begun before the limit, or repeated stops would keep a leaver for ever.
 //  4. Nothing postpones an own date that had passed when the database was restored.
 //
 // The record of interruptions belongs to the process, and any thread may call these functions. GET /v1/status has the

@@ -114,8 +114,9 @@ int lapse_plan_run(struct lapse_plan *plan, int64_t trusted_ms, int64_t until_ms
     int64_t next_ms = lapse_plan_next(plan);
     if (next_ms == 0 || next_ms > trusted_ms) plan->check_ms = 0;
     if (next_ms == 0) return 0;
-    if (next_ms <= plan->record.restored_ms)
-        return lapse_due(plan, lapse_time, plan->record.restored_ms, err);
+    int64_t restored_ms = plan->record.restored_ms, now_ms = clock_wall_ms();
+    if (restored_ms > now_ms) restored_ms = now_ms; // The clock ran ahead at the restore.
+    if (next_ms <= restored_ms) return lapse_due(plan, lapse_time, restored_ms, err);
     if (trusted_ms == 0) return 0;
     const struct upstream_check latest = upstream_check_latest();
     bool fails = latest.begun_ms != 0 && !latest.passed;

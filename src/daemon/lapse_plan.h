@@ -2,7 +2,7 @@
 // proposes the changes. It runs on the main thread.
 //
 // Rules:
-//  1. Accounts that were overdue at a restore lapse at once, whatever the clock or the provider does.
+//  1. Accounts that were overdue at a restore lapse at once, even if the clock is in doubt or the provider fails.
 //  2. A due heartbeat (store/directory/lapses.h) precedes everything else, so that an interruption is on record before
 //     anybody lapses. Nothing is proposed while the clock is in doubt.
 //  3. An account lapses only after a fresh check of the provider has passed, or at lapse_latest_time. The client repeats

@@ -9,7 +9,7 @@ int store_lapse_record(struct store *store, struct lapse_record *record, struct 
     *record = (struct lapse_record){0};
     if (found == 1)
         *record = (struct lapse_record){row_number(&row, 0), row_number(&row, 1), row_number(&row, 2),
-                                        row_number(&row, 3), row_number(&row, 4)};
+                                        row_number(&row, 3), row_number(&row, 4), row_number(&row, 5)};
     row_end(&row);
     return found;
 }
@@ -73,7 +73,8 @@ int lapses_follow(struct store *store, const struct change *change, const struct
 static int write_record(struct store *store, const struct lapse_record *record, struct err *err) {
     return STORE_RUN(store, STATEMENT_LAPSE_RECORD_PUT, err, AS_NUMBER(record->running_ms),
                      AS_NUMBER(record->working_ms), AS_NUMBER(record->resumed_ms),
-                     AS_NUMBER(record->restarted_ms), AS_NUMBER(record->restored_ms));
+                     AS_NUMBER(record->restarted_ms), AS_NUMBER(record->restored_ms),
+                     AS_NUMBER(record->stopped_ms));
 }
 
 int lapses_note_restore(struct store *store, int64_t now_ms, struct err *err) {
@@ -96,8 +97,14 @@ enum outcome apply_lapse_heartbeat(struct store *store, const struct change *cha
     forget_future(&record.resumed_ms, change);
     forget_future(&record.restarted_ms, change);
     forget_future(&record.restored_ms, change);
+    if (STORE_RUN(store, STATEMENT_LAPSE_DATE_BACK, err, AS_NUMBER(now_ms),
+                  AS_NUMBER(now_ms + change->lasts_ms)) != 0)
+        return OUTCOME_FAILED;
     if (now_ms - record.working_ms >= change->lasts_ms) record.resumed_ms = now_ms;
-    if (now_ms - record.running_ms > LAPSE_LONG_STOP_MS) record.restarted_ms = now_ms;
+    if (now_ms - record.running_ms > LAPSE_LONG_STOP_MS) {
+        record.stopped_ms = record.running_ms;
+        record.restarted_ms = now_ms;
+    }
     if (!change->disabled || record.working_ms > now_ms) record.working_ms = now_ms;
     record.running_ms = now_ms;
     return write_record(store, &record, err) == 0 ? OUTCOME_DONE : OUTCOME_FAILED;

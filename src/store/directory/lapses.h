@@ -9,12 +9,13 @@
 
 #define LAPSE_LONG_STOP_MS (7 * 24 * INT64_C(3600000))
 
-struct lapse_record {     // These are wall clock times. The last three may be 0.
+struct lapse_record {     // These are wall clock times. The last four may be 0.
     int64_t running_ms;   // the latest heartbeat
     int64_t working_ms;   // the latest heartbeat at which the provider worked
     int64_t resumed_ms;   // the end of the latest interruption, or its latest heartbeat if it continues
     int64_t restarted_ms; // the end of the latest gap of more than LAPSE_LONG_STOP_MS
     int64_t restored_ms;  // the latest restore
+    int64_t stopped_ms;   // the start of the gap that ended at `restarted_ms`
 };
 // Returns 1, 0 with a record of zeros if no account has ever been connected, or -1.
 int store_lapse_record(struct store *store, struct lapse_record *record, struct err *err);
@@ -50,6 +51,7 @@ int lapses_follow(struct store *store, const struct change *change, const struct
 int lapses_note_restore(struct store *store, int64_t now_ms, struct err *err);
 
 // LAPSE_HEARTBEAT reads lasts_ms, the shortest interruption that counts, and `disabled`, which says that the provider fails.
+// It also moves confirmations that are in the future back to its own time.
 enum outcome apply_lapse_heartbeat(struct store *store, const struct change *change, struct answer *answer,
                                    struct err *err);
 // LAPSE_REMIND reads uuid and extension.confirmed_ms. Its proposer sends the reminder only after the outcome DONE.

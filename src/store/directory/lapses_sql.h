@@ -14,7 +14,8 @@
     "  working_ms INTEGER NOT NULL,"                                                                         \
     "  resumed_ms INTEGER NOT NULL,"                                                                         \
     "  restarted_ms INTEGER NOT NULL,"                                                                       \
-    "  restored_ms INTEGER NOT NULL"                                                                         \
+    "  restored_ms INTEGER NOT NULL,"                                                                        \
+    "  stopped_ms INTEGER NOT NULL"                                                                          \
     ") STRICT;"
 
 #define LAPSE_DIGEST_QUERIES "SELECT * FROM lapse_record"
@@ -27,12 +28,13 @@
 
 #define LAPSE_STATEMENTS(X)                                                                                  \
     X(LAPSE_RECORD, true,                                                                                    \
-      "SELECT running_ms, working_ms, resumed_ms, restarted_ms, restored_ms FROM lapse_record")              \
-    X(LAPSE_RECORD_BEGIN, false, "INSERT OR IGNORE INTO lapse_record VALUES (1, ?1, ?1, 0, 0, 0)")           \
+      "SELECT running_ms, working_ms, resumed_ms, restarted_ms, restored_ms, stopped_ms FROM lapse_record")  \
+    X(LAPSE_RECORD_BEGIN, false, "INSERT OR IGNORE INTO lapse_record VALUES (1, ?1, ?1, 0, 0, 0, 0)")        \
     X(LAPSE_RECORD_PUT, false,                                                                               \
       "UPDATE lapse_record SET running_ms = ?1, working_ms = ?2, resumed_ms = ?3, restarted_ms = ?4, "       \
-      "restored_ms = ?5")                                                                                    \
+      "restored_ms = ?5, stopped_ms = ?6")                                                                   \
     X(LAPSE_ACTIVE_PUT, false, "UPDATE subjects SET active = ?2 WHERE account = ?1")                         \
+    X(LAPSE_DATE_BACK, false, "UPDATE subjects SET confirmed_ms = ?1 WHERE active AND confirmed_ms > ?2")    \
     X(LAPSE_REMIND, false,                                                                                   \
       "UPDATE subjects SET reminded_ms = ?2 WHERE account = ?1 AND confirmed_ms = ?2 AND " UNREMINDED)       \
     X(LAPSE_ACTIVE, true, CONFIRMATIONS("subjects_active", "active"))                                        \

@@ -354,6 +354,54 @@ def test_a_quarter_remains_after_a_stop_or_a_jump_of_the_clock(boot):
 
 
 @pytest.mark.long
+def test_only_one_long_stop_postpones_a_lapse_beyond_30_days(boot):
+    site = boot()
+    leaver, stayer = add_connected(site), add_connected(site)
+    age(site, leaver, PERIOD - HOUR)
+
+    def stop_until(days):
+        nonlocal site
+        site.server.stop()
+        site.clock.jump(days * DAY)
+        site = boot()
+        await_delay(site, "the clock jumped")
+        site.jump_to(time.time() + days * DAY + 2 * HOUR)
+        eventually(lambda: site.lapses_at(stayer) > time.time() + days * DAY + QUARTER, "a quarter remains")
+
+    stop_until(32)
+    assert site.lapses_at(leaver) == site.lapses_at(stayer)
+    stop_until(40)
+    assert site.lapses_at(leaver) < site.lapses_at(stayer)
+    await_lapse(site, leaver)
+    assert not is_disabled(site, stayer)
+
+
+@pytest.mark.long
+def test_a_confirmation_by_a_clock_that_ran_ahead_lasts_one_period_after_its_correction(boot):
+    site = boot()
+    site.clock.jump(5 * DAY)
+    user = add_connected(site)
+    assert site.lapses_at(user) > time.time() + 4 * DAY + PERIOD
+    site.clock.jump(0)
+    eventually(lambda: abs(site.lapses_at(user) - time.time() - PERIOD) < 2 * MINUTE, "one period remains")
+
+
+@pytest.mark.long
+def test_a_restore_by_a_clock_that_ran_ahead_lets_nobody_lapse_after_its_correction(boot, home, tmp_path):
+    site = boot()
+    site.server.stop()
+    site.clock.jump(-DAY)
+    site = boot("2h")
+    user = add_connected(site)
+    (tmp_path / "backup").write_bytes(site.request("GET", "/v1/backup", token=site.admin).body)
+    site.server.stop()
+    restore(home, tmp_path / "backup", tmp_path / "data", "--yes")  # It has the real clock.
+    site = boot("2h")
+    site.settle()
+    assert not is_disabled(site, user)
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("days", [2, 20])
 def test_accounts_that_are_overdue_at_a_restore_lapse_before_the_server_listens(boot, home, tmp_path, days):
     site = boot()
