@@ -7,6 +7,7 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 from herald_harness import Http, eventually, new_name, new_secret
+from herald_harness.accounts import browser
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.command import DONE, REFUSED, USAGE, herald_run, terminal_lines, url
 from herald_harness.connections import add_connected, record, restart_with_lapsed
@@ -115,6 +116,30 @@ def test_only_an_admin_with_full_rights_sets_or_sees_a_subject(site):
     for name in "connected", "lapsed":
         assert refusal(site.request("GET", f"/v1/identities?{name}=true", user=user.basic)) == (403, "forbidden", name)
     assert patch(site, user, {"provider_subject": new_name()}, user=boss.basic).status == 200
+
+
+def test_a_guest_neither_sets_nor_sees_a_subject(site):
+    guest, other = site.add_user(guest=True), add_connected(site)
+    group = site.manage("POST", "/v1/groups", {"name": new_name()})["uuid"]
+    for user in guest, other:
+        site.manage("PUT", f"/v1/groups/{group}/members/{user.uuid}", {})
+        assert patch(site, user, {"provider_subject": "mine"}, user=guest.basic).status == 403
+    seen = site.request("GET", f"/v1/identities/{other.uuid}", user=guest.basic).json
+    assert seen["login"] == other.login and not {"provider_subject", "lapses_at"} & seen.keys()
+
+
+def test_an_old_cookie_cannot_demote_and_connect_an_admin(site):
+    boss, other, user = site.add_admin(), site.add_admin(), site.add_user()
+    with Http(site.server) as http:
+        old = browser(http, site.server, boss.basic, 11)["Cookie"]
+
+    def connect(target):
+        return site.send(old, "PATCH", f"/v1/identities/{target.uuid}", {"admin": False, "provider_subject": target.login})
+
+    for target in boss, other:
+        response = connect(target)
+        assert response.status == 401 and "ten minutes" in response.json["detail"]
+    assert connect(user).status == 200
 
 
 @pytest.mark.open

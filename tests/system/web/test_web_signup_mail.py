@@ -48,8 +48,8 @@ def new_link(site, **terms):
 def shows(page, beginning, screen=""):
     """Waits for the translation of the text with this beginning."""
     [english] = [text for text in page.texts if text.startswith(beginning)]
-    text = page.translate(english).format(address=EMAIL, reason="", username="ann")
-    page.window.reads(text[0].upper() + text[1:])
+    text = page.translate(english)
+    page.window.reads((text[0].upper() + text[1:]).format(address=EMAIL, reason="", username="ann"))
     if screen:
         check_screen(page.window, screen)
 
