@@ -223,8 +223,7 @@ static const struct cli_row subcommands[] = {
     {"invite", "GROUP", 1, 1, "mail password links to a group's members", .action = invite_group,
      .options = "--unsent",
      .more = "Each member who has no password gets a link for choosing one, unless the member signs in "
-             "through the "
-             "provider.\n" NEEDS_ADMIN,
+             "through the provider.\n" NEEDS_ADMIN,
      .manual = "Members who are disabled or have no e-mail address are listed and skipped.",
      .example = "newcomers"},
     {"invitations", "", 0, 0, "list the waiting and failed invitations", .action = list_invitations,

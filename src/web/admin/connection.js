@@ -65,7 +65,7 @@ export function connectionSection(about, entry, on) {
     const { login, disabled } = entry.now;
     const consequence = [
       name(login),
-      ` is signed out, loses app passwords and SSH keys, and can no longer sign in through a provider. `,
+      " is signed out, loses app passwords and SSH keys, and can no longer sign in through a provider. ",
       disabled ? "The account stays disabled." : "In the next step, you give the user a password or a link.",
     ];
     if (!(await confirmAction(`Disconnect ${login}?`, consequence, "Disconnect"))) return;
