@@ -26,7 +26,8 @@ struct look {
     uint64_t ended;         // maximum number of changes to compare between the two databases
     struct merge_ends ends; // deletions in the current database
     uint64_t shared;
-    bool trusts_log; // The database has not diverged, so the same entry in both logs is the same change.
+    uint64_t oldest; // the first revision in the current change log
+    bool trusts_log; // The database has not diverged, so the two logs agree exactly up to the split.
     int rc;
     struct err *err;
 };
@@ -89,25 +90,30 @@ static int token_is_there(struct look *look, const struct logged *logged) {
     return is_there(look, logged, had, has, (uint64_t[]){logged->clock, logged->clock}, (int64_t[]){0, 0});
 }
 
-static bool copy_entry(const struct logged *logged, void *entry) {
-    *(struct logged *)entry = (struct logged){
-        .clock = logged->clock, .kind = logged->kind, .uuid = logged->uuid, .at_ms = logged->at_ms};
+struct entry_match {
+    const struct logged *wanted;
+    bool is_same;
+};
+
+// An erasure removes names from the log, so only a setting's key is compared.
+static bool match_entry(const struct logged *entry, void *context) {
+    struct entry_match *match = context;
+    const struct logged *wanted = match->wanted;
+    match->is_same = entry->clock == wanted->clock && entry->kind == wanted->kind &&
+                     entry->at_ms == wanted->at_ms && uuid_equal(&entry->uuid, &wanted->uuid) &&
+                     uuid_equal(&entry->group, &wanted->group) &&
+                     uuid_equal(&entry->member, &wanted->member) &&
+                     (change_family(entry->kind) != FAMILY_SETTING || str_equal(entry->name, wanted->name));
     return false;
 }
 
-// Checks whether the current change log has the same entry at the same revision.
-static int has_same_entry(struct look *look, const struct logged *logged) {
-    struct logged entry = {0};
-    if (store_history(look->now, logged->clock - 1, 1, copy_entry, &entry, look->err) < 0) return -1;
-    return entry.clock == logged->clock && entry.kind == logged->kind && entry.at_ms == logged->at_ms &&
-           memcmp(&entry.uuid, &logged->uuid, sizeof entry.uuid) == 0;
-}
-
-// An entry that is too old to be in the current change log counts as present.
+// Checks whether the current change log has the same entry at the same revision. An entry that is too old to be
+// in that log counts as present.
 static int entry_is_there(struct look *look, const struct logged *logged) {
-    struct logged oldest = {0};
-    if (store_history(look->now, 0, 1, copy_entry, &oldest, look->err) < 0) return -1;
-    return oldest.clock > logged->clock ? 1 : has_same_entry(look, logged);
+    struct entry_match match = {.wanted = logged};
+    if (logged->clock < look->oldest) return 1;
+    if (store_history(look->now, logged->clock - 1, 1, match_entry, &match, look->err) < 0) return -1;
+    return match.is_same;
 }
 
 // Returns false for the events that only keep the database in order, and whose loss harms no user.
@@ -149,12 +155,18 @@ static int change_is_there(struct look *look, const struct logged *logged) {
 static bool compare(const struct logged *logged, void *context) {
     struct look *look = context;
     if (logged->clock > look->shared) return false;
-    if (!is_worth_keeping(logged->kind)) return true;
-    look->rc = change_is_there(look, logged);
-    // The cluster may have changed the object again, at a revision that the abandoned side has used too.
-    if (look->rc == 0 && look->trusts_log) look->rc = has_same_entry(look, logged);
+    // The state of an object is only a fallback, because either side may have changed it again.
+    if (look->trusts_log && logged->clock >= look->oldest)
+        look->rc = entry_is_there(look, logged);
+    else if (is_worth_keeping(logged->kind))
+        look->rc = change_is_there(look, logged);
     if (look->rc == 0) look->shared = logged->clock - 1;
     return look->rc == 1;
+}
+
+static bool copy_clock(const struct logged *logged, void *clock) {
+    *(uint64_t *)clock = logged->clock;
+    return false;
 }
 
 // Finds the last revision that the abandoned and the current database share: lowers look->shared to just
@@ -165,7 +177,8 @@ static int find_shared(struct look *look, const struct store_meta *before, struc
     look->rc = 1;
     look->err = err;
     if (look->shared > before->clock) look->shared = before->clock;
-    if (store_history_back(look->before, look->shared, LOOKED, &from, err) != 0 ||
+    if (store_history(look->now, 0, 1, copy_clock, &look->oldest, err) < 0 ||
+        store_history_back(look->before, look->shared, LOOKED, &from, err) != 0 ||
         merge_ends_read(&look->ends, look->now, from, err) != 0)
         return -1;
     int rc = store_history(look->before, from, LOOKED, compare, look, err);

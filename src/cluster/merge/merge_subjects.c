@@ -58,8 +58,9 @@ static size_t plan_confirmation(const struct subject_pair *pair, int64_t now_ms,
     // A confirmation in the future comes from a wrong clock, and the cluster may have corrected it.
     bool is_later = pair->first_ms > pair->second_ms && pair->first_ms <= now_ms;
     int64_t confirmed_ms = is_later ? pair->first_ms : pair->second_ms;
-    bool lapses = had->lapsed && !has->disabled && pair->first_ms >= pair->second_ms;
-    bool returns = has->lapsed && !had->disabled && is_later && now_ms - confirmed_ms < period_ms;
+    bool is_overdue = now_ms - confirmed_ms >= period_ms;
+    bool lapses = had->lapsed && !has->disabled && (pair->first_ms >= pair->second_ms || is_overdue);
+    bool returns = has->lapsed && !had->disabled && is_later && !is_overdue;
     size_t count = 0;
     if (is_later && !returns)
         changes[count++] = (struct change){.kind = CHANGE_CONFIRM,

@@ -11,7 +11,7 @@ enum { STEPS_MAX = 100, MANY = 300 };
 
 static struct store *cluster, *alone;
 static char data[100], home[120], alone_data[120];
-static uint64_t shared;
+static uint64_t since; // The node knows that the split was at this revision or earlier.
 
 static void split(void) {
     char path[140];
@@ -19,7 +19,7 @@ static void split(void) {
     (void)snprintf(alone_data, sizeof alone_data, "%s/alone", data);
     (void)snprintf(path, sizeof path, "%s/" STORE_FILE, alone_data);
     assert_int_equal(mkdir(home, 0700) | mkdir(alone_data, 0700), 0);
-    shared = meta_of(cluster).clock;
+    since = meta_of(cluster).clock;
     assert_int_equal(store_image_make(data, path, NULL, NULL), 0);
     alone = store_open_writer(alone_data, NULL);
     assert_int_equal(order_begin(alone, "fedcba9876543210fedcba9876543210", false, NULL), 0);
@@ -38,8 +38,8 @@ static uint64_t merge(void) {
     struct proposal *wanted;
     uint64_t count;
     int more;
-    assert_int_equal(conflicts_keep(home, alone_data, 1, shared, SAVED_REJOIN, NULL), 0);
-    assert_int_equal(conflicts_note(home, shared, path, &count, NULL), 0);
+    assert_int_equal(conflicts_keep(home, alone_data, 1, since, SAVED_REJOIN, NULL), 0);
+    assert_int_equal(conflicts_note(home, since, path, &count, NULL), 0);
     assert_int_equal(merger_open(&merger, home, data, NULL), 1);
     for (unsigned step = 0; (more = merger_step(merger, &wanted, &(struct err){0})) > 0; step++) {
         assert_in_range(step, 0, STEPS_MAX);
@@ -71,6 +71,7 @@ static void check_examples(const struct example *examples, size_t count) {
         split();
         play(alone, one->abandoned);
         play(cluster, one->cluster);
+        since = meta_of(cluster).clock; // The cluster was recovered after its changes.
         uint64_t conflicts = merge();
         if (!is_described(cluster, one->merged) || conflicts != one->conflicts) {
             print_error("  after \"%s\" | \"%s\" | \"%s\", with %d conflicts\n", one->before, one->abandoned,
@@ -114,6 +115,7 @@ EXAMPLES(only_a_later_confirmation_that_is_not_overdue_undoes_a_lapse,
     {"connect:A20", "confirm:9", "lapse", "lapsed A9"},
     {"connect:A9", "confirm:3", "lapse", "enabled A3"},
     {"connect:A9", "lapse", "confirm:3", "enabled A3"},
+    {"connect:A20", "lapse", "confirm:9", "lapsed A9"},
     {"connect:A9 lapse", "return:1", "", "enabled A1"},
     {"connect:A9 lapse", "enable:1", "", "enabled A1"},
     {"connect:A20 lapse", "return:9 lapse", "", "lapsed A9"},
@@ -139,6 +141,7 @@ EXAMPLES(a_connection_removes_the_password_and_the_passkeys_for_good,
     {"", "connect:A1", "disable", "disabled A1", 1},
     {"", "password:new", "connect:A1", "enabled A1", 1},
     {"", "rename:Anna", "connect:A1", "enabled A1", 1},
+    {"", "rename:Anna rename:Anne", "connect:A1", "enabled A1", 1},
     {"", "passkey", "connect:A1", "enabled A1", 1},
     {"", "rename:Anna", "connect:A1 disconnect", "enabled", 1},
     {"connect:A9", "connect:b1", "", "enabled b1"})
@@ -157,6 +160,8 @@ EXAMPLES(a_disconnection_applies_from_either_side_and_resets_the_credentials,
     {"connect:A3 key", "disconnect password:new", "confirm:1 app", "enabled new"},
     {"connect:A3 key", "disconnect", "rename:Anna", "enabled Anna", 1},
     {"connect:A3 key", "confirm:1 app", "disconnect", "enabled", 1},
+    {"connect:A3", "rename:Anna rename:Anne", "disconnect", "enabled", 1},
+    {"connect:A3", "disconnect", "rename:Anna rename:Anne", "enabled Anne", 1},
     {"connect:A3 key", "disconnect connect:B1", "", "enabled B1"},
     {"connect:A3 key", "disconnect connect:A1", "", "enabled A1"},
     {"connect:A3", "disconnect bob.connect:A1", "", "enabled, bob.enabled A1"},
