@@ -9,6 +9,7 @@
 
 #include <dirent.h>
 #include <signal.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 enum { SMALL = 50, LARGE = 51, PARTIAL = 52, EMPTY = 53 };
@@ -120,9 +121,16 @@ static void assert_refused_without_a_trace(struct str backup) {
     assert_int_equal(count_entries(target.directory, "."), 1); // the lock
 }
 
-// Returns the offset of the first record.
+// Returns the offset of the first record. The backup is too large for atomic_file_read.
 static size_t read_backup(struct buf *bytes) {
-    assert_int_equal(atomic_file_read(path, true, bytes, NULL), 0);
+    struct stat status;
+    int fd = open(path, O_RDONLY);
+    assert_int_equal(fstat(fd, &status), 0);
+    assert_int_equal(status.st_mode & 0077, 0);
+    assert_int_equal(buf_reserve(bytes, (size_t)status.st_size), 0);
+    assert_int_equal(read(fd, bytes->data, (size_t)status.st_size), status.st_size);
+    bytes->len = (size_t)status.st_size;
+    close(fd);
     return (size_t)backup_database_size(bytes->data) + BACKUP_MARK_SIZE;
 }
 
