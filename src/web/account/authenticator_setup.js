@@ -52,9 +52,11 @@ export async function setUpTotp({ page, path, refresh }) {
     label: t("Code from the app"),
     inputMode: "numeric",
     autocomplete: "one-time-code",
-    hint: t(
-      "Turning this on signs you out of this site on all other devices. Programs that use your password will need an app password.",
-    ),
+    hint: page.herald.me?.connected
+      ? t("Turning this on signs you out of this site on all other devices.")
+      : t(
+          "Turning this on signs you out of this site on all other devices. Programs that use your password will need an app password.",
+        ),
   };
   let wasLost = false;
   // Returns the recovery codes. The server does not store those of a lost response, so it must create new ones.

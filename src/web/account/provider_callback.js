@@ -5,8 +5,8 @@
 //                    ├─ invitation, or account page ─► confirm ─► session ──► back
 //                    └─ unknown subject ─┬─ password ──┘             ▲
 //                                        └─ sign-up ─► waits, or ────┘
-import { button, form, make, name, siteName } from "../dom.js";
-import { recordSignIn } from "../sign_out.js";
+import { button, explainImport, form, make, name, siteName } from "../dom.js";
+import { recordSignIn, recordSignOut } from "../sign_out.js";
 import { PROVIDER_TRIP } from "./detours.js";
 import { leaveForProvider, pageOf, recordRenewal, settleSignOut, storedTrip, storeTrip } from "./provider.js";
 import { CODE, gate, link, LOGIN, showGate, signInForm } from "./signin.js";
@@ -26,7 +26,7 @@ class Callback {
   }
 
   // The language menu reloads the page, and a code works only once.
-  /** @param {Proven} proven */
+  /** @param {Proven | undefined} proven */
   #remember(proven) {
     storeTrip(Object.assign(this.trip, { proven }));
   }
@@ -82,8 +82,16 @@ class Callback {
     this.#show(t("This is another account"), words, actions, username);
   }
 
+  /** @param {string} title @param {string} words @param {string} username @param {string} [hash] */
+  #inform(title, words, username, hash) {
+    const actions = form([], t("Continue"), async () => this.#leave(hash));
+    this.#show(title, words, actions, username);
+  }
+
   /** @param {URLSearchParams} query */
   async run(query) {
+    // The user may have gone back to the provider, and chosen another account there.
+    if (query.has("state")) this.#remember(undefined);
     const { challenge, state, proven } = this.trip;
     if (query.has("error")) return this.#fail([query.get("error"), query.get("error_description")].filter(Boolean).join(": "));
     try {
@@ -95,9 +103,8 @@ class Callback {
   }
 
   async #continue() {
-    const { mode, renews, connects, link: secret, login: expected } = this.trip,
+    const { renews, connects, link: secret, login: expected } = this.trip,
       { connected, waiting, login } = this.#proven;
-    if (mode === "silent") return this.#leave();
     if (connects || secret) {
       if (connected && login !== expected)
         return this.#showWrongAccount(t("{label} is already connected to the account {username}."), login);
@@ -109,9 +116,10 @@ class Callback {
     return waiting ? this.#showWaiting() : this.#showSignUp();
   }
 
-  /** @param {Record<string, unknown>} fields @param {string} [hash] */
-  async #openSession(fields, hash = this.trip.link || this.trip.signup ? "" : this.trip.hash) {
-    const me = await this.herald.openSession({ proof: this.#proven.proof, keep: Boolean(this.trip.keep), ...fields });
+  /** @param {Record<string, unknown>} fields @param {string} [hash] @param {Record<string, string>} [headers] */
+  async #openSession(fields, hash = this.trip.link || this.trip.signup ? "" : this.trip.hash, headers) {
+    const body = { proof: this.#proven.proof, keep: Boolean(this.trip.keep), ...fields },
+      me = await this.herald.request("POST", "/v1/sessions", body, headers);
     recordSignIn(this.herald, me.uuid);
     settleSignOut(this.herald);
     new BroadcastChannel(`session ${this.herald.address}`).postMessage(/** @satisfies {SessionNews} */ ("signedIn"));
@@ -141,16 +149,26 @@ class Callback {
 
   // --- connecting an existing account ---
 
-  /** @param {Record<string, unknown>} fields @param {string} login */
-  #confirm(fields, login) {
+  /** @param {Record<string, unknown>} fields @param {string} login @param {Record<string, string>} [headers] */
+  #confirm(fields, login, headers) {
     const loss = t(
       "The account's password and passkeys are removed, and it is signed out everywhere else. Only an admin can undo this.",
     );
     /** @param {Record<string, string>} values */
     const connect = ({ code }) =>
-      this.#openSession({ ...fields, ...(code && { code }) }).catch((why) =>
-        fields.connect && why.code === "credentials_missing" ? this.#askForPassword(login) : this.#refused(why),
-      );
+      this.#openSession({ ...fields, ...(code && { code }) }, undefined, headers).catch((why) => {
+        if (fields.connect && why.code === "credentials_missing")
+          return this.#askForPassword(login, why.field === "connect" ? "" : why.message);
+        if (fields.link && why.status === 403 && why.detail.includes("passkey"))
+          return this.#inform(
+            t("Cannot continue"),
+            t(
+              "{username} has a passkey, so this link cannot connect it. Choose a password, and then connect in Account settings.",
+            ),
+            login,
+          );
+        this.#refused(why);
+      });
     this.#show(
       t("Connect your account"),
       t("{label} at {provider} will sign in as {username} from now on."),
@@ -163,25 +181,30 @@ class Callback {
 
   // Connects the account of the browser's session.
   async #connectOwn() {
+    const { herald, about } = this.page,
+      { enrol } = await import("./enrolment.js").catch(explainImport);
+    await enrol(herald.address, about, () => herald.signOut().then(() => recordSignOut(herald)));
     /** @type {Me | null} */
-    const me = await this.herald
+    const me = await herald
       .request("GET", "/v1/sessions/self", undefined, { Prefer: "session-details" })
       .catch((why) => (why.status === 401 ? null : Promise.reject(why)));
     if (!me) return this.#askForPassword(this.trip.login);
-    if (!me.admin) return this.#confirm({ connect: true, keep: Boolean(me.kept || this.trip.keep) }, me.login);
-    this.#show(
+    // Another tab can replace the session, so the request names the account that was shown.
+    const shown = { "Herald-Account": me.uuid };
+    if (!me.admin) return this.#confirm({ connect: true, keep: Boolean(me.kept || this.trip.keep) }, me.login, shown);
+    this.#inform(
       t("Admins keep their password"),
       t("{username} is an admin, and cannot be connected to {provider}."),
-      form([], t("Continue"), async () => this.#leave(this.trip.signup && "")),
       me.login,
+      this.trip.signup && "",
     );
   }
 
   /** @param {string} [login] */
-  async #askForPassword(login) {
+  async #askForPassword(login, reason = "") {
     const about = { ...this.page.about, provider: undefined, registration: "", anonymous: "", has_admin: true },
       words = t("Sign in to the account that you want to connect to {provider}.", { provider: this.provider }),
-      signedIn = gate({ ...this.page, about }, "", undefined, undefined, { login, words });
+      signedIn = gate({ ...this.page, about }, "", undefined, undefined, { login, words: `${reason} ${words}`.trim() });
     document.querySelector(".gate .row")?.append(link(t("Cancel"), () => this.#leave()));
     await signedIn;
     recordSignIn(this.herald, this.herald.me?.uuid);

@@ -1,7 +1,8 @@
-"""Signing in through an upstream provider, in Chromium. The provider is a second Herald."""
+"""Signing in through an upstream provider, in Chromium. The provider is a second Herald, or a mock."""
 
 import json
 from contextlib import closing
+from urllib.parse import urlencode
 
 import pytest
 from herald_harness import eventually
@@ -10,18 +11,21 @@ from herald_harness.browser import Driver
 from herald_harness.chat_page import GENERAL, HOLD_TIMERS
 from herald_harness.clock import patience
 from herald_harness.daemons import public_folder
-from herald_harness.factors import Authenticator, Site
+from herald_harness.factors import ADDRESS, Authenticator, Site
 from herald_harness.lifetimes import DAY, HOUR
+from herald_harness.mail_requests import add_user, reset
+from herald_harness.mail_server import MailServer
 from herald_harness.openid import User, query_of
 from herald_harness.places import WallClock
 from herald_harness.protected_sites import ProtectedSites
-from herald_harness.provider_page import CONTINUE, TwoHeralds, Visitor
+from herald_harness.provider_page import CONTINUE, Company, TwoHeralds, Visitor
 from herald_harness.proxies import SUB_PATH
 from herald_harness.push import PushService
 from herald_harness.push_stubs import STUB_SUBSCRIBE
 from herald_harness.signups import REQUESTS, Link
 from herald_harness.site_browser import await_page, await_url
 from herald_harness.translated_page import PSEUDO_TAG, TranslatedPage, pseudo
+from herald_harness.upstream import CLIENT_ID, MockProvider
 
 ROOM = f"#stream?room={GENERAL}"
 COUNT_VISITS = "if (location.pathname === '/signin') sessionStorage.visits = Number(sessionStorage.visits ?? 0) + 1"
@@ -54,6 +58,28 @@ def visit(driver, start):
     return open_page
 
 
+def with_mock(start, tmp_path, **options):
+    company, provider = Company(start, tmp_path), start.keep(MockProvider())
+    company.open(provider.issuer, provider.secret, CLIENT_ID, **options)
+    return company, provider
+
+
+def start_trip(page, provider):
+    """Returns the address of the provider's login page."""
+    page.press(CONTINUE)
+    page.find("[name=subject]")
+    return page.ask("GET", "/url")
+
+
+def set_up_authenticator(page):
+    page.press("Set up authenticator app")
+    app = Authenticator(page.wait("document.querySelector('dialog code').textContent").replace(" ", ""))
+    page.type("dialog [name=code]", app.code())
+    page.press("Turn on")
+    page.press("Done")
+    return app
+
+
 def signed_in(visit, company, user, keep=False, **options):
     page = visit(company, "/" + ROOM, **options)
     if keep:
@@ -67,6 +93,112 @@ def test_a_user_signs_in_through_a_second_herald_and_returns_to_the_same_room(co
     page = signed_in(visit, company, company.employee("ann")[0], keep=True)
     assert page.run("return location.href") == f"{company.address}/{ROOM}"
     assert page.session()["kept"] and "provider trip" not in page.run("return Object.keys(sessionStorage)")
+
+
+def test_only_the_tabs_own_callback_signs_in_and_a_renewal_opens_no_session(start, tmp_path, clock, visit):
+    # A token may be five minutes old, and the mock keeps the real time. A renewal is due after a tenth of the period.
+    company, provider = with_mock(start, tmp_path, env=clock.env, provider_lapse="20m")
+    company.connect("ann", "ann")
+    bob = company.connect("bob", "bob")
+    page = visit(company)
+    callback = provider.authorize(start_trip(page, provider), "ann")
+    page.open("/signin?" + urlencode(callback | {"state": "foreign"}))
+    page.reads("was started in another browser or tab")
+    assert provider.count("/token") == 0
+    page.open("/signin?" + urlencode(callback))
+    page.is_in("ann")
+    session = page.session()["id"]
+
+    first = lapses_at(company, bob)
+    clock.jump(150)
+    provider.sign_in("bob")
+    page.open()
+    page.is_in("ann")
+    assert page.session()["id"] == session and lapses_at(company, bob) > first
+
+
+@pytest.mark.long
+def test_going_back_to_the_provider_replaces_the_earlier_user(start, tmp_path, visit):
+    company, provider = with_mock(start, tmp_path)
+    page = visit(company)
+    location = start_trip(page, provider)
+    for subject, label in ("ann", "ann@example.org"), ("bob", "<b>{username}</b>"):
+        provider.sign_in(subject, email=None, name=label, preferred_username=label)
+        page.open(location)
+        page.reads(f"{label} is not connected")
+    provider.suspend("bob")
+    page.open(location)
+    page.reads("access_denied")
+    page.reload()
+    page.reads("This sign-in has expired")
+
+
+@pytest.mark.long
+def test_connecting_needs_the_account_that_was_shown_and_a_required_factor(start, tmp_path, visit):
+    company, provider = with_mock(start, tmp_path)
+    lee, kim = company.add_user("lee"), company.add_user("kim")
+    provider.sign_in("ann")
+    page = visit(company)
+    page.press(CONTINUE)
+    page.press("I already have an account")
+    page.enter_password(lee)
+    page.reads("will sign in as lee from now on.")
+    # Another tab signs in.
+    assert page.run("return fetch('v1/sessions', { method: 'POST', headers: { 'Content-Type': 'application/json' },"
+                    "body: JSON.stringify(arguments[0]) }).then((one) => one.status)",
+                    {"login": kim.login, "password": kim.password}) == 201
+    page.press("Connect")
+    page.reads("Sign in to the account that you want to connect")
+    assert "provider_subject" not in company.identity(kim)
+
+    assert company.send(company.enrol(company.chief).cookie, "PUT", "/v1/settings/herald.second_factor", b"on").status == 201
+    page.enter_password(lee)
+    set_up_authenticator(page)
+    page.press("Connect")
+    page.is_in("lee")
+    assert company.identity(lee)["provider_subject"] == "ann"
+
+
+@pytest.mark.long
+def test_neither_a_mailed_link_nor_a_password_connects_past_a_passkey_and_the_page_says_so(start, tmp_path, visit):
+    mail = start.keep(MailServer(tmp_path))
+    company, provider = with_mock(start, tmp_path, **mail.options())
+    user = add_user(company)
+    company.restart(address=ADDRESS)  # Passkeys need a host name.
+    company.add_passkey(user)
+    company.restart()
+    provider.sign_in("ann")
+    reset(company, user.login)
+    page = visit(company, f"/#link={mail.wait_link(user.email)}")
+    page.press(CONTINUE)
+    page.press("Connect")
+    page.reads("has a passkey, so this link cannot connect it.")
+    check_screen(page, "provider-link-passkey")
+    page.press("Continue")
+    page.reads("Choose how you sign in")
+
+    page.open()
+    page.press(CONTINUE)
+    page.press("I already have an account")
+    page.enter_password(user)
+    page.press("Connect")
+    page.reads("sign in again with your passkey. Sign in to the account that you want to connect")
+
+
+@pytest.mark.long
+def test_a_connected_user_is_told_of_no_passkey_or_password_when_an_application_needs_a_factor(start, tmp_path, visit):
+    company, provider = with_mock(start, tmp_path)
+    company.connect("ann", "ann")
+    provider.sign_in("ann")
+    app = company.add_app(f"{company.address}/health", display_name="Wiki", second_factor=True)
+    page = visit(company, company.authorize(app).header("location"))
+    page.press(CONTINUE)
+    page.reads("Wiki requires a second factor")
+    assert "passkey" not in page.text()
+    page.press("Set up a second factor")
+    page.reads("Wiki requires a second factor. Set up an authenticator app below.")
+    page.press("Set up authenticator app")
+    assert "password" not in page.wait("document.querySelector('dialog').textContent")
 
 
 @pytest.mark.long
@@ -299,11 +431,7 @@ def test_a_required_second_factor_is_enrolled_and_then_asked_for(company, visit)
     assert company.send(company.enrol(company.chief).cookie, "PUT", "/v1/settings/herald.second_factor", b"on").status == 201
     page = visit(company)
     page.pass_provider(ann)
-    page.press("Set up authenticator app")
-    app = Authenticator(page.wait("document.querySelector('dialog code').textContent").replace(" ", ""))
-    page.type("dialog [name=code]", app.code())
-    page.press("Turn on")
-    page.press("Done")
+    app = set_up_authenticator(page)
     page.is_in("ann")
     page.sign_out()
     page.pass_provider(ann)
