@@ -113,13 +113,14 @@ enum exits table_add_each(struct table_list *list, const struct value *array) {
     return print_lines(&lines, status);
 }
 
-// Appends the headings and the rows, without the empty columns. An empty list has all its headings.
+// Appends the headings and the rows, without the empty columns. An empty list has its usual headings.
 static int select_columns(const struct table_list *list, struct buf *out) {
-    unsigned shown = list->rows.len > 0 ? list->filled : ~0u;
+    unsigned shown = list->filled;
     struct str rest = buf_str(&list->rows), row, cell;
     int status = 0;
     for (size_t i = 0; list->columns[i].heading != NULL; i++)
-        if (shown & 1u << i) status |= buf_printf(out, "%s\t", list->columns[i].heading);
+        if (list->rows.len > 0 ? shown & 1u << i : !list->columns[i].is_rare)
+            status |= buf_printf(out, "%s\t", list->columns[i].heading);
     while (buf_append_text(out, "\n") == 0) {
         if (!text_line(&rest, &row)) return status;
         for (size_t i = 0; take_cell(&row, &cell); i++)

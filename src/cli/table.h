@@ -20,6 +20,7 @@ struct table_column {
     const char *fields;
     output_describe *describe;
     bool is_json; // The cell shows the values as JSON.
+    bool is_rare; // An empty list omits the heading.
 };
 
 // A list has three forms: an object for each entry with --json, `columns` under their headings on a terminal, and a

@@ -74,7 +74,8 @@ def holds_while_full(server, kept, refill):
 
 def says_that_the_disk_is_full(server, http, home):
     """To whoever looks after it, and to users: not that they are to choose another name."""
-    ready, refused = http.get("/health/ready"), http.post("/v1/identities", {"login": new_name()})
+    account = {"login": new_name(), "password": new_secret()}  # A smaller row might still fit into a page.
+    ready, refused = http.get("/health/ready"), http.post("/v1/identities", account)
     for answer in (ready, refused):
         assert (answer.status, answer.code) == (503, "storage_unavailable")
         assert answer.json["detail"].startswith("the disk is full: "), answer

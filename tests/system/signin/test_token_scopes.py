@@ -15,7 +15,7 @@ NOTE = {"type": "Note", "content": "hello"}
 OPERATIONS = {"backup": {"getBackup"}, "metrics": {"metrics", "getStatus"},
               "act-as": {"postActivity", "createAccessToken", "listIdentities"}}
 # These routes never read the header Authorization, although they read a cookie.
-IGNORE_TOKENS = {"/v1/authorizations"}
+IGNORE_TOKENS = {"/v1/authorizations", "/v1/proofs"}
 
 
 @pytest.fixture(scope="module")
