@@ -411,6 +411,12 @@ bool upstream_submit(struct upstream_job *job) {
     return fits;
 }
 
+void upstream_expire_metadata(uint64_t age_ms) {
+    lock();
+    if (clock_monotonic_ms() + CACHE_MS > shared.cached_until_ms + age_ms) shared.cached_until_ms = 0;
+    unlock();
+}
+
 bool upstream_cached_metadata(struct upstream_metadata *metadata) {
     lock();
     bool is_cached = clock_monotonic_ms() < shared.cached_until_ms;

@@ -59,5 +59,7 @@ struct upstream_job {
 // Returns false if the queue is full or the server is stopping. Otherwise the job belongs to the client until its mail
 // arrives, which takes at most 40 seconds.
 bool upstream_submit(struct upstream_job *job);
+// Forgets the cached discovery document if it is older than this, so that the next job waits for a check.
+void upstream_expire_metadata(uint64_t age_ms);
 // Copies the cached discovery document. Returns false if there is none, or if it is older than an hour.
 bool upstream_cached_metadata(struct upstream_metadata *metadata);

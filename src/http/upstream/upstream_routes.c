@@ -19,8 +19,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define PROOF_BODY_MAX 6144u // bytes; every queued request keeps its body
-#define WRITES_MAX     2u    // An account can lapse while its confirmation is on the way.
+#define PROOF_BODY_MAX   6144u  // bytes; every queued request keeps its body
+#define RENEWAL_TRUST_MS 300000 // Each check shows as a failed request in the provider's log.
+#define WRITES_MAX       2u     // An account can lapse while its confirmation is on the way.
 
 static_assert(UPSTREAM_SUBJECT_MAX == CHANGE_SUBJECT_MAX && UPSTREAM_ISSUER_MAX == CHANGE_ISSUER_MAX,
               "a change must hold every subject and issuer");
@@ -127,12 +128,21 @@ static void send_challenge(struct call *call, const struct upstream_metadata *me
     send_secret(call, &json);
 }
 
+// A renewal leaves a working page without being asked to, so the provider must have responded recently.
+static void doubt_provider(void) {
+    int64_t tenth_ms = upstream_options()->lapse_ms / 10;
+    upstream_expire_metadata((uint64_t)(tenth_ms < RENEWAL_TRUST_MS ? tenth_ms : RENEWAL_TRUST_MS));
+}
+
 enum step_result upstream_issue_challenge(struct call *call, const struct value *mode) {
     struct upstream_metadata metadata;
     if (mode != NULL && !text_has("silent fresh", value_text(mode)))
         return step_refuse(call, PROBLEM_FIELD, "mode must be silent or fresh", "mode");
+    bool renews =
+        call->kept == NULL && call->asker == ASKER_ACCOUNT && str_equal_text(value_text(mode), "silent");
     if (!begin_attempt(call)) return STEP_OVER;
     const struct attempt *attempt = call->kept;
+    if (renews) doubt_provider();
     if (!upstream_cached_metadata(&metadata)) {
         if (!attempt->submitted && submit(call)) return STEP_WAITING;
         return step_refuse(call, PROBLEM_PROVIDER, attempt->job.err.text, NULL);

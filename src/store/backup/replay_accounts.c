@@ -178,9 +178,10 @@ static int disconnect(struct replay *replay, const struct named *named, const st
     if ((disables || restored->lapsed) &&
         replay_list(replay, (struct undo){"user enable", {restored->login}}, "%s is disabled, because %s",
                     restored->login,
-                    account_is_shut(&both->earlier)     ? "an admin or an expiry has disabled the account"
-                    : both->earlier.lapsed || !disables ? "the account has lapsed"
-                                                        : "it could not lapse without the provider") != 0)
+                    account_is_shut(&both->earlier) ? "an admin or an expiry has disabled the account"
+                    : both->earlier.lapsed || !disables
+                        ? "the account has lapsed"
+                        : "the backup lacks its connection to the provider, so it would never lapse") != 0)
         return -1;
     return list_modification(replay, restored, "--provider-subject", subject, "", what);
 }

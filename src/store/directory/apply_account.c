@@ -300,6 +300,9 @@ enum outcome apply_modify(struct store *store, const struct change *change, stru
     outcome = link_meet(store, change, &before, &link, answer, err);
     if (outcome == OUTCOME_DONE)
         outcome = permit(store, change, &before, &holding.account, link.verifies, err);
+    // Connecting an admin removes a password, but rule 2 of subjects.h has the better explanation.
+    if (outcome == OUTCOME_LAST_ADMIN && change_connects(change) && holding.account.admin)
+        outcome = OUTCOME_DONE;
     if (outcome == OUTCOME_DONE) outcome = guests_permit(&holding.account, answer);
     if (outcome == OUTCOME_DONE)
         outcome = subjects_permit(store, change, &before, &holding.account, answer, err);

@@ -7,7 +7,7 @@ import pytest
 from herald_harness import Http, eventually
 from herald_harness.clock import Deadline
 from herald_harness.http import control, encode_request
-from herald_harness.openid import Provider
+from herald_harness.openid import SAME_ORIGIN, Provider
 from herald_harness.places import FakeTime
 from herald_harness.server import is_sanitized
 from herald_harness.upstream import CHECK_CODE, DISCOVERY, TOKEN, MockProvider, ask_proof, get_callback, get_proof, post
@@ -161,6 +161,21 @@ def test_the_discovery_document_is_fetched_again_after_an_hour(start, provider, 
     assert "/authorize?" in challenge(server).json["location"]
     clock.set_for(Provider(server), 61 * 60)
     assert "/moved?" in challenge(server).json["location"]
+
+
+def test_a_renewal_does_not_lead_to_a_provider_that_is_down(start, provider):
+    server = start(**provider.options(lapse="10s"))
+    site = Provider(server)
+    headers = SAME_ORIGIN | {"Cookie": site.sign_in(site.add_user())}
+
+    def renew():
+        return post(server, "/v1/challenges", {"kind": "provider", "mode": "silent"}, headers=headers).status
+    assert renew() == 201
+    provider.fail()
+    eventually(lambda: renew() == 503, "the server notices the outage")
+    assert cause(server)
+    provider.recover()
+    assert renew() == 201
 
 
 def send_proofs(start, server, body, count):

@@ -77,6 +77,7 @@ static void rule_2_a_connected_account_has_no_other_way_in_and_no_role(void **st
     password.kind = CHANGE_MODIFY;
     password.sets = CHANGE_SETS_SECRET;
     root.is_admin = true;
+    expect(store, connecting(ROOT, "root"), TAKEN); // It is the last admin.
     expect(store, root, DONE);
     expect(store, connecting(ROOT, "root"), TAKEN);
     expect(store, session_by_proof(store, PHONE, ANN), CREDENTIAL);
