@@ -717,7 +717,7 @@ def test_a_flood_of_locks_is_answered_before_it_is_hashed(start, dial):
 
 
 def test_a_flood_of_locks_on_one_link_takes_turns_with_other_work(start, dial):
-    """limits.md, Federation: each of two links gets the other's first request before its own last response."""
+    """Each of two links gets the other's first request before its own last response."""
     server = start()
     peers = known(dial(server), dial(server))
     server.halt()
