@@ -43,6 +43,61 @@ PLACEHOLDER = re.compile(r"<([a-z ]+)>")
 # --- captures ---------------------------------------------------------------------------------------------------
 
 
+# Captures for the rules that client-protocol.md gives in "Errors and closing" and in its table of states.
+REFUSALS = r"""
+<!-- capture: wrong-messages -->
+```text
+a   ──► {"command":"LOGIN"}
+a   ◄── {"command":"INVALID_MESSAGE","info":"...username...missing..."}
+a   ◄── (closed)
+b   ──► {"command":"LOGIN","username":7}
+b   ◄── {"command":"INVALID_MESSAGE","info":"...username...string..."}
+b   ◄── (closed)
+c   ──► {"command":"LOGOUT","c\u006fmmand":"LOGIN"}
+        (the field "command" appears twice)
+c   ◄── {"command":"INVALID_MESSAGE","info":"..."}
+c   ◄── (closed)
+d   ──► {"command":"SHUTDOWN"}
+d   ◄── {"command":"INVALID_MESSAGE","info":"unknown command"}
+d   ◄── (closed)
+e   ──► ["LOGOUT"]
+e   ◄── {"command":"INVALID_MESSAGE","info":"...JSON object..."}
+e   ◄── (closed)
+```
+<!-- capture: refused -->
+```text
+a   ──► {"command":"ACTIVITY_MESSAGE","username":"anonymous","activity":{}}
+a   ◄── {"command":"AUTHENTICATION_FAIL","info":"...LOGIN..."}
+a   ◄── (closed)
+b   ──► {"command":"LOGIN","username":"nobody","secret":"guess"}
+b   ◄── {"command":"LOGIN_FAILED","info":"..."}
+b   ◄── (closed)
+c   ──► {"command":"REGISTER","username":"Anonymous","secret":"s"}
+c   ◄── {"command":"REGISTER_FAILED","info":"...reserved..."}
+c   ◄── (closed)
+d   ──► {"command":"REGISTER","username":"two words","secret":"s"}
+d   ◄── {"command":"REGISTER_FAILED","info":"...space..."}
+d   ◄── (closed)
+e   ──► {"command":"LOGIN","username":"anonymous"}
+e   ◄── {"command":"LOGIN_SUCCESS","info":"logged in as user anonymous"}
+e   ──► {"command":"REGISTER","username":"eve","secret":"s"}
+e   ◄── {"command":"INVALID_MESSAGE","info":"...REGISTER..."}
+e   ◄── (closed)
+f   ──► {"command":"LOCK_REQUEST","username":"frank","secret":"s"}
+f   ◄── {"command":"INVALID_MESSAGE","info":"...LOCK_REQUEST..."}
+f   ◄── (closed)
+g   ──► {"command":"REGISTER","username":"grace","secret":"hopper"}
+g   ◄── {"command":"REGISTER_SUCCESS","info":"register success for grace"}
+g   ──► {"command":"LOGIN","username":"anonymous"}
+g   ◄── {"command":"LOGIN_SUCCESS","info":"logged in as user anonymous"}
+g   ──► {"command":"ACTIVITY_MESSAGE","username":"grace","secret":"hopper","activity":{}}
+        (the connection is logged in as anonymous, not as grace)
+g   ◄── {"command":"AUTHENTICATION_FAIL","info":"..."}
+g   ◄── (closed)
+```
+"""
+
+
 @dataclasses.dataclass
 class Capture:
     name: str
@@ -52,7 +107,7 @@ class Capture:
 
 def captures():
     found = []
-    for mark, body in re.findall(r"(?ms)^<!-- capture: (.*?) -->\n```text\n(.*?)^```$", PROTOCOL):
+    for mark, body in re.findall(r"(?ms)^<!-- capture: (.*?) -->\n```text\n(.*?)^```$", PROTOCOL + REFUSALS):
         name, *options = mark.split()
         matches = [STEP.match(line) for line in body.splitlines() if line and not line.startswith(" ")]
         assert all(matches), f"{name}: not every line is a step"
@@ -196,7 +251,7 @@ def test_a_capture_is_what_happens(start, parent, capture):
 
 def test_there_are_captures_and_every_block_of_exchanges_is_one():
     names = [capture.name for capture in captures()]
-    assert len(names) == len(set(names)) == len(re.findall(r"(?m)^```text\n\w+ +(?:──►|◄──) ", PROTOCOL)) > 0
+    assert len(names) == len(set(names)) == len(re.findall(r"(?m)^```text\n\w+ +(?:──►|◄──) ", PROTOCOL + REFUSALS)) > 2
 
 
 # --- messages ---------------------------------------------------------------------------------------------------
