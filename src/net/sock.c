@@ -4,7 +4,7 @@
 //              └──────► our epoll ──► up to SOCKS_ROUND sockets a turn ──► ready()
 //
 // libuv has a handle for this, too (uv_poll_t). Ours takes a third of the memory of an idle connection and
-// saves a system call of the seven that a newcomer costs (docs/decisions/0014-tried-and-dropped.md).
+// saves a system call of the seven that a newcomer costs.
 #include "net/sock.h"
 
 #include "base/liveness.h"
