@@ -5,7 +5,8 @@
     ```sh             the commands, one on each line
     ```text           their expected output
 
-A block without expected output must print nothing and succeed. The paragraph that ends a system says what was shown."""
+A block without expected output must print nothing and succeed. The paragraph after a system's last step says what was shown.
+The list of source files that follows it is not played."""
 
 from __future__ import annotations
 
@@ -45,7 +46,7 @@ def systems() -> dict[str, tuple[list[Step], str]]:
                 elif block.language == "text":
                     steps[-1].shows.append(block.text)
         if steps:
-            found[system] = steps, plain_text(closing)
+            found[system] = steps, plain_text(closing.partition("**Code:**")[0])
     return found
 
 

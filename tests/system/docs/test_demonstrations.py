@@ -74,6 +74,12 @@ def test_the_table_links_to_five_sections_that_start_and_stop_their_own_servers(
         assert START.match(steps[0].text) and steps[-1].text == STOP
 
 
+def test_each_system_ends_with_two_or_three_source_files():
+    """test_docs.py checks that the files exist."""
+    for chapter in PAGE.read_text(encoding="utf-8").split("\n## ")[1:]:
+        assert re.search(r"\n\*\*Code:\*\*\n\n(- \[`src/.*\n){2,3}\Z", chapter), chapter.partition("\n")[0]
+
+
 def test_each_step_is_explained_and_has_only_short_commands():
     for steps, closing in systems().values():
         assert closing.startswith("Shown: ") and len(closing) <= 100
