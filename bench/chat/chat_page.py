@@ -15,7 +15,7 @@ MOST_OF_EJABBERD = 0.5
 OPENING = """\
 # Chat compared with ejabberd and PostgreSQL
 
-`scripts/bench chat` writes this page from {rounds} rounds of at least {seconds:g} s ([method and symbols](README.md#method)).
+`scripts/bench chat` writes this page from {rounds} rounds of at least {seconds:g} s (method: `docs/benchmarks/README.md`).
 A cell shows CPU time in ms, for all processes of a system. A ratio above 1 means that Herald loses.
 
 Every system holds the same {messages:,} messages of {users:,} users, in {rooms:,} rooms and {conversations:,} direct

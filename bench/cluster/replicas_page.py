@@ -16,7 +16,7 @@ KIB = 2**-10
 OPENING = """\
 # A Herald cluster compared with a MongoDB replica set
 
-`scripts/bench replicas` writes this page from {rounds} rounds ([method and symbols](README.md#method)). It starts the `mongod`
+`scripts/bench replicas` writes this page from {rounds} rounds (method: `docs/benchmarks/README.md`). It starts the `mongod`
 on the `PATH`, which conda-forge has in the package `mongodb`. Each ratio is Herald's figure divided by MongoDB's.
 
 Both systems have three nodes, and acknowledge a write when it is in the journal on two of them. All nodes of a system share one

@@ -1,4 +1,4 @@
-"""Writes docs/benchmarks/files.md from the results of scripts/bench files."""
+"""Writes the report of scripts/bench files."""
 
 import statistics
 from typing import Any
@@ -15,7 +15,7 @@ CPU, RATE, P99 = ("cpu_ms_per_gib",), ("mib_per_second",), ("p99_ms",)
 OPENING = """\
 # Uploads and downloads
 
-`scripts/bench files` writes this page from {rounds} rounds ([method and symbols](README.md#method)).
+`scripts/bench files` writes this page from {rounds} rounds (method: `docs/benchmarks/README.md`).
 """
 ABOUT_DOWNLOADS = """\
 One client downloads a file of 100 MiB from the page cache for {seconds:g} s, and compares every byte. nginx serves the same file

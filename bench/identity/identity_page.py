@@ -84,12 +84,12 @@ def targets(results):
 OPENING = """\
 # Account operations compared with Redis, OpenLDAP and etcd
 
-`scripts/bench identity` writes this page from {rounds} rounds of {seconds:g} s ([method and symbols](README.md#method)).
+`scripts/bench identity` writes this page from {rounds} rounds of {seconds:g} s (method: `docs/benchmarks/README.md`).
 Each connection has one request in flight.
 """
 LOOKUPS = """\
 Each request fetches one of {records:,} records by a random username. Herald serves `GET /v1/identities?login=`. Redis (`GET`) and
-etcd (serializable `Range`) return the same JSON. [Lookups over LDAP](signin.md#ldap-searches-by-uid) are compared with OpenLDAP."""
+etcd (serializable `Range`) return the same JSON. `scripts/bench signin` compares lookups over LDAP with OpenLDAP."""
 BASELINE = "The *baseline* (`bench/identity/limit_lookup.c`) sends the same HTTP response as Herald without looking anything up."
 CREATES = """\
 Each system starts empty and acknowledges a record only when it is on disk. Herald serves `POST /v1/identities` **without a

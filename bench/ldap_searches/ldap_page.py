@@ -12,11 +12,11 @@ CPU = ("server_cpu_us",)
 OPENING = """\
 # LDAP searches compared with OpenLDAP
 
-`scripts/bench ldap` writes this page from {rounds} rounds of at least {seconds:g} s ([method and symbols](README.md#method)).
+`scripts/bench ldap` writes this page from {rounds} rounds of at least {seconds:g} s (method: `docs/benchmarks/README.md`).
 A cell shows the server's CPU time for one search in µs: Herald's · OpenLDAP's. A ratio above 1 means that Herald loses.
 """
 ABOUT_INDEXED = """\
-These searches ask by equality, prefix or group, and [use indexes](../reference/single-sign-on.md#ldap-searches-and-paging)."""
+These searches ask by equality, prefix or group, and use indexes."""
 ABOUT_CONTAINING = """\
 Address books search for `*text*` at each keystroke. Herald finds the candidates in an index in memory. OpenLDAP's index needs
 four letters, so it scans for fewer."""

@@ -17,7 +17,7 @@ from organization import organization_page
 from organization.organization_page import EVENTS, MEDIUM, ONE_PAGE, SHARES, SIZES, SMALL, Figures
 from organization.population import populate
 from organization.scenarios import Organization, Result
-from shared.campaign import DOCS
+from shared import manual
 from shared.common import BUILD, ROOT, Failed, build, facts, say, stoppable, told, urgency
 from shared.figures import NOT_MET
 from shared.servers import HERALDD
@@ -82,10 +82,12 @@ def report(folder: pathlib.Path) -> None:
         raise Failed(f"no saved results in {folder}; run the benchmark without --report first")
     targets = organization_page.targets(results, earlier)
     say(f"\n{organization_page.costs(results)}\n{targets}")
-    if folder == FOLDER and all(event in results.get(size, {}) for size in SIZES for event in usual_events(size)):
-        folder, results = DOCS, {size: results[size] for size in SIZES}
-    (folder / "organization.md").write_text(organization_page.page(results))
+    is_whole = folder == FOLDER and all(event in results.get(size, {}) for size in SIZES for event in usual_events(size))
+    page = organization_page.page({size: results[size] for size in SIZES} if is_whole else results)
+    (folder / "organization.md").write_text(page)
     say(f"written   {folder / 'organization.md'}")
+    if is_whole:
+        manual.update("organization", page)
     if missed := targets.count(NOT_MET):
         raise Failed(f"the results miss {missed} of the targets; see the rows marked {NOT_MET} above")
 
@@ -99,7 +101,7 @@ def parse(words: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="scripts/bench organization", description="measures what ordinary events cost with thousands of open pages",
         epilog=f"Results and prepared data stay in {BUILD}/organization. A run replaces only the results that it measures. The "
-               "page in docs/benchmarks is written when they are complete, except with --quick or --heraldd.")
+               "page in docs/benchmarks is updated when they are complete, except with --quick or --heraldd.")
     parser.add_argument("--sizes", nargs="+", type=int, metavar="USERS", help="numbers of users (default 500 5000 20000)")
     parser.add_argument("--events", nargs="+", choices=EVENTS, metavar="EVENT",
                         help=f"{', '.join(EVENTS)} (default: all, or the first three for 500 users)")

@@ -22,7 +22,7 @@ EARLIER_TARGET = 1.1
 OPENING = """\
 # Stored room messages compared with NATS JetStream
 
-`scripts/bench rooms` writes this page from {rounds} rounds ([method and symbols](README.md#method)).
+`scripts/bench rooms` writes this page from {rounds} rounds (method: `docs/benchmarks/README.md`).
 All nodes of a system share one core and one disk, so compare CPU time rather than rates.
 """
 

@@ -1,7 +1,7 @@
 """A comparison: several systems do the same work, in turn.
 
     for each case, for each round, for each system in rotated order:  run_once ──► results.json
-    results.json ──► a page of medians, ratios, targets; a picture
+    results.json ──► a page of medians, ratios, targets; a picture ──► manual.py: the figures that the manual shows
 
 All rounds of a case run before the next case, so that its servers can stay up. The results are ratios within a round. A run
 during which other processes used more than QUIET of a core is marked as disturbed."""
@@ -16,11 +16,10 @@ import sys
 import time
 import typing
 
-from shared import peers
+from shared import manual, peers
 from shared.common import ARGON2ID, BUILD, HERALD, QUIET, ROOT, Failed, build, facts, say, stoppable, urgency
 from shared.figures import NOT_MET
 
-DOCS = ROOT / "docs" / "benchmarks"
 LONGEST = 180.0        # seconds that the load program may take
 
 
@@ -134,7 +133,7 @@ def update(campaign, results, folder):
 
 
 def report(campaign, results, folder, whole):
-    """Writes the page and its picture there."""
+    """Writes the page and its picture there. The manual takes its figures from a whole measurement."""
     folder.mkdir(parents=True, exist_ok=True)
     page = campaign.page(results)
     (folder / f"{campaign.name}.md").write_text(page)
@@ -145,6 +144,8 @@ def report(campaign, results, folder, whole):
         say(page)
     say(campaign.targets(results))
     say(f"written   {folder / campaign.name}.md")
+    if whole:
+        manual.update(campaign.name, page)
 
 
 def check_targets(campaign, results):
@@ -204,7 +205,7 @@ def parse(campaign, words):
 def go(campaign, words):
     """The mode, from its words to its exit status."""
     arguments = parse(campaign, words)
-    page = DOCS if arguments.whole else arguments.folder
+    folder, whole = arguments.folder, arguments.whole
     try:
         with stoppable(), contextlib.ExitStack() as stack:
             if arguments.report:
@@ -212,7 +213,7 @@ def go(campaign, words):
                 if not kept.exists():
                     raise Failed(f"no saved results in {kept}; run the benchmark without --report first")
                 results = json.loads(kept.read_text())
-                report(campaign, results, page, True)
+                report(campaign, results, folder, whole)
                 check_targets(campaign, results)
                 return 0
             chosen = choose(campaign, arguments)
@@ -228,10 +229,10 @@ def go(campaign, words):
             if arguments.update:
                 results, missing = update(campaign, results, arguments.folder.parent)
                 if missing:
-                    say(f"The page in {DOCS} stays until these cases are measured too: {', '.join(missing)}")
+                    say(f"{manual.PAGE} stays until these cases are measured too: {', '.join(missing)}")
                 else:
-                    page = DOCS
-            report(campaign, results, page, page == DOCS)
+                    folder, whole = arguments.folder.parent, True
+            report(campaign, results, folder, whole)
             (arguments.folder / "targets.md").write_text(campaign.targets(results))
             check_targets(campaign, results)
             return 1 if wrong else 0

@@ -1,4 +1,4 @@
-"""Writes docs/benchmarks/forward.md from the results of scripts/bench forward."""
+"""Writes the report of scripts/bench forward."""
 
 from typing import Any
 
@@ -11,7 +11,7 @@ NAMES = {HERALD: "Herald", "nginx": "nginx"}
 OPENING = """\
 # Forward authentication compared with nginx
 
-`scripts/bench forward` writes this page from {rounds} rounds of {seconds:g} s ([method and symbols](README.md#method)).
+`scripts/bench forward` writes this page from {rounds} rounds of {seconds:g} s (method: `docs/benchmarks/README.md`).
 Herald checks valid cookies, and nginx responds to the same requests with `return 200`
 and no access log. Each server has one worker. *Disk* is the sum of all runs.
 

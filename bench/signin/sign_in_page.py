@@ -1,4 +1,4 @@
-"""Writes docs/benchmarks/signin.md from the results of scripts/bench signin."""
+"""Writes the report of scripts/bench signin."""
 
 import statistics
 from typing import Any
@@ -11,7 +11,7 @@ NAMES = {HERALD: "Herald", "glewlwyd": "Glewlwyd", "slapd": "OpenLDAP"}
 OPENING = """\
 # Sign-in compared with Glewlwyd and OpenLDAP
 
-`scripts/bench signin` writes this page from {rounds} rounds of {seconds:g} s ([method and symbols](README.md#method)).
+`scripts/bench signin` writes this page from {rounds} rounds of {seconds:g} s (method: `docs/benchmarks/README.md`).
 Each connection has one request in flight.
 """
 COMPARISONS = {

@@ -104,9 +104,9 @@ def targets(results):
 OPENING = """\
 # Message delivery compared with Bun (uWebSockets), NATS and Redis
 
-`scripts/bench fanout` writes this page from {rounds} rounds of {seconds:g} s ([method and symbols](README.md#method)). One client publishes
-300-byte messages. The *window* is the number of messages in flight, and a window of 1 is typical of chat. A cell shows server
-CPU µs per delivery · million deliveries per second. A CPU ratio above 1 means that Herald loses.
+`scripts/bench fanout` writes this page from {rounds} rounds of {seconds:g} s (method: `docs/benchmarks/README.md`).
+One client publishes 300-byte messages. The *window* is the number of messages in flight, and a window of 1 is typical of chat.
+A cell shows server CPU µs per delivery · million deliveries per second. A CPU ratio above 1 means that Herald loses.
 
 ![Server CPU time per delivery](fanout.svg)
 """

@@ -18,7 +18,7 @@ EXPIRIES = {PLAIN: "On a quiet server", ACCOUNTS: "With account changes"}
 OPENING = """\
 # A year of messages: search, disk space, expiry and idle nodes
 
-`scripts/bench year` writes this page from {rounds} rounds ([method and symbols](README.md#method)). *Written* counts
+`scripts/bench year` writes this page from {rounds} rounds (method: `docs/benchmarks/README.md`). *Written* counts
 the bytes that a process sends to the file system. Other processes are watched only while messages are stored.
 
 The messages are English, German and Chinese sentences of {text_bytes:.0f} bytes on average, from the fortune cookies that the

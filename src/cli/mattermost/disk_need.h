@@ -1,7 +1,7 @@
 // Estimates the disk space that an import needs, so that the server still accepts messages afterwards.
 //
 // The database's growth counts twice: the write-ahead log holds it until the checkpoint, and the server then refuses
-// messages unless a copy of the database fits (store_image_fits). docs/benchmarks/history-import.md has measurements.
+// messages unless a copy of the database fits (store_image_fits). docs/benchmarks/README.md has measurements.
 #pragma once
 
 #include "cli/mattermost/posts.h"

@@ -2,10 +2,11 @@
 
 import re
 import shutil
+import socket
 import subprocess
 
 import pytest
-from herald_harness import run
+from herald_harness import Deadline, run
 from herald_harness.server import ROOT
 
 README = (ROOT / "README.md").read_text()
@@ -15,8 +16,16 @@ def test_its_first_commands_are_scripts_that_exist():
     """They build and test everything, so this test does not run them."""
     block = re.search(r"(?ms)^```sh\n(.*?)^```$", README)[1]
     commands = [line.split("#")[0].strip() for line in block.splitlines()]
-    assert commands == ["./scripts/run", "./scripts/run --open", "./scripts/demo all", "./scripts/test"]
+    assert commands == ["./scripts/run", "./scripts/demo all", "./scripts/test"]
     assert all(command.startswith("./scripts/") and (ROOT / command.split()[0]).exists() for command in commands)
+
+
+@pytest.mark.open
+def test_its_lines_for_nc_get_the_responses_that_it_shows(start):
+    sent, shown = re.search(r"(?ms)^nc 127\.0\.0\.1 3780 <<'END'.*?\n(.*?)^END\n```\n```text\n(.*?)^```$", README).groups()
+    with socket.create_connection(("127.0.0.1", start().port), Deadline().seconds) as nc, nc.makefile() as responses:
+        nc.sendall(sent.encode())
+        assert [responses.readline().rstrip() for _ in shown.splitlines()] == shown.splitlines()
 
 
 def test_it_links_to_the_index_and_the_index_links_to_every_page():
@@ -36,33 +45,31 @@ def test_its_limits_are_the_defaults():
         assert in_force[key] in (number, number + unit), (key, number, unit)
 
 
-def figures(page):
-    """Returns the table rows of a benchmark page as {(heading, first cell): the other cells}."""
-    found, heading = {}, ""
-    for line in (ROOT / "docs" / "benchmarks" / page).read_text().splitlines():
-        if line.startswith("## "):
-            heading = line.removeprefix("## ").split(":")[0]
-        elif line.startswith("| "):
-            first, *rest = [cell.strip(" †*\\") for cell in line.strip("|").split("|")]
-            found[heading, first] = rest
+BENCHMARKS = {text.partition("\n")[0]: text for text in (ROOT / "docs/benchmarks/README.md").read_text().split("\n## ")}
+
+
+def figures(section):
+    """Returns the tables of a section of the benchmarks as {(first header, first cell, header): cell}."""
+    found = {}
+    for table in re.findall(r"(?m)^(?:\|.*\n)+", BENCHMARKS[section]):
+        head, _, *rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in table.splitlines()]
+        found |= {(head[0], row[0], column): cell for row in rows for column, cell in zip(head, row)}
     return found
 
 
-# Each row of the README: (page, heading, first cell, column of the ratio).
+# Each row of the README: (section, first header, first cell, header of the ratio).
 FIGURES = {
-    "CPU time to look an account up on three nodes, with 32 clients":
-        ("replicas.md", "CPU time per operation", "Lookup, 32 clients", 2),
-    "CPU time to create an account, likewise": ("replicas.md", "CPU time per operation", "Create, 32 clients", 2),
-    "Bytes written to disk for a new account":
-        ("replicas.md", "Bytes written to disk per operation", "Create, 32 clients", 2),
-    "CPU time for Nextcloud's LDAP search at a sign-in, among 20,000 users":
-        ("ldap.md", "Searches with up to 50 results", "Nextcloud: sign-in", 4),
-    "CPU time for an LDAP search for four letters anywhere in a name":
-        ("ldap.md", "Text anywhere in a name", "Roundcube: address book, 4 letters", 4),
-    "CPU time per delivery to 1,000 WebSocket subscribers, in bursts": ("fanout.md", "WebSocket and SSE", "1,000, 256", 3),
-    "CPU time per delivery with TLS, one message at a time": ("fanout.md", "WebSocket with TLS", "1,000, 1", 2),
+    "CPU time for a chat message to 100 users": ("Chat", "", "A lone message to 100 users", "Ratio"),
+    "CPU time to open a room's history": ("Chat", "", "The newest page of a room", "Ratio"),
+    "CPU time to search the chat for a rare word": ("Chat", "", "A rare word: `stopwatch`", "Ratio"),
+    "CPU time to create an account on three nodes, with 32 clients":
+        ("Accounts in a cluster", "CPU time and rate", "Create, 32 clients", "ratio"),
+    "Bytes written to disk for that account": ("Accounts in a cluster", "Written to disk", "Create, 32 clients", "ratio"),
+    "CPU time for Nextcloud's LDAP search at a sign-in": ("LDAP searches", "Search", "Nextcloud: sign-in", "Ratio"),
+    "CPU time per delivery to 1,000 WebSocket subscribers, in bursts":
+        ("Message delivery", "WebSocket: subscribers, window", "1,000, 256", "Herald ÷ Bun"),
 }
-PERFORMANCE = dict(re.findall(r"(?m)^\| (.*?) \| (\d.*?) \|$", README))
+PERFORMANCE = {row: rest for row, *rest in re.findall(r"(?m)^\| (.*?) \| (\d.*?) \| (.*?) \|$", README)}
 
 
 def number_in(cell):
@@ -76,17 +83,14 @@ def test_every_performance_figure_has_a_source():
 @pytest.mark.parametrize("row", FIGURES)
 def test_its_figures_are_those_that_were_measured(row):
     """The README may round a figure by up to 1%."""
-    page, heading, first, column = FIGURES[row]
-    table, own = figures(page), PERFORMANCE[row]
-    assert number_in(own) == pytest.approx(number_in(table[heading, first][column]), rel=0.01)
-    measured = re.findall(r"heraldd ([\d.]+)(?:-dev)? at \w{8}", (ROOT / "docs" / "benchmarks" / page).read_text())
-    releases = re.search(r"ran\son\srelease\s([\d.]+)\s\(delivery:\s([\d.]+)\),", README)
-    assert set(measured) == {releases[2 if page == "fanout.md" else 1]}
+    (section, *cell), (own, release) = FIGURES[row], PERFORMANCE[row]
+    assert number_in(own) == pytest.approx(number_in(figures(section)[tuple(cell)]), rel=0.01)
+    assert set(re.findall(r"heraldd ([\d.]+)(?:-dev)? at \w{8}", BENCHMARKS[section])) == {release}
 
 
 def test_its_failover_times_are_those_that_were_measured():
-    table = figures("README.md")
-    measured = [number_in(table["Cluster failover", row][0]) for row in ("Writes resume", "99% of the pages show the next message")]
+    table, rows = figures("Cluster failover"), ("Writes resume", "99% of the pages show the next message")
+    measured = [number_in(table["Seconds: median (range)", row, "Power loss"]) for row in rows]
     assert [float(time) for time in re.findall(r"(?:resume|message)\safter\s([\d.]+)\ss", README)] == measured
 
 

@@ -2,6 +2,8 @@
 
 import contextlib
 import json
+import pathlib
+import shutil
 import uuid
 
 import pytest
@@ -12,6 +14,7 @@ from organization.light_clients import Client, personalize
 from organization.organization_page import EVENTS, ONE_PAGE, SIZES, sources
 from organization.population import User, populate
 from organization.recorder import Step, postponed
+from shared import manual
 from shared.common import Failed
 from shared.figures import NOT_MET
 
@@ -71,14 +74,16 @@ def test_the_report_fails_for_exactly_the_missed_target(size, event, changes, mi
     saved[size][event] |= changes
     for name, figures in saved.items():
         (tmp_path / f"{name}.json").write_text(json.dumps(figures))
-    for name, path in {"FOLDER": tmp_path, "DOCS": tmp_path, "EARLIER": tmp_path / "earlier.json"}.items():
+    for name, path in {"FOLDER": tmp_path, "EARLIER": tmp_path / "earlier.json"}.items():
         monkeypatch.setattr(organization_runs, name, path)
+    monkeypatch.setattr(manual, "PAGE", pathlib.Path(shutil.copy(manual.PAGE, tmp_path)))
 
     assert organization_runs.main(["--report"]) == (1 if missed else 0)
     rows = [row for row in capsys.readouterr().out.splitlines() if NOT_MET in row]
     assert [missed in row for row in rows] == ([True] if missed else [])
     page = (tmp_path / "organization.md").read_text()
     assert "≤" not in page and "0.2.0" not in page
+    assert next(row for row in page.splitlines() if row.startswith("| An idle minute")).split("–")[1] in manual.PAGE.read_text()
 
 
 def test_the_page_names_the_events_of_a_later_run():

@@ -10,7 +10,8 @@ import pytest
 from files import files_page
 from identity import identity, identity_page, user_list
 from rooms import push_fanout, rooms_page
-from shared import campaign
+from shared import campaign, manual
+from shared.common import Failed
 from shared.earlier import EARLIER
 from shared.figures import NONE, NOT_MET, judged, verdicts
 from signin import forward_auth_page, sign_in, sign_in_page
@@ -56,8 +57,10 @@ def test_a_comparison_writes_its_page_and_fails_if_it_misses_a_target(words, rat
     mode = dataclasses.replace(
         sign_in.CAMPAIGN, page=lambda _: "the page", during=lambda _: contextlib.nullcontext({}),
         targets=lambda results: "\n".join(verdicts([judged("CPU", results["ratio"], most=1), judged("Rate", 2, least=1)])))
-    for name, value in {"ROOT": tmp_path, "DOCS": tmp_path, "build": lambda *_: None, "measure": lambda *_: results}.items():
+    for name, value in {"ROOT": tmp_path, "build": lambda *_: None, "measure": lambda *_: results}.items():
         monkeypatch.setattr(campaign, name, value)
+    updates = []
+    monkeypatch.setattr(manual, "update", lambda *arguments: updates.append(arguments))
     monkeypatch.setattr("os.sched_getaffinity", lambda _: {0, 1})
     folder = campaign.parse(mode, words).folder
     folder.mkdir(parents=True)
@@ -66,6 +69,63 @@ def test_a_comparison_writes_its_page_and_fails_if_it_misses_a_target(words, rat
     assert campaign.go(mode, words) == status
     assert ("miss 1 of the targets" in capsys.readouterr().err) == bool(status)
     assert [page.read_text() for page in tmp_path.rglob("signin.md")] == ["the page"]
+    assert updates == ([] if "--quick" in words else [("signin", "the page")])
+
+
+REPORT = """## Wide
+
+| | A | B | C |
+|---|---|---|---|
+| one | 1 | 2 | 3 |
+
+## Narrow
+
+| | A | B |
+|---|---|---|
+| one | 4 | 5 |
+| two | 6 | 7 |
+
+Herald's CPU time relative to its peer's: **0.5 (0.4 to 0.6)**.
+
+## Hardware and configuration
+
+|  |  |
+|---|---|
+| machine | ARM, 2 cores, 24 GiB; load 1 |
+| versions | heraldd 9.0.0 at abc, cc 14 |
+| peers | peer 3 |
+"""
+SECTION = """## Ours
+
+Measured with `scripts/bench ours` on {}.
+
+| | A | C |
+|---|---|---|
+| one | {} | {} |
+
+| | A | B |
+|---|---|---|
+| one | {} | – |
+
+| | two | Ratio |
+|---|---|---|
+| Narrow | {} | {} |
+
+"""
+
+
+def test_the_manual_takes_its_rows_from_a_report_or_stays_unchanged(tmp_path, monkeypatch):
+    monkeypatch.setattr(manual, "PAGE", tmp_path / "README.md")
+    old = SECTION.format(*["old"] * 6)
+    other = old.replace("bench ours", "bench other")
+    manual.PAGE.write_text(old + other)
+
+    with pytest.raises(Failed, match='no row "Narrow"'):
+        manual.update("ours", REPORT.replace("Narrow", "Renamed"))
+    assert manual.PAGE.read_text() == old + other
+
+    manual.update("ours", REPORT)
+    assert manual.PAGE.read_text() == SECTION.format("heraldd 9.0.0 at abc; ARM; peer 3", 1, 3, 4, 6, "0.5 (0.4 to 0.6)") + other
 
 
 @pytest.mark.parametrize("factor, status", [(1.0, 0), (1.1, 1)])

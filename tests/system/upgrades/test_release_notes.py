@@ -74,6 +74,6 @@ def test_pages_name_old_releases_and_only_the_upgrade_pages_describe_them():
     for page in [ROOT / "README.md", *MANUAL, *(ROOT / "docs" / "man").iterdir()]:
         prose = " ".join(re.sub(r"(?ms)^```.*?^```$", "", page.read_text()).split())
         assert not re.findall(r"(?i)\b(?:earlier|older|previous) (?:Herald )?(?:release|version)", prose), page.name
-        # The README dates its benchmarks.
-        named = re.findall(r"(?<![\d.])(?<!ran on release )(?<!\(delivery: )0\.\d\.0(?!\.\d)", prose)
+        # The README dates its benchmarks, in the cell after the peer's name.
+        named = re.findall(r"(?<![\d.])(?<!'s \| )(?<!s' \| )0\.\d\.0(?!\.\d)", prose)
         assert page.name in PAGES_ABOUT_OLD_RELEASES or not named, page.name
