@@ -20,25 +20,27 @@ def test_the_headings_of_the_changelog_are_unique():
     assert len(set(headings)) == len(headings)
 
 
-def test_each_release_begins_with_at_most_ten_lines_of_highlights_and_then_its_required_actions():
+def test_each_release_begins_with_at_most_ten_lines_and_then_its_required_actions():
     assert RELEASES
     for release in RELEASES.values():
-        highlights, *sections = release.split("\n### ")
-        name, *lines = filter(None, highlights.splitlines())
+        introduction, *sections = release.split("\n### ")
+        name, *lines = filter(None, introduction.splitlines())
         assert 1 <= len(lines) <= 10, name
         assert not any(section.startswith("Required actions") for section in sections[1:]), name
 
 
 def test_each_release_stays_within_its_limit_of_words():
     for name, release in RELEASES.items():
-        limit = 700 if name in ("0.5.0", "0.8.0") else 500 if name in releases_since("0.6.0") else 1200
+        limit = 500 if name in releases_since("0.5.0") and name != "0.8.0" else 1200  # 0.8.0 has a long table of breaks.
         assert len(release.split()) <= limit, f"{name}: list a correction singly only if a program or an admin must react"
 
 
 def test_security_actions_come_before_the_other_required_actions():
+    """An action is an item of a list, or a row of a table."""
     sections = re.findall(r"(?ms)^### Required actions(.*?)^#{2,3} ", CHANGELOG)
-    marks = [[action.startswith("**Security") for action in section.split("\n- ")[1:]] for section in sections]
-    assert any(map(any, marks)) and all(one == sorted(one, reverse=True) for one in marks)
+    actions = [re.findall(r"(?m)^[-|] (?!Change \|)(.*)", section) for section in sections]
+    marks = [[action.startswith("**Security") for action in section] for section in actions]
+    assert all(marks) and any(map(any, marks)) and all(one == sorted(one, reverse=True) for one in marks)
 
 
 def test_required_actions_are_under_a_heading_for_their_reader_unless_they_concern_security():
