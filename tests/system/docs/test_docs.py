@@ -189,6 +189,11 @@ def test_functions_that_are_named_exist(page):
         assert name in words
 
 
+def test_the_manual_stays_within_its_budget_of_words():
+    words = sum(len(path.read_text().split()) for path in DOCUMENTS)
+    assert words <= 125_000, "see CONTRIBUTING.md#what-belongs-in-the-manual"
+
+
 def test_the_newest_change_is_of_this_version():
     version = re.search(r"version: '([\d.]+)(-dev)?'", (ROOT / "meson.build").read_text())[1]
     assert re.search(r"(?m)^## ([\d.]+)", (ROOT / "CHANGES.md").read_text())[1] == version
