@@ -83,7 +83,8 @@ def test_the_report_fails_for_exactly_the_missed_target(size, event, changes, mi
     assert [missed in row for row in rows] == ([True] if missed else [])
     page = (tmp_path / "organization.md").read_text()
     assert "≤" not in page and "0.2.0" not in page
-    assert next(row for row in page.splitlines() if row.startswith("| An idle minute")).split("–")[1] in manual.PAGE.read_text()
+    *_, medium, large = next(row for row in page.splitlines() if row.startswith("| An idle minute")).split(" | ")
+    assert f"| An idle minute | {medium} | {large}" in manual.PAGE.read_text()
 
 
 def test_the_page_names_the_events_of_a_later_run():
