@@ -275,7 +275,7 @@ const char *const core_schemas[] = {
     "        connected: {const: true, description: The account signs in through the provider.}",
     "        lapses_at: {$ref: '#/components/schemas/Time'}",
     "        renew: {const: true, description: A new proof would postpone `lapses_at`.}",
-    "        renew_every: {type: integer, description: \"With `renew`, the seconds between renewals.\"}",
+    "        renew_every: {type: integer, format: int64, description: The seconds between two renewals.}",
     "        lapses_soon: {const: true, description: At most a quarter of `provider_lapse` is left.}",
     "        from_signup: {const: true, description: The account was created through a sign-up link.}",
     "        signup_requests:",

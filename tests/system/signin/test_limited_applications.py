@@ -22,7 +22,7 @@ IN_ANY_ROOM = {"listMessages", "postActivity", "editActivity", "deleteActivity",
 OF_GROUPS, OF_USER_ROOMS = {"getGroup", "listMembers"}, {"getRoom", "listRoomMembers"}
 SUBSCRIPTIONS = {("get", "/v1/activities"), ("get", "/v1/stream")}
 # These operations never read the header Authorization.
-IGNORE_TOKENS = {("post", "/v1/authorizations"), ("post", "/v1/sessions")}
+IGNORE_TOKENS = {("post", "/v1/authorizations"), ("post", "/v1/proofs"), ("post", "/v1/sessions")}
 
 
 @pytest.fixture(scope="module")

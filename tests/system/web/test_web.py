@@ -18,7 +18,7 @@ FIRST_LOAD_MOST = 120_000  # The bytes of an admin's page and its files, as they
 OLDEST_BROWSERS = "chrome100,firefox98,safari15.4"  # For signing in, as docs/faq.md says.
 PACK = [sys.executable, "-B", ROOT / "src/web/pack.py", "esbuild"]
 # Without these parts, an address names a file on its own. The login page has copies of some modules.
-VERSION = re.compile(r"\.[0-9a-f]{16}(?=\.)|(?<=/web/)login_")
+VERSION = re.compile(r"(?:\.[0-9a-f]{16}(?=\.)|(?<=/web/)login_)")
 
 
 @pytest.fixture

@@ -124,7 +124,8 @@ def test_a_guests_page_has_only_controls_that_work(team, chat):
     chat.click("[popovertarget=account]")
     chat.press("Account settings")
     chat.reads("· by an admin")
-    has_controls(chat, ".account-settings button", "Choose avatar…", "Set up authenticator app", "Create app password")
+    has_controls(chat, ".account-settings button", "Choose avatar…", "Change password…", "Set up authenticator app",
+                 "Create app password", "Show sessions…")
     for item in "Set up authenticator app", "Create app password":
         chat.press(item)
         close_dialog(chat)
