@@ -461,7 +461,7 @@ def test_unknown_fields_of_a_broadcast_are_not_forwarded(start, dial):
 
 @pytest.mark.parametrize("herald", [None, True], ids=["plain", "Herald"])
 def test_a_link_hears_what_happens_while_it_is_not_read(start, dial, herald):
-    """server-protocol.md, Servers: where broadcasts go; a link is given a larger lag than clients (fanout.md). So much that
+    """server-protocol.md, Servers: where broadcasts go; a link is given a larger lag than clients. So much that
     the sockets are full and a frame is cut in two."""
     server = start(announce_interval="20s")  # who announces nothing meanwhile is still there
     client, link = server.anonymous(), dial(server, herald=herald)

@@ -26,12 +26,14 @@ def test_each_release_begins_with_at_most_ten_lines_and_then_its_required_action
         introduction, *sections = release.split("\n### ")
         name, *lines = filter(None, introduction.splitlines())
         assert 1 <= len(lines) <= 10, name
+        highlights = "".join(section.partition("\n")[2] for section in sections if section.startswith("Highlights"))
+        assert len(highlights.strip().splitlines()) <= 10, name
         assert not any(section.startswith("Required actions") for section in sections[1:]), name
 
 
 def test_each_release_stays_within_its_limit_of_words():
     for name, release in RELEASES.items():
-        limit = 500 if name in releases_since("0.5.0") and name != "0.8.0" else 1200  # 0.8.0 has a long table of breaks.
+        limit = 1200 if name == "0.8.0" else 500 if name in releases_since("0.5.0") else 700  # 0.8.0 has a long table of breaks.
         assert len(release.split()) <= limit, f"{name}: list a correction singly only if a program or an admin must react"
 
 
