@@ -27,7 +27,7 @@ enum exits output_sentence(const struct args *args, const char *field, const cha
 enum exits output_done(const struct args *args, const char *verb, const char *subject);
 enum exits output_out_of_memory(void);
 
-// What a pipe gets from output_change without --json. The manual promises that some changes print nothing there.
+// What a pipe gets from output_change without --json. Scripts rely on some changes printing nothing there.
 enum output_pipe { PIPE_SILENT, PIPE_STDERR, PIPE_STDOUT };
 // A field of a JSON object. A NULL text omits the field, and a NULL name ends the list.
 struct output_fact {

@@ -15,8 +15,8 @@
 
 #include <stdatomic.h>
 
-#define PUSH_QUEUE_MAX       100000u
-#define PUSH_PER_SERVICE_MAX 50000u // A dead service therefore leaves room for the other services.
+#define PUSH_QUEUE_MAX       100000u // With this many waiting pushes, new pushes are dropped.
+#define PUSH_PER_SERVICE_MAX 50000u  // A dead service therefore leaves room for the other services.
 
 struct push_counters {
     _Atomic uint64_t sent, failed, dropped; // accepted pushes, failed attempts, and pushes that were given up

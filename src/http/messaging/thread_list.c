@@ -5,7 +5,7 @@
 #include "store/messages/follows.h"
 #include "store/messages/threads.h"
 
-#define PAGE_THREADS 100
+#define PAGE_THREADS 100               // The most threads in a page, before the older marked threads.
 #define PAGE_BYTES   ((size_t)4 << 20) // A page ends with the thread that exceeds this size.
 
 struct page {
