@@ -160,7 +160,10 @@ static void check(const char *line, enum cli_needs needs, unsigned facts, const 
                        : facts & ANONYMOUS ? "anonymous"
                        : is_default_user   ? "kim"
                                            : NULL;
-    if (parse_with(line, probes, &err) != 0) fail_msg("%s (facts %#x): %s", line, facts, err.text);
+    bool leaks_token = identity == AS_TOKEN && (facts & (SERVER | SAVED | TOKEN_FILE)) == (SERVER | SAVED);
+    if ((parse_with(line, probes, &err) != 0) != leaks_token)
+        fail_msg("%s (facts %#x): %s", line, facts, leaks_token ? "accepted" : err.text);
+    if (leaks_token) return;
     if (args_needs(&args) != needs || (int)target.source != source->result ||
         (int)target.identity != identity || target.channel != expected_channel(needs, facts, identity) ||
         !is_text(target.user, user) ||
@@ -293,6 +296,16 @@ static void an_access_token_never_becomes_an_anonymous_post(void **state) {
     }
 }
 
+static void an_option_sends_the_saved_token_only_to_this_machine(void **state) {
+    (void)state;
+    const struct probes probes = {.token = SAVED_OTHER_TOKEN};
+    assert_refused("herald lookup bob --server a:1", &probes, "--token-file ~/.config/herald/token");
+    assert_refused("herald lookup bob --server localhost:1,a:1", &probes, "https://a:1: the saved token");
+    assert_accepted("herald lookup bob --server a:1 -u anonymous", &probes);
+    assert_accepted("herald lookup bob --server localhost:1", &probes);
+    assert_int_equal(target.identity, AS_TOKEN);
+}
+
 static void contradicting_credentials_are_refused(void **state) {
     (void)state;
     const struct probes none = {0};
@@ -321,6 +334,7 @@ int main(void) {
         cmocka_unit_test(the_option_tls_keeps_a_saved_ca_or_fingerprint),
         cmocka_unit_test(a_saved_tcp_port_leads_to_http_only_if_it_is_the_default_port),
         cmocka_unit_test(an_access_token_never_becomes_an_anonymous_post),
+        cmocka_unit_test(an_option_sends_the_saved_token_only_to_this_machine),
         cmocka_unit_test(contradicting_credentials_are_refused),
         cmocka_unit_test(a_url_after_the_short_option_s_is_the_server),
     };
