@@ -156,19 +156,23 @@ static int change_user_room(struct replay *replay, const struct named *named, en
 }
 
 int replay_user_room(struct replay *replay, const struct named *named) {
-    struct user_room restored, earlier;
+    struct user_room restored, earlier = {0};
     int found = store_user_room(replay->restored, &named->key.subject, &restored, replay->err);
-    if (found == 1) found = store_user_room(replay->earlier, &named->key.subject, &earlier, replay->err);
     if (found != 1) return found;
-    struct user_room_change fields = {.is_private = earlier.private_since != 0 && restored.private_since == 0,
+    int exists = store_user_room(replay->earlier, &named->key.subject, &earlier, replay->err);
+    if (exists < 0) return -1;
+    // The log does not say what was changed in a room that has been deleted since, so it may have become private.
+    bool is_private = exists == 0 || earlier.private_since != 0;
+    struct user_room_change fields = {.is_private = is_private && restored.private_since == 0,
                                       .archived = earlier.archived && !restored.archived};
     fields.sets =
         (fields.is_private ? USER_ROOM_SETS_PRIVATE : 0u) | (fields.archived ? USER_ROOM_SETS_ARCHIVED : 0u);
     if (fields.sets == 0) return 0;
     if (change_user_room(replay, named, CHANGE_USER_ROOM_MODIFY, &fields, earlier.locks & LOCK_ARCHIVED,
                          false) != 0 ||
-        (fields.is_private && replay_list(replay, (struct undo){0},
-                                          "%s is private; only --exact opens it again", restored.name) != 0))
+        (fields.is_private &&
+         replay_list(replay, (struct undo){0}, "%s %sis private; only --exact opens it again", restored.name,
+                     exists == 0 ? "was changed and deleted, so it " : "") != 0))
         return -1;
     if (!fields.archived) return 0;
     return replay_list(replay, (struct undo){0}, "%s is archived; a moderator can undo this in the chat",

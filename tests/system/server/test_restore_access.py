@@ -296,6 +296,20 @@ def test_restrictions_in_the_chat_stay(site):
     assert site.request("POST", f"/v1/activities?with={ann.login}", {"text": "hi"}, user=bob.basic).code == "blocked"
 
 
+def test_a_room_that_became_private_before_its_deletion_returns_private(site):
+    ann, stranger = site.add_user(), site.add_user()
+    closed, untouched = add_room(site, ann), add_room(site, ann)
+    backup = site.back_up()
+    site.manage("PATCH", f"/v1/rooms/{closed['uuid']}", {"private": True})
+    for room in closed, untouched:
+        site.manage("DELETE", f"/v1/rooms/{room['uuid']}")
+    listing = site.restore(backup).stdout
+    assert [site.request("GET", f"/v1/rooms/{room['uuid']}", user=stranger.basic).status
+            for room in (closed, untouched)] == [404, 200]
+    assert f"{closed['name']} was changed and deleted, so it is private" in listing and len(listing.splitlines()) == 1
+    assert texts(site, ann, f"to={closed['to']}") == []
+
+
 def test_exact_undoes_a_mass_disabling_and_lists_it_without_commands(site):
     logins = [site.add_user().login for _ in range(20)]
     backup, in_backup = site.back_up(), site.access()
