@@ -1,10 +1,10 @@
 // Replays the ends of access to groups, rooms and direct messages. See replay_private.h.
 #include "store/backup/replay_private.h"
 
+#include "store/directory/guests.h"
 #include "store/messages/room_preferences.h"
 #include "store/messages/user_rooms.h"
 #include "store/signin/apps.h"
-#include "store/signin/signin_private.h"
 #include "wire/user_room_change.h"
 
 #include <stdio.h>
@@ -217,22 +217,11 @@ int replay_room_member(struct replay *replay, const struct named *named) {
 
 // --- moderators ----------------------------------------------------------------------------------------------
 
-// Advances role->key.subject to the next room that the account moderates, and sets the kind. Returns 1, 0 or -1.
-static int next_role(struct replay *replay, struct named *role) {
-    const struct uuid after = role->key.subject;
-    struct row row = ROW_BEGIN(replay->restored, STATEMENT_NEXT_MODERATED_ROOM, AS_ID(&role->key.other),
-                               AS_ID(&after), AS_ID(&room_general));
-    int found = row_next(&row, replay->err);
-    if (found == 1) role->kind = row_number(&row, 1) != 0 ? CHANGE_ROOM_MEMBER_SET : CHANGE_MEMBER_ADD;
-    if (found == 1 && !row_id(&row, 0, &role->key.subject)) found = row_damaged(&row, replay->err);
-    row_end(&row);
-    return found;
-}
-
 int replay_moderator_roles(struct replay *replay, const struct named *named) {
     struct named role = {.key.other = named->key.subject, .at_ms = named->at_ms};
     int more;
-    while ((more = next_role(replay, &role)) == 1)
+    while ((more = store_next_moderated_room(replay->restored, &role.key.other, &role.key.subject, &role.kind,
+                                             replay->err)) == 1)
         if ((role.kind == CHANGE_MEMBER_ADD ? replay_member : replay_room_member)(replay, &role) != 0)
             return -1;
     return more;

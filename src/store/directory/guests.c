@@ -14,6 +14,18 @@ int store_has_enabled_guests(struct store *store, struct err *err) {
     return row_exists(&row, err);
 }
 
+int store_next_moderated_room(struct store *store, const struct uuid *account, struct uuid *room,
+                              enum change_kind *kind, struct err *err) {
+    const struct uuid after = *room;
+    struct row row =
+        ROW_BEGIN(store, STATEMENT_NEXT_MODERATED_ROOM, AS_ID(account), AS_ID(&after), AS_ID(&room_general));
+    int found = row_next(&row, err);
+    if (found == 1) *kind = row_number(&row, 1) != 0 ? CHANGE_ROOM_MEMBER_SET : CHANGE_MEMBER_ADD;
+    if (found == 1 && !row_bytes(&row, 0, room->bytes, sizeof room->bytes)) found = row_damaged(&row, err);
+    row_end(&row);
+    return found;
+}
+
 enum outcome guests_permit(const struct account *account, struct answer *answer) {
     if (account->guest && account->bot)
         return answer_refuse(answer, OUTCOME_FORBIDDEN,

@@ -31,6 +31,11 @@ int store_knows(struct store *store, const struct uuid *reader, const struct uui
 int store_has_enabled_guests(struct store *store,
                              struct err *err); // Lapsed guests count. Returns 1, 0 or -1.
 
+// Advances *room, which starts as nil, to the next group, user room or General that the account moderates. *kind becomes
+// the kind of change that can end the role. Returns 1, 0 or -1.
+int store_next_moderated_room(struct store *store, const struct uuid *account, struct uuid *room,
+                              enum change_kind *kind, struct err *err);
+
 // For apply_account.c: refuses an account that would be a guest and also an admin or a bot.
 enum outcome guests_permit(const struct account *account, struct answer *answer);
 // For apply_account.c: stores a changed flag, and updates the memberships. A new guest loses all moderator roles.

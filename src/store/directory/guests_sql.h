@@ -27,7 +27,7 @@
 #define GUEST_STATEMENTS(X)                                                                                  \
     X(GUESTS_ENABLED, true, "SELECT 1 FROM accounts INDEXED BY accounts_guest WHERE guest AND " NOT_SHUT)    \
     /* The second column is true for a user room. ?3 is the UUID of General. */                              \
-    X(NEXT_MODERATED_ROOM, false,                                                                            \
+    X(NEXT_MODERATED_ROOM, true,                                                                             \
       "SELECT * FROM (SELECT ifnull(g.uuid, ?3) AS place, 0 FROM accounts a CROSS JOIN membership "          \
       "ON account = a.created LEFT JOIN groups g ON g.created = grp WHERE a.uuid = ?1 AND moderator "        \
       "UNION ALL SELECT r.uuid, 1 FROM accounts a CROSS JOIN user_room_members ON account = a.created "      \

@@ -35,8 +35,7 @@ static void apply_to_both(struct change change) {
 
 // On both sides, Ann and Bob are the staff, whose room is "lunch". No group names the room "news".
 // Gus and Hal are guests.
-static int set_up(void **state) {
-    (void)state;
+static void set_up_shared(void) {
     begin(&sides);
     cluster = sides.now;
     abandoned = store_open_writer(sides.before, NULL);
@@ -51,6 +50,11 @@ static int set_up(void **state) {
     apply_to_both(NAMING_ROOMS(STAFF, LUNCH));
     apply_to_both(about_group_member(CHANGE_MEMBER_ADD, STAFF, ANN));
     apply_to_both(about_group_member(CHANGE_MEMBER_ADD, STAFF, BOB));
+}
+
+static int set_up(void **state) {
+    (void)state;
+    set_up_shared();
     found_next(cluster);
     return 0;
 }
@@ -315,6 +319,51 @@ static void a_conversion_to_a_full_user_is_a_conflict(void **state) {
     assert_string_equal(merged(HAL).name, "New");
 }
 
+static struct change moderating(struct uuid group, unsigned account) {
+    return (struct change){.kind = CHANGE_MEMBER_ADD,
+                           .uuid = group,
+                           .member = id_of(account),
+                           .machine = true,
+                           .room = {.sets = ROOM_SETS_MODERATOR, .moderator = true}};
+}
+
+static bool moderates(struct uuid room, unsigned account) {
+    const struct uuid account_id = id_of(account);
+    struct membership of_group = {0};
+    struct room_member of_room;
+    assert_in_range(store_member_flags(cluster, &room, &account_id, &of_group, NULL), 0, 1);
+    assert_int_equal(store_room_member(cluster, &room, &account_id, &of_room, NULL), 0);
+    return of_group.moderator || of_room.moderator;
+}
+
+static int set_up_moderator(void **state) {
+    (void)state;
+    set_up_shared();
+    apply_to_both(moderating(room_general, ANN));
+    apply_to_both(moderating(id_of(STAFF), ANN));
+    apply_to_both(flagging_member(LUNCH, ANN, USER_ROOM_SETS_MODERATOR, true));
+    apply_to_both(creating_room(ANN, RIVAL, "rival", false));
+    apply_to_both(about_member(CHANGE_ROOM_MEMBER_SET, 0, NEWS, GUS));
+    found_next(cluster);
+    return 0;
+}
+
+static void a_user_who_was_a_guest_for_a_while_loses_the_moderator_roles(void **state) {
+    (void)state;
+    apply(abandoned, converting(ANN, true));
+    apply(abandoned, converting(ANN, false));
+    apply(abandoned, flagging_member(RIVAL, ANN, USER_ROOM_SETS_MODERATOR, true));
+    apply(cluster, creating_room(ANN, FRESH, "fresh", false));
+    apply(abandoned, converting(GUS, false));
+    apply(cluster, converting(GUS, false));
+    apply(cluster, flagging_member(NEWS, GUS, USER_ROOM_SETS_MODERATOR, true));
+    merge(0);
+    assert_false(moderates(room_general, ANN) || moderates(id_of(STAFF), ANN));
+    assert_false(moderates(id_of(LUNCH), ANN));
+    assert_true(moderates(id_of(RIVAL), ANN) && moderates(id_of(FRESH), ANN) && moderates(id_of(NEWS), GUS));
+    assert_true(!merged(ANN).guest && is_member(LUNCH, ANN));
+}
+
 static void a_guest_gets_no_room_that_the_other_side_gave_to_the_full_user(void **state) {
     (void)state;
     apply(cluster, converting(CY, true));
@@ -345,6 +394,8 @@ int main(void) {
         SPLIT(a_conversion_to_a_guest_wins_over_other_changes_and_a_promotion),
         SPLIT(a_restriction_applies_although_the_cluster_has_given_away_the_new_login_or_address),
         SPLIT(a_conversion_to_a_full_user_is_a_conflict),
+        cmocka_unit_test_setup_teardown(a_user_who_was_a_guest_for_a_while_loses_the_moderator_roles,
+                                        set_up_moderator, tear_down),
         SPLIT(a_guest_gets_no_room_that_the_other_side_gave_to_the_full_user),
     };
     return cmocka_run_group_tests_name("merge of the rooms of groups", tests, NULL, NULL);
