@@ -3,7 +3,7 @@
 import { section } from "../account/account_section.js";
 import { byteSize } from "../byte_size.js";
 import { button, fill, form, inRow, loadFailure, make, reopen, toast, when } from "../dom.js";
-import { checkbox, discardEdits, guardEdits } from "../panel.js";
+import { checkbox, confirmDiscard, discardEdits, guardEdits } from "../panel.js";
 import { usageMeter } from "../usage.js";
 import { FILE_KEYS, fileSettings, loadFileSettings } from "./file_settings.js";
 import { logoEditor } from "./logo_editor.js";
@@ -289,9 +289,10 @@ export const open = (root, page) => {
 
   /** @param {Partial<Values>} changes */
   const save = async (changes) => {
+    if (body.querySelector(".unsaved") && !(await confirmDiscard())) return;
     for (const [key, value] of Object.entries(changes))
       await writeText(page.herald, KEYS[/** @type {keyof Values} */ (key)], value);
-    if (Object.keys(changes).length > 0) discardEdits(); // The form would show outdated values.
+    discardEdits(); // The form would show outdated values.
     await finish(changes, "Saved.");
   };
   /** @param {Partial<Values>} changes @param {string} report */
@@ -309,7 +310,7 @@ export const open = (root, page) => {
       page.herald.request("GET", "/v1/status"),
       loadPrivacy(page.herald),
     ]);
-    const reviewed = () => save({});
+    const reviewed = () => finish({}, "Saved.");
     fill(access, privacySection(page, privacy, status, reviewed));
     fill(options, serverOptions(page.about));
     // Unsaved edits survive a visit to another tab, and so does text that was typed during the requests.
