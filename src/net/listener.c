@@ -135,7 +135,8 @@ static void on_retry(void *context) {
 static const char *bind_cure(int errnum) {
     switch (errnum) {
     case EADDRINUSE:
-        return "; stop the program or herald.socket that uses it, or choose another address or port";
+        return "; it may be another heraldd's HTTP port, which is its TCP port plus one; stop the program or "
+               "herald.socket that uses it, or choose another address or port";
     case EADDRNOTAVAIL: return "; this machine does not have that address";
     case EACCES: return "; ports below 1024 are reserved, choose a higher one";
     case EAFNOSUPPORT: return "; this machine has no IPv6, choose an IPv4 address";

@@ -226,6 +226,7 @@ def test_a_taken_port_is_said_and_ends_with_status_1(tmp_path):
         address = f"127.0.0.1:{taken.getsockname()[1]}"
         done = run(data=tmp_path / "data", listen=address, secret=new_secret())
     assert done.returncode == 1 and address in done.stderr, done.stderr
+    assert "another heraldd's HTTP port, which is its TCP port plus one" in done.stderr
 
 
 def test_a_second_server_on_a_data_directory_is_refused(start):
