@@ -26,9 +26,6 @@ struct http_post {
     const char *url;                            // It can contain a secret, so it appears in no error.
     const char *headers[HTTP_POST_HEADERS + 1]; // "Name: value"; ends with NULL
     struct str body;
-    bool get; // Sends GET without a body.
-    // With this flag, `explanation` has the whole body for every status. An incomplete or too long body gives status 0.
-    bool keeps_body;
     // This optional function is called when a queued request's turn has come, and may replace the URL's path, the
     // headers and the body. If it returns false, the request ends without `done`. It may then free the request.
     bool (*prepare)(struct http_post *post);
@@ -37,6 +34,9 @@ struct http_post {
     // Set it for bursts. The request then waits until fewer than HTTP_POST_PER_ORIGIN such requests run to its
     // origin. Other requests start at once, so the caller must limit their number.
     bool queued;
+    bool get; // Sends GET without a body.
+    // With this flag, `explanation` has the whole body for every status. An incomplete or too long body gives status 0.
+    bool keeps_body;
 
     // The result.
     unsigned status; // 0 if no response arrived

@@ -65,7 +65,7 @@ def test_the_list_marks_and_filters_connected_and_lapsed_users(site, window):
     has_rows(window, cora, ivan, lena)
     check_screen(window, "connected-users")
     for label, rows in ("Lapsed", [lena]), ("Not connected", [ivan]), ("Connected", [cora, lena]):
-        window.click_found("Array.from(document.querySelectorAll('[data-filter=status] option')).find((one) => one.text === a[0])",
+        window.click_found("[...document.querySelectorAll('[data-filter=status] option')].find((one) => one.text === a[0])",
                            label)
         has_rows(window, *rows)
     show(window, "people?begins=x-")

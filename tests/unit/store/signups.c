@@ -207,11 +207,12 @@ static void links_and_requests_are_limited(void **state) {
     struct store *store = store_of(state);
     assert_int_equal(add_link(store, LINK, APPROVAL_ALWAYS, NOW), OUTCOME_DONE);
     expect(store, use("ann", 1, NOW), OUTCOME_DONE);
-    const char *copies = NUMBERS(
-        999) "INSERT INTO signups SELECT 100 + i, randomblob(16), randomblob(32), 0, expires_ms, 1, "
-             "0, x'', NULL, 0, 0, 0, x'' FROM n, signups;" NUMBERS(
-                 9999) "INSERT INTO signup_requests SELECT 100 + i, randomblob(16), signup, "
-                       "created_ms, x'', i, i, '', '', '', '', x'', '', NULL, 0, x'', '', '', 0 FROM n, signup_requests";
+    const char *copies =
+        NUMBERS(999) "INSERT INTO signups SELECT 100 + i, randomblob(16), randomblob(32), 0, expires_ms, 1, "
+                     "0, x'', NULL, 0, 0, 0, x'' FROM n, signups;" NUMBERS(
+                         9999) "INSERT INTO signup_requests SELECT 100 + i, randomblob(16), signup, "
+                               "created_ms, x'', i, i, '', '', '', '', x'', '', NULL, 0, x'', '', '', 0 FROM "
+                               "n, signup_requests";
     assert_int_equal(store_exec(store, copies, NULL), 0);
     assert_int_equal(add_link(store, 5, APPROVAL_NEVER, NOW), OUTCOME_FULL);
     struct change refused = use("bob", 2, NOW);
