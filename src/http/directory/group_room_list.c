@@ -40,29 +40,39 @@ bool group_room_list_parse_name(struct str text, struct login *name) {
     return user_room_name_parse(text, name);
 }
 
-static int add_room(struct store *store, struct str text, struct group_rooms *rooms, group_room_warner *warn,
-                    void *context, struct err *err) {
+static int add_room(struct store *store, struct str text, struct group_rooms *rooms,
+                    const struct site_room_list *site, struct err *err) {
     struct user_room room;
     struct uuid uuid;
     struct login name;
+    char id[UUID_TEXT_SIZE] = "";
     if (!group_room_list_parse_name(text, &name)) return refuse(err, USER_ROOM_NAME_RULE);
-    int found = uuid_parse(text, &uuid) ? store_user_room(store, &uuid, &room, err)
-                : warn != NULL          ? find_by_any_name(store, name.fold, &room, err)
-                                        : store_user_room_named(store, name.fold, &room, err);
+    bool is_uuid = uuid_parse(text, &uuid);
+    int found = is_uuid        ? store_user_room(store, &uuid, &room, err)
+                : site != NULL ? find_by_any_name(store, name.fold, &room, err)
+                               : store_user_room_named(store, name.fold, &room, err);
     if (found < 0) return -1;
-    const char *obstacle = obstacle_of(found == 1 ? &room : NULL, warn != NULL);
+    const char *obstacle = obstacle_of(found == 1 ? &room : NULL, site != NULL);
+    if (obstacle == NULL && site != NULL && !is_uuid && !group_rooms_have(site->current, &room.uuid)) {
+        int is_trusted = store_room_is_named_by_admin(store, &room, err);
+        if (is_trusted < 0) return -1;
+        if (is_trusted == 0) {
+            obstacle = "a user has created or renamed this room; if you mean it, write its UUID instead: ";
+            uuid_format(&room.uuid, id);
+        }
+    }
     if (obstacle == NULL) {
         if (!group_rooms_have(rooms, &room.uuid)) rooms->uuids[rooms->count++] = room.uuid;
         return 1;
     }
-    (void)err_set(err, ERR_INVALID, "%s\"%.*s\": %s", warn != NULL ? "skipped the room " : "", (int)text.len,
-                  text.ptr, obstacle);
-    if (warn != NULL) warn(err->text, context);
-    return warn != NULL;
+    (void)err_set(err, ERR_INVALID, "%s\"%.*s\": %s%s", site != NULL ? "skipped the room " : "",
+                  (int)text.len, text.ptr, obstacle, id);
+    if (site != NULL) site->warn(err->text, site->context);
+    return site != NULL;
 }
 
 int group_room_list_read(struct store *store, const struct value *list, struct group_rooms *rooms,
-                         group_room_warner *warn, void *context, struct err *err) {
+                         const struct site_room_list *site, struct err *err) {
     struct value_walk walk = value_walk(list);
     rooms->count = 0;
     if (value_kind(list) == VALUE_NULL) return 1;
@@ -71,7 +81,7 @@ int group_room_list_read(struct store *store, const struct value *list, struct g
         return refuse(err, "a group can have at most 64 rooms; give the others to a second group");
     for (const struct value *item; (item = value_next(&walk)) != NULL;) {
         if (value_kind(item) != VALUE_TEXT) return refuse(err, EXPECTED);
-        int valid = add_room(store, value_text(item), rooms, warn, context, err);
+        int valid = add_room(store, value_text(item), rooms, site, err);
         if (valid != 1) return valid;
     }
     return 1;

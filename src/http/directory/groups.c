@@ -276,7 +276,7 @@ enum step_result groups_settle_rooms(struct call *call) {
     if (value->len == 0 || extension->sets_rooms) return STEP_DONE;
     const struct value *list = value_read(call->worker->parser, buf_str(value), &err);
     struct store *store = worker_store(call->worker);
-    int valid = list != NULL ? group_room_list_read(store, list, &rooms, NULL, NULL, &err) : -1;
+    int valid = list != NULL ? group_room_list_read(store, list, &rooms, NULL, &err) : -1;
     if (valid == 1)
         valid = group_room_list_check_size(store, &call->edit->proposal.change.uuid, &rooms, &err);
     if (valid < 0) return step_fail(call, &err);

@@ -17,10 +17,12 @@ bool site_read_rooms(struct site_entry *entry, const struct group *group) {
     struct site_rooms *rooms = &plan->rooms;
     *rooms = (struct site_rooms){.group = *group, .earlier_writes = plan->write_count};
     if (list == NULL) return true;
-    int valid = group_room_list_read(plan->store, list, &rooms->wanted, warn, entry, &entry->err);
+    if (store_group_rooms(plan->store, &group->uuid, &rooms->current, &entry->err) != 0)
+        return site_refuse_storage(entry);
+    const struct site_room_list site = {&rooms->current, warn, entry};
+    int valid = group_room_list_read(plan->store, list, &rooms->wanted, &site, &entry->err);
     if (valid == 0) return SITE_REFUSE(entry, "rooms", "%s", entry->err.text);
-    return (valid == 1 && store_group_rooms(plan->store, &group->uuid, &rooms->current, &entry->err) == 0) ||
-           site_refuse_storage(entry);
+    return valid == 1 || site_refuse_storage(entry);
 }
 
 static bool note_rooms(struct site_entry *entry, const struct group_rooms *rooms) {

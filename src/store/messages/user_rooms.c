@@ -70,6 +70,12 @@ int store_room_creator(struct store *store, const struct user_room *room, struct
     return found;
 }
 
+int store_room_is_named_by_admin(struct store *store, const struct user_room *room, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_USER_ROOM_NAMED_BY_ADMIN, AS_NATURAL(room->created),
+                               AS_NUMBER(room->locks & LOCK_RENAMED));
+    return row_exists(&row, err);
+}
+
 int give_user_rooms(struct row *row, user_room_callback *each, void *context, struct err *err) {
     struct user_room room;
     int count = 0, more;

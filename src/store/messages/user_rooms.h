@@ -48,6 +48,8 @@ int store_user_room_named(struct store *store, const char *fold, struct user_roo
 // Finds no creator if that account is deleted, or an admin token has created the room.
 int store_room_creator(struct store *store, const struct user_room *room, struct uuid *creator,
                        struct err *err);
+// Returns 1 if an admin has created the room, and no moderator has chosen its current name.
+int store_room_is_named_by_admin(struct store *store, const struct user_room *room, struct err *err);
 // Returns 0 or -1.
 int store_room_member(struct store *store, const struct uuid *room, const struct uuid *account,
                       struct room_member *member, struct err *err);

@@ -83,6 +83,10 @@
       "FROM history")                                                                                        \
     X(USER_ROOM_CREATOR, true,                                                                               \
       "SELECT a.uuid FROM user_rooms u CROSS JOIN accounts a ON a.created = u.creator WHERE u.id = ?1")      \
+    X(USER_ROOM_NAMED_BY_ADMIN, true,                                                                        \
+      "SELECT 1 FROM user_rooms u WHERE id = ?1 "                                                            \
+      "AND (creator = 0 OR (SELECT admin FROM accounts WHERE created = u.creator)) "                         \
+      "AND (?2 OR NOT EXISTS (SELECT 1 FROM room_names WHERE room = ?1))")                                   \
     X(USER_ROOM_COUNT, false, "SELECT count(*) FROM user_rooms")                                             \
     X(USER_ROOMS_CREATED, false, "SELECT count(*) FROM user_rooms WHERE creator = ?1")                       \
     X(USER_ROOM_ADD, false,                                                                                  \

@@ -190,7 +190,7 @@ def test_the_command_and_a_site_file_set_the_list(school, news, home):
     assert files.run("group", "options", "staff", "--room", "@absent").returncode == REFUSED
     assert files.converge({"groups": {"staff": {"room": ["@news", "@lunch"]}, "choir": {"room": []}}}) == []
     assert files.converge({"groups": {"staff": {"past": "joined"}}}) == []
-    assert files.converge({"groups": {"staff": {"room": "@news"}, "band": {"room": ["#lunch"], "members": ["cy"]}}}) == [
+    assert files.converge({"groups": {"staff": {"room": "@news"}, "band": {"room": [lunch.uuid], "members": ["cy"]}}}) == [
         'group staff: changed room (was ["@lunch","@news"])', "group band: created", "group band: added cy"]
     assert (members(news), members(lunch)) == (["mara", "ann", "bob"], ["mara", "ann", "bob", "cy"])
     assert "line 3: group band: room: " in files.refusal({"groups": {"band": {"room": "x" * 64}}})
@@ -199,7 +199,7 @@ def test_the_command_and_a_site_file_set_the_list(school, news, home):
 
 def test_a_renamed_room_stays_in_the_list_of_a_site_file(school, news, home):
     files = SiteFiles(school.server, home)
-    files.converge({"groups": {"staff": {"room": ["@news"]}}})
+    files.converge({"groups": {"staff": {"room": [news.uuid]}}})
     assert news.change("mara", name="updates").status == 200
     assert files.converge({"groups": {"staff": {"room": ["@news"], "members": ["ann"]}}}) == ["group staff: removed bob"]
     assert rooms_of(school) == ["@updates"]
@@ -215,7 +215,7 @@ def test_a_site_file_skips_unsuitable_rooms_and_still_revokes(school, news, home
     UserRoom.create(school, "mara", "next")
     causes = {"@absent": "no such user room", "@gone": "no such user room", "@hidden": "is private", "@old": "is archived",
               "@brief": "is temporary"}
-    file = {"groups": {"staff": {"room": [*causes, "@news"], "members": []}, "band": {"room": "@absent"}}}
+    file = {"groups": {"staff": {"room": [*causes, news.uuid], "members": []}, "band": {"room": "@absent"}}}
     warnings = files.attempt(file, "--dry-run").stderr.splitlines()
     for (room, cause), line in zip(causes.items(), warnings[:-2], strict=True):
         assert f'warning: group staff: skipped the room "{room}": ' in line and cause in line
@@ -223,12 +223,30 @@ def test_a_site_file_skips_unsuitable_rooms_and_still_revokes(school, news, home
     assert rooms_of(school) == ["@news"] and school.ask("GET", path_of(school))["members"] == 0
 
 
+def test_a_user_who_takes_a_name_in_a_site_file_gets_no_members(site, home):
+    files, admin, leaver, mara = SiteFiles(site.server, home), site.add_admin(), site.add_user(), site.add_user()
+    names = ["#token", "@admin", "@moved", "@made", "@orphan", "@renamed"]
+    file = {"groups": {"staff": {"room": names, "members": [admin.login]}}}
+    files.converge(file)
+    rooms = {name: site.manage("POST", "/v1/rooms", {"name": name})["uuid"] for name in ("token", "first", "second")}
+    for user, name in (admin, "admin"), (mara, "made"), (leaver, "orphan"):
+        rooms[name] = site.request("POST", "/v1/rooms", {"name": name}, user=user.basic).json["uuid"]
+    site.manage("DELETE", f"/v1/identities/{leaver.uuid}")
+    site.manage("PATCH", f"/v1/rooms/{rooms['first']}", {"name": "moved"})
+    site.manage("PUT", f"/v1/rooms/{rooms['second']}/members/{mara.uuid}", {"moderator": True})
+    assert site.request("PATCH", f"/v1/rooms/{rooms['second']}", {"name": "renamed"}, user=mara.basic).status == 200
+    warnings = files.attempt(file).stderr
+    assert sorted(site.manage("GET", "/v1/groups?name=staff")["rooms"]) == ["@admin", "@moved", "@token"]
+    for name in "made", "orphan", "second":
+        assert f"write its UUID instead: {rooms[name]}" in warnings
+
+
 def test_a_site_file_adds_no_leaver_to_a_new_room_and_no_newcomer_to_a_dropped_room(school, news, home):
     files, lunch = SiteFiles(school.server, home), UserRoom.create(school, "mara", "lunch")
     school.change_group("staff", rooms=["@lunch"])
-    files.converge({"groups": {"staff": {"past": "all", "room": "@news", "members": ["ann", "cy"]}}})
+    files.converge({"groups": {"staff": {"past": "all", "room": news.uuid, "members": ["ann", "cy"]}}})
     assert (members(news), members(lunch)) == (["mara", "ann", "cy"], ["mara", "ann", "bob"])
-    assert files.converge({"groups": {"staff": {"room": "@lunch"}}}) == ['group staff: changed room (was ["@news"])']
+    assert files.converge({"groups": {"staff": {"room": lunch.uuid}}}) == ['group staff: changed room (was ["@news"])']
 
 
 def test_every_way_into_a_group_leads_into_its_rooms(site, home):
