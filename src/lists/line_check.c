@@ -43,7 +43,7 @@ void line_columns(const struct list_record *record, struct parser *parser, char 
     // The whole file has passed the check for digests, so a password that looks like one is confirmed.
     struct err err;
     struct str password = value_member_text(value_read(parser, buf_str(&record->body), &err), "password");
-    bool confirms = password_field_may_be_digest(password);
+    bool confirms = password_field_digest_shape(password) != SHAPE_ORDINARY;
     parser_forget(parser);
     size_t len =
         (size_t)snprintf(out, LINE_COLUMNS_SIZE, "login=login%s%s", confirms ? LINE_CONFIRMS_PASSWORD : "",

@@ -119,7 +119,7 @@ static void check_first_records(struct list *reader, struct list *first) {
     if (first->failure.code == ERR_LIMIT || (first->failure.code && first->columns.ambiguous)) {
         reader->failure = first->failure;
         take_columns(reader, first);
-    } else if (first->digest_password.count > first->ordinary_passwords) {
+    } else if (first->asks_about_digests || first->digest_password.count > first->ordinary_passwords) {
         reader->failure = first->digest_failure;
         reader->asks_about_digests = true;
         take_columns(reader, &digests);
@@ -158,7 +158,7 @@ static int begin_converted(struct list *first, const struct list *reader, struct
 }
 
 // Checks the first records in advance, so that the import stops before it creates any account. It stops if the login
-// column is ambiguous, if users already exist with a login from a different column, or if most passwords look like digests.
+// column is ambiguous, if users already exist with a login from a different column, or if the passwords look like digests.
 static int look_ahead(struct list *reader, const struct list_source *source, off_t start, struct err *err) {
     bool checks_logins =
         source->accounts.exists && !source->chosen.given[COLUMN_LOGIN] && reader->format != LIST_LDIF;

@@ -130,11 +130,12 @@ static bool is_des_hash(struct str text) {
            span(str_skip(text, 1), "abcdefghijklmnopqrstuvwxyz0123456789") < DES_LENGTH - 1;
 }
 
-bool password_field_may_be_digest(struct str text) {
+enum digest_shape password_field_digest_shape(struct str text) {
     text = record_trim(text);
-    if (text.len == 0) return false;
+    if (text.len == 0) return SHAPE_ORDINARY;
     text = str_skip(text, lock_length(text));
-    return has_hex_digest(text) || is_base64_digest(text) || is_des_hash(text);
+    if (has_hex_digest(text) || is_base64_digest(text)) return SHAPE_DIGEST;
+    return is_des_hash(text) ? SHAPE_DES : SHAPE_ORDINARY;
 }
 
 // --- classification -----------------------------------------------------------------------------------------

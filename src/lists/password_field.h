@@ -26,6 +26,10 @@ enum password_kind password_field_classify(struct str *value, enum password_colu
 // Returns true if the text starts with "{CLEARTEXT}", "{CLEAR}" or "{PLAIN}".
 bool password_field_has_clear_scheme(struct str text);
 
-// Returns true if the text has the shape of a digest without a scheme: MD5 or SHA in hexadecimal or base 64, DES
-// crypt, or a hash of MySQL or ASP.NET. A random password can have such a shape too.
-bool password_field_may_be_digest(struct str text);
+// The shapes of digests without a scheme. A random password can have them too.
+enum digest_shape {
+    SHAPE_ORDINARY,
+    SHAPE_DES,    // DES crypt. A quarter of all passwords with 13 letters and digits have this shape.
+    SHAPE_DIGEST, // MD5 or SHA in hexadecimal or base 64, or a hash of MySQL or ASP.NET
+};
+enum digest_shape password_field_digest_shape(struct str text);

@@ -107,11 +107,12 @@ void row_doubts_check(struct list *reader, const struct str *cells, const struct
 }
 
 bool row_doubts_count_password(struct list *reader, struct str password) {
-    if (reader->chosen->clear || !password_field_may_be_digest(password)) {
+    enum digest_shape shape = password_field_digest_shape(password);
+    if (reader->chosen->clear || shape == SHAPE_ORDINARY) {
         reader->ordinary_passwords++;
         return false;
     }
-    if (reader->digest_password.count == 0) {
+    if (reader->digest_password.count == 0 || shape == SHAPE_DIGEST) {
         struct str name = heading_at(reader, reader->columns.at[COLUMN_PASSWORD]);
         err_set(&reader->digest_failure, ERR_INVALID,
                 "line %llu: the passwords look like hashes of an unsupported type; leave them out with "
@@ -120,7 +121,8 @@ bool row_doubts_count_password(struct list *reader, struct str password) {
                 (unsigned long long)reader->line, (int)name.len, name.ptr);
     }
     record_note(&reader->digest_password, reader->line);
-    if (!reader->looks_ahead && reader->ordinary_passwords == 0 && !reader->failure.code) {
+    bool stops = shape == SHAPE_DIGEST || (!reader->looks_ahead && reader->ordinary_passwords == 0);
+    if (stops && !reader->failure.code) {
         reader->failure = reader->digest_failure;
         reader->asks_about_digests = true;
     }

@@ -11,6 +11,6 @@ bool row_doubts_suggests_login(const char *heading);
 void row_doubts_check(struct list *reader, const struct str *cells, const struct column_places *row,
                       struct texts *texts);
 
-// Counts a clear-text password, and returns true if it looks like a digest. Sets reader->failure if no ordinary
-// password is known to be in the file.
+// Counts a clear-text password, and returns true if it looks like a digest. Sets reader->failure for such a
+// password, unless it only resembles DES crypt and an ordinary password is known to be in the file.
 bool row_doubts_count_password(struct list *reader, struct str password);

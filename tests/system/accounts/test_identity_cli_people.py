@@ -317,7 +317,7 @@ def test_groups_of_ldif_are_read_from_a_file_and_told_of_in_a_pipe(run, bring):
 
 
 def test_a_dry_run_tells_of_a_wrong_address_and_of_what_may_be_a_hash(bring):
-    digest = hashlib.sha1(b"Fir-tree-1").hexdigest()
+    digest = "Kp4/tWn8.xZbM"
     counts, said = bring(f"login,email,password\n{new_name()},nobody,Yew-tree-2\n{new_name()},,{digest}\n", "--dry-run")
     assert counts == (1, 0, 1) and "line 2: an e-mail address must look like" in said
     assert "line 3: the password looks like a hash" in said

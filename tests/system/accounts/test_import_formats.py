@@ -67,6 +67,18 @@ def test_a_column_of_digests_stops_the_import_until_it_is_confirmed(importer):
     assert importer("users.json", text, "clear_password=password")[0] and importer.signs_in(second, des)
 
 
+def test_one_digest_among_ordinary_passwords_stops_the_import(importer):
+    digest, logins = hashlib.sha1(b"Fir-tree-1").hexdigest(), [new_name() for _ in range(5)]
+    passwords = "Fir-tree-1", "Yew-tree-2", "SummerFun2026", digest, "Oak-tree-3"
+    text = "login,password\n" + "".join(f"{login},{password}\n" for login, password in zip(logins, passwords, strict=True))
+    accepted, report = importer("users.csv", text)
+    assert not accepted and "line 5: the passwords look like hashes" in report and importer.user(logins[0]) is None
+    if importer.way == "command":
+        assert "line 5: the passwords look like hashes" in importer.command("-", "--format", "csv", input=text).stderr
+    assert importer.user(logins[3]) is None
+    assert importer("users.csv", text, "clear_password=password")[0] and importer.signs_in(logins[3], digest)
+
+
 def test_a_password_with_a_clear_text_scheme_may_look_like_a_digest(importer):
     password = hashlib.sha1(b"Fir-tree-1").hexdigest()
     for name, header, separator in (("a.csv", "login,password_hash\n", ","), ("a.htpasswd", "", ":"),
@@ -126,7 +138,7 @@ def test_a_digest_after_the_checked_records_stops_the_import_at_its_line(importe
     assert importer("a.jsonl", text, "clear_password=password")[0] and importer.signs_in(late, des)
 
 
-def test_a_pipe_stops_at_the_first_digest_unless_an_ordinary_password_came_first(shared, home, tmp_path):
+def test_a_pipe_stops_at_the_first_des_hash_unless_an_ordinary_password_came_first(shared, home, tmp_path):
     importer, des = Importer("command", shared, home, tmp_path), "Kp4/tWn8.xZbM"
     for earlier, stops in ("", True), ("Fir-tree-1", False):
         ida, jon = new_name(), new_name()
