@@ -135,6 +135,11 @@ enum exits discover_choose(const struct args *args, const struct find *finds, si
         (void)address_list_add(servers, find->server);
     }
     if (!first) return say_choice(finds, count, false);
+    for (size_t i = 0; args->target->guards_token && i < servers->count; i++) {
+        if (address_host_is_loopback(address_url_host(str_of(servers->items[i]), NULL))) continue;
+        say(TARGET_FOREIGN_TOKEN, servers->items[i]);
+        return EXIT_USAGE;
+    }
     route->security.tls |= !first->here;
     return EXIT_DONE;
 }

@@ -7,6 +7,7 @@
 //  3. Without it, only nodes whose keys this user has already saved are used.
 //  4. A node on this machine that serves only local clients is used without TLS, like 127.0.0.1.
 //  5. The nodes selected by rules 3 and 4 must belong to one cluster. Otherwise the user has to choose.
+//  6. The saved token goes only to loopback addresses, because the user may have saved the key of somebody else's cluster.
 #pragma once
 
 #include "cli/args.h"

@@ -182,14 +182,9 @@ static int check_http(const struct target *target, const struct inputs *in, stru
         return refuse(err,
                       "this command needs the HTTP API, but the saved login names a TCP port; log in again "
                       "with herald login USER --server URL --save");
-    // The saved token names no server, and --server may name somebody else's.
-    bool guards_token = target->identity == AS_TOKEN && target->source == SOURCE_OPTION &&
-                        !in->args->token_file && in->probes->token != GIVEN_TOKEN;
-    for (size_t i = 0; guards_token && i < urls->count; i++)
+    for (size_t i = 0; target->guards_token && i < urls->count; i++)
         if (!address_host_is_loopback(address_url_host(str_of(urls->items[i]), NULL)))
-            return err_set(err, ERR_INVALID,
-                           "%.80s: the saved token may be another server's; add --token-file "
-                           "~/.config/herald/token or -u USER, or name the server in HERALD_SERVERS",
+            return err_set(err, ERR_INVALID, TARGET_FOREIGN_TOKEN ", or name the server in HERALD_SERVERS",
                            urls->items[i]);
     for (size_t i = 0; target->security.tls && i < urls->count; i++)
         if (str_starts_with(str_of(urls->items[i]), "http://"))
@@ -238,6 +233,8 @@ int target_choose(struct target *target, const struct args *args, const struct p
     if (!target->user && target->identity == AS_USER && has_login && accepts(&in, LOGIN))
         target->user = probes->login.user;
     target->stays_anonymous = args->data ? 0 : in.rule.stays_anonymous;
+    target->guards_token = target->identity == AS_TOKEN && target->source == SOURCE_OPTION &&
+                           !args->token_file && probes->token != GIVEN_TOKEN;
     if (target->identity == AS_TOKEN) target->channel = CHANNEL_HTTP;
     if (target->identity == AS_LOCAL_ADMIN && accepts(&in, SOCKET) && target->channel == CHANNEL_HTTP)
         target->channel = CHANNEL_SOCKET;

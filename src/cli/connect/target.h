@@ -86,9 +86,14 @@ struct target {
     const char *user; // --user, or the user of the saved login, or NULL
     // If the server makes this part public, AS_LOCAL_ADMIN stays anonymous. A script then copies no more than visitors see.
     unsigned stays_anonymous;
+    bool guards_token;         // The saved token names no server, and an option may lead to somebody else's.
     bool accepts_admin;        // The control socket would make the command an admin's.
     bool accepts_app_password; // The server refuses app passwords for anything but messaging.
 };
+
+// The refusal for a server beyond loopback, if `guards_token` is set.
+#define TARGET_FOREIGN_TOKEN                                                                                 \
+    "%.80s: the saved token may be another server's; add --token-file ~/.config/herald/token or -u USER"
 
 bool target_is_anonymous(const struct target *target); // Returns true unless `user` names an account.
 

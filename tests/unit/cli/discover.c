@@ -77,6 +77,27 @@ static void whom_to_ask(void **state) {
     }
 }
 
+static void the_saved_token_stays_on_this_machine(void **state) {
+    (void)state;
+    static const struct find far = SOME_A, here = HERE;
+    static const struct {
+        const char *line;
+        enum default_token token;
+        const struct find *find;
+        enum exits outcome;
+    } cases[] = {
+        {"herald list users --discover", SAVED_OTHER_TOKEN, &far, EXIT_USAGE},
+        {"herald list users --discover" GIVEN, SAVED_OTHER_TOKEN, &far, EXIT_USAGE},
+        {"herald list users --discover", SAVED_OTHER_TOKEN, &here, EXIT_DONE},
+        {"herald list users --discover --token-file x", SAVED_OTHER_TOKEN, &far, EXIT_DONE},
+        {"herald list users --discover", GIVEN_TOKEN, &far, EXIT_DONE},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(parse_with(cases[i].line, &(struct probes){.token = cases[i].token}, NULL), 0);
+        if (discover_choose(&args, cases[i].find, 1) != cases[i].outcome) fail_msg("case %zu", i);
+    }
+}
+
 static void the_stream_is_asked_with_tls_but_on_this_machine(void **state) {
     (void)state;
     static const struct find far = {.server = "10.0.0.1:3780", .known = KEY_A},
@@ -109,6 +130,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_an_answer_tells),
         cmocka_unit_test(whom_to_ask),
+        cmocka_unit_test(the_saved_token_stays_on_this_machine),
         cmocka_unit_test(the_stream_is_asked_with_tls_but_on_this_machine),
         cmocka_unit_test(servers_are_named_or_found),
     };
