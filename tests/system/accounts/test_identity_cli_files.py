@@ -194,7 +194,7 @@ def test_a_file_is_imported_with_its_names_and_passwords(run, tmp_path, kind):
     write_csv(path, records, ("name", "password", "login")) if kind == "csv" else write_jsonl(path, records)
     done = run("import", path)
     assert done.returncode == DONE, done.stderr
-    assert re.fullmatch(r"created 20, unchanged 0, refused 0; \d+\.\d s, [\d,]+/s\n", done.stdout)
+    assert re.fullmatch(r"created 20, already present 0, refused 0; \d+\.\d s, [\d,]+/s\n", done.stdout)
     for record in records[:3]:
         assert json.loads(run("lookup", record["login"], "--json").stdout)["name"] == record["name"]
     more = {"HERALD_TOKEN": None}
@@ -495,7 +495,7 @@ def test_an_import_into_data_that_were_replaced_begins_with_the_first_line(start
     server = start(http=f"127.0.0.1:{port}")
     done = herald_run(home, "import", path, "--forget", seconds=60, **more | {"HERALD_TOKEN": admin(server)})
     assert done.returncode == DONE and "resuming" not in done.stderr, done.stderr
-    assert done.stdout.startswith("created 6,000, unchanged 0, refused 0; ")
+    assert done.stdout.startswith("created 6,000, already present 0, refused 0; ")
     assert sorted(users(home, server)) == sorted(record["login"] for record in records)
 
 
@@ -571,7 +571,7 @@ def test_an_import_shows_how_far_it_is_on_a_terminal(start, home, tmp_path):
     with frozen(server, "hash"):
         window = start.keep(Window(home, f"{herald()} import {path}; sleep 60", columns=100, **more))
         window.wait(r"^\[[=>]+ *\] \d+%  [\d,]+ users  [\d,]+/s")
-    window.wait(r"^created 1,000, unchanged 0, refused 0; ", seconds=60)
+    window.wait(r"^created 1,000, already present 0, refused 0; ", seconds=60)
     assert window.seen("%") == 0  # the bar is gone
 
 
@@ -588,7 +588,7 @@ def test_an_import_tells_on_a_terminal_that_no_server_answers(start, home, tmp_p
     server.kill()
     window.wait("no server is responding; retrying$")
     start.restart(server, http=f"127.0.0.1:{port}")
-    window.wait(r"^created 1,000, unchanged 0, refused 0; ", seconds=60)
+    window.wait(r"^created 1,000, already present 0, refused 0; ", seconds=60)
 
 
 def test_the_help_says_how_long_an_import_waits(run):
@@ -652,12 +652,12 @@ def test_settings_are_exported_when_asked_and_imported(start, home, tmp_path):
     assert "setting" not in command(server, "export").stdout
     assert command(server, "export", tmp_path / "roll.csv", "--settings").returncode == USAGE
     assert command(server, "export", path, "--settings").returncode == DONE
-    assert command(other, "import", path).stdout.startswith("created 5, unchanged 0, refused 0;")
+    assert command(other, "import", path).stdout.startswith("created 5, already present 0, refused 0;")
     assert command(other, "export", "--settings").stdout == path.read_text()
     command(other, "settings", "delete", "a/1")
     command(other, "settings", "set", "a/2", "another")
     done = command(other, "import", path)
-    assert done.stdout.startswith("created 1, unchanged 3, refused 1;") and "with a different value" in done.stderr, done
+    assert done.stdout.startswith("created 1, already present 3, refused 1;") and "with a different value" in done.stderr, done
 
 
 def test_an_export_keeps_whose_file_it_is_but_not_who_may_read_secrets(start, home, tmp_path):

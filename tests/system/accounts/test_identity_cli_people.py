@@ -165,7 +165,7 @@ def test_a_dry_run_tells_what_would_be_done_and_does_nothing(run, tmp_path):
     done = run("import", path, "--dry-run", "--update", "--passwords", tmp_path / "list.csv")
     assert done.returncode == DONE, done
     assert done.stdout.splitlines()[:2] == [f"create  {logins[0]}  Ann", f'change  {logins[2]}  Cíd  {{"name":"Cíd"}}']
-    assert done.stdout.splitlines()[2].startswith("would create 1, would change 1, unchanged 1, skipped 1, refused 0; ")
+    assert done.stdout.splitlines()[2].startswith("would create 1, would change 1, already present 1, skipped 1, refused 0; ")
     assert name_of(run, logins[0]) is None and name_of(run, logins[2]) == "Cid" and not (tmp_path / "list.csv").exists()
     path.write_text(path.read_text().replace("Cíd", "Sid"))
     done = run("import", path, "--dry-run")
@@ -178,7 +178,7 @@ def test_an_update_changes_what_is_other_and_nothing_else(run, bring, tmp_path):
     people = f"login,name,password\n{logins[0]},Ann,Yew-tree-2\n{logins[1]},ANN,Yew-tree-2\n{logins[2]},Cid,\n"
     (tmp_path / "people.csv").write_text(people)
     done = run("import", tmp_path / "people.csv", "--update")
-    assert done.returncode == DONE and done.stdout.startswith("created 1, changed 1, unchanged 1, refused 0; "), done
+    assert done.returncode == DONE and done.stdout.startswith("created 1, changed 1, already present 1, refused 0; "), done
     assert [name_of(run, login) for login in logins] == ["Ann", "ANN", "Cid"]
     assert logs_in(run, logins[0], "Fir-tree-1") and logs_in(run, logins[1], "Fir-tree-1")  # a password is its owner's
 
@@ -198,7 +198,7 @@ def test_passwords_are_made_for_new_accounts_and_listed(run, tmp_path):
     done = run("import", people, "--passwords", listed)
     assert done.returncode == USAGE and "already exists and may hold the only copy of its passwords" in done.stderr
     done = run("import", people, "--passwords", tmp_path / "next.csv")
-    assert done.stdout.startswith("created 0, unchanged 30, ") and not (tmp_path / "next.csv").exists()
+    assert done.stdout.startswith("created 0, already present 30, ") and not (tmp_path / "next.csv").exists()
     assert logs_in(run, rows[0]["login"], rows[0]["password"])
 
 

@@ -283,7 +283,7 @@ def test_the_dry_run_of_a_yearly_list_shows_its_rare_moves_on_one_screen(start, 
     write(moved | {"p7a0": "8b", "p7a1": "8b", "p7a4": "8b", "p9c0": "9c", "p12c4": "5b;choir", "p12a0": "5a", "newcomer": "5a"})
     command = re.search(r"herald user import next.csv (.*) >plan.txt", (ROOT / "docs/admin/importing.md").read_text())
     dry = site.command(file, *command[1].split())
-    assert dry.returncode == DONE and "would create 1, would change 0, unchanged 632, refused 0; " in dry.stdout
+    assert dry.returncode == DONE and "would create 1, would change 0, already present 632, refused 0; " in dry.stdout
     assert sum(len(textwrap.wrap(line, 80)) for line in dry.stderr.splitlines()) <= 24, dry.stderr
     *_, frequent, _, first, second, third, fourth = dry.stderr.splitlines()
     assert [line.removeprefix("herald: - ") for line in (first, second, third, fourth)] == [

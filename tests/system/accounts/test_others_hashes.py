@@ -41,7 +41,7 @@ def test_people_are_imported_with_their_hashes_and_log_in_with_their_passwords(r
     path = tmp_path / "people.csv"
     path.write_text("login,password_hash,name\n" + "".join(f'{logins[kind]},"{HASHES[kind]}",{kind}\n' for kind in HASHES))
     done = run("import", path)
-    assert done.returncode == DONE and done.stdout.startswith(f"created {len(HASHES)}, unchanged 0, refused 0;"), done
+    assert done.returncode == DONE and done.stdout.startswith(f"created {len(HASHES)}, already present 0, refused 0;"), done
     for login in logins.values():
         assert not let_in(shared, (login, "Tulip-4472"))
         assert not let_in(shared, (login, ""))
@@ -83,7 +83,7 @@ def test_a_column_of_passwords_with_hashes_in_it_is_refused_by_its_lines(run, sh
     path.write_text(f"login,password\n{logins[0]},{HASHES['bcrypt']}\n{logins[1]},Fir-tree-1\n{logins[2]},{HASHES['LDAP']}\n"
                     f"{logins[3]},x\n")
     done = run("import", path)
-    assert done.returncode == REFUSED and done.stdout.startswith("created 2, unchanged 0, refused 2;"), done
+    assert done.returncode == REFUSED and done.stdout.startswith("created 2, already present 0, refused 2;"), done
     for line in (2, 4):
         assert f"herald: line {line}: the password is a hash; rename the column to password_hash" in done.stderr
     assert "line 5: the password is a placeholder" in done.stderr
@@ -211,7 +211,7 @@ def test_a_school_moves_house(start, home, tmp_path):
         assert herald(old, "export", path, "--with-secrets").returncode == DONE
         assert path.stat().st_mode & 0o777 == 0o600
         done = herald(new, "import", path)
-        assert done.returncode == DONE and done.stdout.startswith("created 3, unchanged 0, refused 0;"), done
+        assert done.returncode == DONE and done.stdout.startswith("created 3, already present 0, refused 0;"), done
         assert herald(new, "export", "--with-secrets").stdout == everything
         assert let_in(new, user) and let_in(new, ("josé", "Fir-tree-1")) and not let_in(new, ("nobody", ""))
         assert not let_in(new, (user[0], "Fir-tree-1")) and not let_in(new, ("josé", PASSWORD))
