@@ -402,7 +402,7 @@ def test_an_invited_user_on_a_phone_is_offered_to_stay_signed_in(team, ann):
     assert not ann.has_kept_cookie() and ann.run("return calls") == []
     ann.press("Turn on push notifications")
     ann.type("dialog [name=password]", "the first\ue007")
-    ann.reads("Incorrect username or password.")
+    ann.reads("Incorrect password.")
     ann.type("dialog [name=password]", " password\ue007")
     ann.reads("Notifications are on")
     assert ann.has_kept_cookie() and ann.is_subscribed() and ann.draft() == "a draft"
