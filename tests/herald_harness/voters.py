@@ -23,7 +23,8 @@ def in_order(cluster, count=3, **options):
 
 def cluster_status(cluster, number):
     node = cluster.members[number]
-    return herald_run(cluster.folder, "cluster", "status", "--server", f"http://{node.host}:{node.http_port}").stdout
+    done = herald_run(cluster.folder, "cluster", "status", "--plaintext", "--server", f"http://{node.host}:{node.http_port}")
+    return done.stdout or done.stderr
 
 
 def await_cluster_status(cluster, number, text):

@@ -94,7 +94,7 @@ class Site:
         """Follows a refusal to the node that it names. Returns the node that has accepted."""
         done = self.try_recovery(number)
         if done.returncode != 0:
-            assert done.returncode == 1, done
+            assert done.returncode == 1 and "has more changes" in done.stderr, done
             (number,) = (one for one in range(len(self.disks)) if f"{self.label(one)} has more changes" in done.stderr)
             done = self.try_recovery(number)
         assert done.returncode == 0, done

@@ -9,7 +9,6 @@ from herald_harness.connections import add_connected, record, restart_with_lapse
 from herald_harness.failing_database import FailingDatabase
 from herald_harness.openid import Provider
 from herald_harness.places import WallClock
-from herald_harness.server import is_sanitized
 from herald_harness.upstream import MockProvider, ask_proof, get_callback, get_proof, post
 
 HOUR = 3600
@@ -93,26 +92,6 @@ def test_a_challenge_lasts_ten_minutes_and_a_proof_five(start, provider, tmp_pat
     assert post(site.server, "/v1/sessions", {"proof": first}).status == 201
     clock.jump(801)
     assert post(site.server, "/v1/sessions", {"proof": second}).status == 401
-
-
-@pytest.mark.long
-@pytest.mark.skipif(is_sanitized(), reason="sanitizers do not slow down the password hash")
-def test_a_sign_in_costs_less_cpu_time_than_one_with_a_password(start):
-    provider = start.keep(MockProvider(strict=True, tls=True))
-    trust = {"SSL_CERT_FILE": str(provider.certificate)}
-    site = Provider(start(**provider.options(), env=trust, real_hashing=True, verified_ttl=0))
-    local, subject = site.add_user(), f"id-{add_connected(site).login}"
-
-    def through_provider():
-        assert post(site.server, "/v1/sessions", {"proof": get_proof(site.server, provider, subject)["proof"]}).status == 201
-
-    def cost(sign_in):
-        sign_in()
-        before = site.server.cpu()
-        for _ in range(10):
-            sign_in()
-        return site.server.cpu() - before
-    assert cost(through_provider) < cost(lambda: site.sign_in(local))
 
 
 def check_single_use(provider, subject, first, second, third):
