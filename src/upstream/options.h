@@ -2,16 +2,16 @@
 #pragma once
 
 #include "base/buf.h"
+#include "wire/change_extension.h"
 
-#define UPSTREAM_ISSUER_MAX 255 // bytes, as all sizes here
-#define UPSTREAM_SECRET_MAX 1024
-#define UPSTREAM_CLAIM_MAX  255 // a claim's name, or CLAIM=VALUE
+#define UPSTREAM_SECRET_MAX 1024 // bytes
+#define UPSTREAM_CLAIM_MAX  255  // a claim's name, or CLAIM=VALUE
 
 struct upstream_options {
-    char issuer[UPSTREAM_ISSUER_MAX + 1]; // the option `provider`; empty if the server has no provider
+    char issuer[CHANGE_ISSUER_MAX + 1]; // the option `provider`; empty if the server has no provider
     char client_id[256];
     char require[UPSTREAM_CLAIM_MAX + 1]; // CLAIM=VALUE or `everybody`
-    char name[UPSTREAM_ISSUER_MAX + 1];   // In upstream_options(), the default is the issuer's host.
+    char name[CHANGE_ISSUER_MAX + 1];     // In upstream_options(), the default is the issuer's host.
     char subject[UPSTREAM_CLAIM_MAX + 1]; // the name of the claim that identifies a user
     unsigned second_factor;               // 1 if the provider enforces a second factor
     int64_t lapse_ms;

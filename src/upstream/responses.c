@@ -151,7 +151,7 @@ static enum upstream_verdict conclude(const struct upstream_signin *signin, stru
     if (signin->user.subject[0] != '\0') return UPSTREAM_OK;
     return refuse(UPSTREAM_WRONG, err,
                   "the claim %s is missing, or is not one line of at most %d bytes (option provider_subject)",
-                  signin->options->subject, UPSTREAM_SUBJECT_MAX);
+                  signin->options->subject, CHANGE_SUBJECT_MAX);
 }
 
 enum upstream_verdict upstream_read_userinfo(struct upstream_signin *signin, unsigned status, struct str body,

@@ -8,9 +8,8 @@
 #include "wire/change.h"
 #include "wire/email.h"
 
-#define UPSTREAM_URL_MAX     1024 // bytes of an endpoint's URL
-#define UPSTREAM_SUBJECT_MAX 255  // bytes
-#define UPSTREAM_SKEW_MS     300000
+#define UPSTREAM_URL_MAX 1024 // bytes of an endpoint's URL
+#define UPSTREAM_SKEW_MS 300000
 
 #define UPSTREAM_CLIENT_REFUSED                                                                              \
     "the provider refuses provider_client_id, or the secret in provider_secret_file"
@@ -34,7 +33,7 @@ struct upstream_metadata {
 
 // Every text is one line of UTF-8. All but `subject` may be empty.
 struct upstream_user {
-    char subject[UPSTREAM_SUBJECT_MAX + 1];
+    char subject[CHANGE_SUBJECT_MAX + 1];
     char name[CHANGE_NAME_MAX + 1];
     char email[CHANGE_EMAIL_MAX + 1];    // a valid address
     char username[CHANGE_EMAIL_MAX + 1]; // preferred_username
@@ -51,7 +50,7 @@ struct upstream_signin {
 
     struct upstream_user user; // It is valid after UPSTREAM_OK.
     struct buf access_token;   // Only UPSTREAM_NEEDS_USERINFO sets it. The caller wipes it.
-    char sub[UPSTREAM_SUBJECT_MAX + 1];
+    char sub[CHANGE_SUBJECT_MAX + 1];
     bool has_claim;
     bool invalid_client; // The token endpoint has sent exactly this error.
 };

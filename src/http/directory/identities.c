@@ -157,9 +157,7 @@ static bool take_expiry(struct call *call, const struct field *field, unsigned s
 
 // No provider pads a subject, so whitespace around it comes from pasting.
 static bool is_subject(struct str text) {
-    for (size_t i = 0; i < text.len; i++)
-        if ((unsigned char)text.ptr[i] < 0x20 || text.ptr[i] == 0x7f) return false;
-    return text.len > 0 && text.len <= CHANGE_SUBJECT_MAX && text.ptr[0] != ' ' &&
+    return text.len > 0 && text.len <= CHANGE_SUBJECT_MAX && text_is_one_line(text) && text.ptr[0] != ' ' &&
            text.ptr[text.len - 1] != ' ';
 }
 

@@ -300,7 +300,7 @@ static void on_discovered(struct http_post *post) {
 
 static void start_check(void) {
     struct str issuer = str_of(upstream_options()->issuer);
-    char url[UPSTREAM_ISSUER_MAX + sizeof DISCOVERY_PATH];
+    char url[CHANGE_ISSUER_MAX + sizeof DISCOVERY_PATH];
     if (issuer.ptr[issuer.len - 1] == '/') issuer.len--;
     (void)snprintf(url, sizeof url, "%.*s" DISCOVERY_PATH, (int)issuer.len, issuer.ptr);
     client.check_begun_ms = clock_monotonic_ms();

@@ -30,7 +30,7 @@ struct upstream_challenge {
 struct upstream_proof {
     struct uuid once; // the challenge's single-use ID, which the session must spend
     int64_t at_ms;
-    char subject[UPSTREAM_SUBJECT_MAX + 1];
+    char subject[CHANGE_SUBJECT_MAX + 1];
     char name[CHANGE_NAME_MAX + 1];   // one line, or empty
     char email[CHANGE_EMAIL_MAX + 1]; // a valid address, or empty
     bool email_verified;

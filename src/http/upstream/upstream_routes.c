@@ -23,9 +23,6 @@
 #define RENEWAL_TRUST_MS 300000 // Each check shows as a failed request in the provider's log.
 #define WRITES_MAX       2u     // An account can lapse while its confirmation is on the way.
 
-static_assert(UPSTREAM_SUBJECT_MAX == CHANGE_SUBJECT_MAX && UPSTREAM_ISSUER_MAX == CHANGE_ISSUER_MAX,
-              "a change must hold every subject and issuer");
-
 // call->kept of both routes.
 struct attempt {
     struct upstream_job job; // must be the first field
