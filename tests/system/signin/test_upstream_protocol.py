@@ -94,10 +94,10 @@ def test_every_proof_needs_the_required_claim(site, groups, text):
     assert "claim groups" in line.fields["reason"] and line.fields["provider_user"] == "id-1@example.org"
 
 
-@pytest.mark.parametrize("claim, value", [("iss", "https://other.example"), ("aud", "other"), ("azp", "other"),
-                                          ("nonce", "other"), ("exp", int(time.time()) - 301), ("sub", "x" * 256)])
-def test_a_wrong_id_token_is_refused_by_the_name_of_its_claim(site, claim, value):
-    site[1].id_token = {claim: value}
+@pytest.mark.parametrize("claim", ["iss", "aud", "azp", "nonce", "exp", "sub"])
+def test_a_wrong_id_token_is_refused_by_the_name_of_its_claim(site, claim):
+    wrong = {"iss": "https://other.example", "exp": int(time.time()) - 301, "sub": "x" * 256}
+    site[1].id_token = {claim: wrong.get(claim, "other")}
     refused(site[0], lambda: ask_proof(*site, "id-1"), 401, f"claim {claim} ")
 
 

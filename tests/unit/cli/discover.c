@@ -82,15 +82,15 @@ static void the_saved_token_stays_on_this_machine(void **state) {
     static const struct find far = SOME_A, here = HERE;
     static const struct {
         const char *line;
-        enum default_token token;
         const struct find *find;
+        enum default_token token;
         enum exits outcome;
     } cases[] = {
-        {"herald list users --discover", SAVED_OTHER_TOKEN, &far, EXIT_USAGE},
-        {"herald list users --discover" GIVEN, SAVED_OTHER_TOKEN, &far, EXIT_USAGE},
-        {"herald list users --discover", SAVED_OTHER_TOKEN, &here, EXIT_DONE},
-        {"herald list users --discover --token-file x", SAVED_OTHER_TOKEN, &far, EXIT_DONE},
-        {"herald list users --discover", GIVEN_TOKEN, &far, EXIT_DONE},
+        {"herald list users --discover", &far, SAVED_OTHER_TOKEN, EXIT_USAGE},
+        {"herald list users --discover" GIVEN, &far, SAVED_OTHER_TOKEN, EXIT_USAGE},
+        {"herald list users --discover", &here, SAVED_OTHER_TOKEN, EXIT_DONE},
+        {"herald list users --discover --token-file x", &far, SAVED_OTHER_TOKEN, EXIT_DONE},
+        {"herald list users --discover", &far, GIVEN_TOKEN, EXIT_DONE},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_int_equal(parse_with(cases[i].line, &(struct probes){.token = cases[i].token}, NULL), 0);
