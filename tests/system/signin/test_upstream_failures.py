@@ -54,7 +54,7 @@ def test_a_failed_discovery_is_named_in_the_status_the_log_and_the_response(star
         eventually(lambda words=words: words in challenge(server).json["detail"], f"a challenge says {words}")
         assert words in cause(server)
     provider.recover()
-    assert challenge(server).status == 201
+    eventually(lambda: challenge(server).status == 201, "a challenge succeeds")  # A failing check may still be running.
     await_no_problem(server)
 
 
@@ -175,7 +175,7 @@ def test_a_renewal_does_not_lead_to_a_provider_that_is_down(start, provider):
     eventually(lambda: renew() == 503, "the server notices the outage")
     assert cause(server)
     provider.recover()
-    assert renew() == 201
+    eventually(lambda: renew() == 201, "a renewal succeeds")
 
 
 def send_proofs(start, server, body, count):
