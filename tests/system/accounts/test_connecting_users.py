@@ -148,7 +148,8 @@ def test_a_visitor_cannot_claim_a_subject_on_an_open_server(start, provider):
     assert (response.status, response.json["field"]) == (401, "provider_subject")
 
 
-@pytest.mark.parametrize("subject", ["", "x" * 256, "ü" * 128, " padded", "padded ", "two\nlines", "nul\0", 17, True, ["a"]])
+@pytest.mark.parametrize("subject", ["", "x" * 256, "ü" * 128, " padded", "padded ", "two\nlines", "nul\0", "a\x85b",
+                                     17, True, ["a"]])
 def test_a_malformed_subject_is_refused(site, subject):
     for response in create(site, provider_subject=subject), patch(site, site.lapsed["lena"], {"provider_subject": subject}):
         assert (response.status, response.json["field"]) == (422, "provider_subject")
