@@ -9,6 +9,7 @@ import contextlib
 import os
 import struct
 import subprocess
+import sys
 from pathlib import Path
 
 from . import needs
@@ -61,6 +62,12 @@ class Volume(Tmpfs):
 
     def run(self, *words):
         subprocess.run([*self.under, *words], check=True)
+
+    def fill_for_good(self, database="state.db"):
+        """Also takes the space of the write-ahead log. After fill(), a server still reuses it whenever no reader holds it."""
+        truncate = "sqlite3.connect(sys.argv[1], timeout=30).execute('PRAGMA wal_checkpoint(TRUNCATE)').fetchone()[0]"
+        self.run(sys.executable, "-c", f"import sqlite3, sys; sys.exit({truncate})", self.directory / database)
+        self.fill()
 
     def cover(self, directory):
         """Mounts an empty file system over a directory, only in this namespace. Returns the path by which we reach it."""

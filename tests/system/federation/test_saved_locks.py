@@ -308,7 +308,7 @@ def test_a_lock_stays_saved_while_its_account_cannot_be_stored(start, dial, tmp_
     server = start(**options)
     user = request_lock(dial(server))
     await_saved(disk.inside() / "data", user[0])
-    disk.fill()
+    disk.fill_for_good("data/state.db")
     assert not server.lets_in(*user)
     server.kill()
     disk.empty()

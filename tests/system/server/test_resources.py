@@ -121,20 +121,22 @@ def test_a_full_disk_by_a_limit(start):
 
 def test_a_full_disk(start, tmp_path):
     """ENOSPC, on a file system of its own."""
-    disk = Tmpfs(tmp_path / "disk")
+    disk = start.keep(Volume(tmp_path / "disk", size="2m"))
     server = start(data=disk.directory, under=disk.under, log_level="info", shards=1)
     kept = [server.register()]
     with Http(server) as http:
         assert http.get("/health/ready").status == 200
-        holds_while_full(server, kept, lambda: disk.fill(server))
+        holds_while_full(server, kept, disk.fill_for_good)
         says_that_the_disk_is_full(server, http, tmp_path)
         disk.empty(server)
         assert http.get("/health/ready").status == 200  # at once: nobody has to write before
     kept.append(eventually(lambda: new_account(server), "accounts are stored again"))
     server.wait_log(msg=WORKS)
-    shutil.copytree(disk.inside(server), tmp_path / "copy", ignore=shutil.ignore_patterns("*.sock"))  # the disk ends with the server
-    (tmp_path / "copy").chmod(0o700)
+    disk.fill()
+    kept += register_until(server, lambda account: account is None)  # These accounts reuse the space of the log.
     server.kill()
+    shutil.copytree(disk.inside(server), tmp_path / "copy", ignore=shutil.ignore_patterns("*.sock"))
+    (tmp_path / "copy").chmod(0o700)
     everyone_is_there(start(data=tmp_path / "copy"), kept)
 
 
