@@ -13,7 +13,7 @@ struct texts {
     bool digest;                       // The clear-text password looks like a digest.
     bool drops_password;               // The row has a subject, so its password or hash is left out.
     bool lapsed;                       // The column "disabled" has LIST_LAPSED.
-    bool drops_factor;                 // The row has a second factor.
+    bool drops_factor;                 // The row has a second factor, so its password or hash is left out.
     enum list_id dropped_id;
     bool invalid;         // The caller has already set the error that refuses the row.
     bool own;             // The row is a JSON line from `herald export`.

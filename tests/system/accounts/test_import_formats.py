@@ -257,10 +257,21 @@ def test_a_keycloak_realm_warns_of_lost_ids_and_second_factors_and_skips_service
         factors = "".join(line for line in report.splitlines() if "second factor" in line)
         assert [login in factors for login in (plain, app, key, listed)] == [False, True, True, True]
         assert report.count("--columns uuid=id") == 1 and f"service-account-{client} is a bot or a service account" in report
-    assert importer.user(f"service-account-{client}") is None and importer.signs_in(app, keycloak.PASSWORD)
+    assert importer.user(f"service-account-{client}") is None and importer.signs_in(plain, keycloak.PASSWORD)
     # Existing accounts lose nothing.
     assert not re.search("second factor|--columns uuid", importer.report(text, name="realm.json"))
     assert "--columns uuid" not in importer.report(f"id,login\n{uuid.uuid4()},{new_name()}\n", "preview")
+
+
+def test_a_user_with_a_second_factor_arrives_without_the_password(importer):
+    app, key, clear, hashed, plain = (new_name() for _ in range(5))
+    report = importer.report(keycloak.realm(keycloak.user(app, "otp"), keycloak.user(key, "webauthn")), name="realm.json")
+    report += importer.report(f"login,totp,password,password_hash\n{clear},yes,Tulip-4471,\n{plain},no,Tulip-4471,\n"
+                              f"{hashed},true,,$apr1$pepper12$Xj4T3bTugGHJgrFdwjKiw/\n")
+    for login, password in (app, keycloak.PASSWORD), (key, keycloak.PASSWORD), (clear, "Tulip-4471"), (hashed, "Tulip-4471"):
+        assert importer.user(login) and not importer.signs_in(login, password)
+        assert re.search(f"{login}.* link", report)
+    assert importer.signs_in(plain, "Tulip-4471") and plain not in report
 
 
 def test_a_dropped_sub_is_reported_with_the_option_that_keeps_it(importer):

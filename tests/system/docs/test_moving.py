@@ -87,12 +87,12 @@ def test_applications_recognize_the_users_after_the_import(paste, provider, tmp_
 
 
 def test_applications_recognize_the_users_of_a_keycloak_realm(paste, provider, tmp_path):
-    nora = keycloak.user("nora", "otp", groups=["/family", "/staff/sales"])
+    nora = keycloak.user("nora", groups=["/family", "/staff/sales"])
     (tmp_path / "export").mkdir()
     (tmp_path / "export/acme-realm.json").write_text(
-        keycloak.realm(nora, keycloak.service_account("wiki"), keycloak.user("tim", enabled=False, emailVerified=False)))
+        keycloak.realm(nora, keycloak.service_account("wiki"), keycloak.user("tim", "otp", enabled=False, emailVerified=False)))
     done = paste("import export/acme-realm.json")
-    assert done.stdout.startswith("created 2, already present 0, skipped 1,") and "not imported: nora;" in done.stderr
+    assert done.stdout.startswith("created 2, already present 0, skipped 1,") and "not imported: tim;" in done.stderr
     assert "--columns" not in done.stderr and "look like a status" not in done.stderr
     claims = claims_of(provider, "nora", keycloak.PASSWORD)
     assert (claims["sub"], claims["email"], claims["name"]) == (nora["id"], "nora@example.org", "Nora Veen")

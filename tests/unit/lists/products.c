@@ -193,7 +193,8 @@ static void keycloak(void **state) {
 }
 
 #define CREDENTIAL(secret, about)                                                                            \
-    "{\"users\":[{\"username\":\"ann\",\"credentials\":[{\"type\":\"otp\",\"secretData\":\"{}\"},{\"type\":" \
+    "{\"users\":[{\"username\":\"ann\",\"credentials\":[{\"type\":\"password-history\",\"secretData\":\"{}"  \
+    "\"},{\"type\":"                                                                                         \
     "\"password\","                                                                                          \
     "\"secretData\":\"" secret "\",\"credentialData\":\"" about "\"}]}]}"
 
