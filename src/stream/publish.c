@@ -129,12 +129,36 @@ static enum publish_status may_publish_publicly(struct shard *shard, const struc
     return member < 0 ? PUBLISH_NO_MEMORY : member == 0 || seat->muted ? PUBLISH_NO_SPEAKER : PUBLISH_DONE;
 }
 
+// Activity Streams gives a message's audience as IRIs or objects, which Herald does not interpret.
+static bool is_plain_name(const struct value *value) {
+    struct str text = value_text(value);
+    const char *colon = text.len > 0 ? memchr(text.ptr, ':', text.len) : NULL;
+    struct str scheme = {text.ptr, colon != NULL ? (size_t)(colon - text.ptr) : 0};
+    return (value_kind(value) == VALUE_TEXT || value_kind(value) == VALUE_NUMBER) &&
+           !str_equal_text(text, "Public") && !text_has("acct as did http https mailto tag urn", scheme);
+}
+
+// Returns whether the sender seems to mean a text for a room or a user. In data without a text, such as a
+// move in a game, `to` and `room` have other meanings.
+static bool names_recipient(const struct value *activity) {
+    struct value_walk fields = value_walk(activity);
+    bool has_text = false, has_name = false;
+    for (const struct value *value; (value = value_next(&fields)) != NULL;) {
+        has_text |= text_has("activity body content contentMap message object text", fields.name);
+        if (!text_has("room to with", fields.name)) continue;
+        struct value_walk items = value_walk(value_kind(value) == VALUE_ARRAY ? value : NULL);
+        for (; value != NULL; value = value_next(&items)) has_name |= is_plain_name(value);
+    }
+    return has_text && has_name;
+}
+
 static enum publish_progress publish_public(struct shard *shard, const struct sender *sender,
                                             const struct message *request) {
     struct hub *hub = shard->hub;
     struct key_claim claim = {0};
     // The protocol lets clients that did not ask for rooms send any extra field, even `to`.
-    if (request->has_to && room_subscription_of(sender->subscriber) != NULL)
+    if (room_subscription_of(sender->subscriber) != NULL &&
+        (request->has_to || names_recipient(request->activity)))
         return publish_finish(sender, request, PUBLISH_MISADDRESSED);
     if (request->has_files && room_subscription_of(sender->subscriber) != NULL)
         return publish_finish(sender, request, PUBLISH_BAD_FILES);
@@ -243,22 +267,13 @@ static enum publish_progress publish_checked(struct shard *shard, const struct s
     return publish(shard, sender, request);
 }
 
-// Returns whether a request body is a protocol message for a room, sent by mistake in place of an activity.
-static bool is_room_envelope(const struct value *body) {
-    struct str command = value_member_text(body, "command");
-    return (str_equal_text(command, "ROOM_MESSAGE") || str_equal_text(command, "ACTIVITY_MESSAGE")) &&
-           (value_kind(value_member(body, "to")) > VALUE_NULL ||
-            value_kind(value_member(body, "with")) > VALUE_NULL) &&
-           value_member(body, "activity") != NULL;
-}
-
 // Sets request->activity. An activity that is too long fails with ERR_LIMIT.
 static int parse_activity(struct shard *shard, struct message *request, struct str text, struct err *err) {
     if (activity_parse(shard->parser, text, request, err) != 0) return -1;
-    if (request->command == COMMAND_ACTIVITY_MESSAGE && is_room_envelope(request->activity))
+    if (request->command == COMMAND_ACTIVITY_MESSAGE && names_recipient(request->activity))
         return err_set(err, ERR_INVALID,
-                       "this room message would be published publicly; post only its activity, with ?to=ROOM "
-                       "in the URL");
+                       "the message has `to`, `with` or `room`, but would be public; add ?to=ROOM or "
+                       "?with=LOGIN to the URL, or rename that field to publish to everybody");
     buf_truncate(&shard->frame, 0);
     if (text.len + SHORTEST_ENVELOPE <= shard->settings.max_message) return 0;
     if (value_write(shard->parser, request->activity, &shard->frame) != 0)

@@ -37,7 +37,8 @@ struct stream;
       TRANSLATABLE(                                                                                          \
           "the message is not yours, was published on another server, was already deleted or is too old"))   \
     X(MISADDRESSED, "field_invalid",                                                                         \
-      "ACTIVITY_MESSAGE is public and has no `to` or `with` field; send ROOM_MESSAGE to publish to a room")  \
+      "ACTIVITY_MESSAGE is public, but this one names a recipient; send ROOM_MESSAGE to publish to a room, " \
+      "or rename the field `to`, `with` or `room`")                                                          \
     X(FORBIDDEN, "forbidden",                                                                                \
       TRANSLATABLE("your credentials do not allow this; sign in with an account that may do it"))            \
     X(NO_DIRECT, "forbidden",                                                                                \

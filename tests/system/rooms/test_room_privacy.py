@@ -43,6 +43,30 @@ def test_a_public_message_that_names_a_room_is_refused(start, school):
     assert outsider.expect("ACTIVITY_BROADCAST")["activity"]["n"] == "plain"
 
 
+def test_a_text_that_names_a_recipient_inside_the_message_is_not_published_publicly(start, school):
+    server, user = school.server, school["x"].user
+    outsider, tcp = server.anonymous(), start.keep(Pupil(server, school["x"]))
+    private = [{"text": "private", "to": "ann"}, {"type": "Note", "content": "private", "room": "7b"},
+               {"message": "private", "with": "ann"}, {"content": "private", "to": 7},
+               {"type": "Create", "object": {"content": "private"}, "to": ["https://app.example/ann", "@lunch"]}]
+    public = [{"from": "e2", "to": "e4"}, {"room": "kitchen", "degrees": 21}, {"text": "hello", "to": None},
+              {"content": "hello", "to": "https://www.w3.org/ns/activitystreams#Public"},
+              {"content": "hello", "to": ["Public", "as:Public", {"type": "Person", "name": "Ann"}]}]
+    with Http(server) as http:
+        for number, activity in enumerate(private, 1):
+            answer = http.post("/v1/activities", activity, user=user)
+            assert answer.status == 400 and "?to=ROOM or ?with=LOGIN" in answer.json["detail"], activity
+            tcp.send(tcp.line(0) | {"activity": activity})
+            tcp.is_refused("field_invalid", number)
+        assert http.post("/v1/activities?to=7b", private[0], user=user).status == 202
+        for activity in public:
+            assert http.post("/v1/activities", activity, user=user).status == 202
+            assert outsider.expect("ACTIVITY_BROADCAST")["activity"] == activity | {"authenticated_user": "x"}
+    plain = start.keep(Pupil(server, school["x"], tabs=b"\t\t\t\n"))  # The original protocol broadcasts any object.
+    plain.says("plain", text="hello", room="7b")
+    assert outsider.expect("ACTIVITY_BROADCAST")["activity"]["n"] == "plain"
+
+
 def test_an_ended_session_gets_401_only_when_it_asks_for_rooms(start, school):
     server = school.server
     with Http(server) as http:
