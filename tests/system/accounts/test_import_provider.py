@@ -114,6 +114,22 @@ def test_an_existing_account_is_connected_only_by_an_update_with_its_uuid(import
     assert importer.report(text.replace(subject, ""), "update") == "" and importer.user(login)["provider_subject"] == subject
 
 
+@pytest.mark.parametrize("kind", ["csv", "jsonl"])
+def test_an_old_export_does_not_reconnect_a_disconnected_account(importer, provider, kind):
+    subject, name = new_subject(), f"a.{kind}"
+    login = importer.add(provider_subject=subject)
+    lines = Site(importer.server, importer.home).by_hand("user", "export", "--format", kind).splitlines(keepends=True)
+    text = "".join(line for line in lines if login in line or line.startswith("login,"))
+    importer.modify(login, provider_subject=None)
+    importer.modify(login, password=PASSWORD)
+    for options in ["update"], []:
+        report = predicted(importer, text, *options, name=name)
+        assert "provider_subject" not in importer.user(login) and importer.signs_in(login, PASSWORD)
+        assert "empty the line's provider_issuer" in report
+    predicted(importer, text.replace(provider.issuer, ""), "update", name=name)
+    assert importer.user(login)["provider_subject"] == subject
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("way", ["command", "http"])
 def test_an_edited_export_moves_accounts_to_a_new_provider_and_revives_none(way, start, provider, home, tmp_path):
