@@ -184,6 +184,11 @@ int account_status_of(const struct str texts[COLUMN_COUNT], bool loose, enum acc
     if (disabled < 0) return unclear(err, "disabled", "neither yes nor no");
     if (deleted < 0) return unclear(err, "deleted", "neither yes nor no");
     if (enabled < 0) return unclear(err, "enabled", "neither yes nor no");
+    if (!loose && str_equal_text(texts[COLUMN_STATUS], ACCOUNT_STATUS_HIDDEN))
+        return err_set(
+            err, ERR_INVALID,
+            "the status is unknown, so this user may be disabled; export the users as an admin, or "
+            "add --columns status= to create all of them enabled");
     if (read_status(texts[COLUMN_STATUS], loose, standing))
         return unclear(err, "status", "not a known account status");
     if (deleted) *standing = ACCOUNT_STATUS_DELETED;

@@ -3,6 +3,9 @@
 
 #include "lists/columns.h"
 
+// Only admins see who is disabled, so the exports of other users have this status.
+#define ACCOUNT_STATUS_HIDDEN "unknown"
+
 enum account_status {
     ACCOUNT_STATUS_FREE,     // the user can log in
     ACCOUNT_STATUS_DISABLED, // the user is temporarily or permanently blocked

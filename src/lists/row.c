@@ -2,6 +2,7 @@
 #include "lists/row.h"
 
 #include "base/expiry_date.h"
+#include "lists/account_status.h"
 #include "lists/csv.h"
 #include "lists/record.h"
 #include "lists/subject_cell.h"
@@ -193,7 +194,9 @@ static int write_cell(struct buf *out, const struct value *identity, const char 
 int row_write(struct buf *out, const struct value *identity, const struct row_columns *columns) {
     int status = 0;
     for (size_t i = 0; i < columns->count && !status; i++)
-        status = write_cell(out, identity, columns->names[i], i == 0);
+        status = columns->hides_status && text_has("disabled status", str_of(columns->names[i]))
+                     ? csv_write(out, STR(ACCOUNT_STATUS_HIDDEN), i == 0)
+                     : write_cell(out, identity, columns->names[i], i == 0);
     return status || buf_append_text(out, "\r\n") ? -1 : 0;
 }
 

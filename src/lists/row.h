@@ -13,7 +13,8 @@
 struct row_columns {
     const char *names[ROW_COLUMNS_MOST];
     size_t count;
-    bool read_only; // They include last_active, has_password or second_factors, which are never a default.
+    bool read_only;    // They include last_active, has_password or second_factors, which are never a default.
+    bool hides_status; // The columns `disabled` and `status` get ACCOUNT_STATUS_HIDDEN.
 };
 // These functions use bit masks of the optional CSV columns: email, email_verified, disabled, admin, groups,
 // bot, guest, provider_subject, provider_issuer, account_expires_at and the user attributes.

@@ -228,7 +228,7 @@ def test_exports_and_the_mirror_carry_the_names_to_another_server(start, home, t
     plain = source.add_user(name="Ann Lee")
     assert run("export", "--format", "csv").stdout.splitlines()[0] == usual
     partial = source.add_user(name="Bob", first_name="=Robert")
-    assert run("export", "--format", "csv", HERALD_TOKEN=None).stdout.splitlines()[0] == f"{usual},first_name,last_name"
+    assert run("export", "--format", "csv", HERALD_TOKEN=None).stdout.splitlines()[0] == f"{usual},first_name,last_name,status"
     run("export", tmp_path / "users.csv")
     run("export", tmp_path / "users.jsonl")
     run("mirror", tmp_path / "mirror", "--once")

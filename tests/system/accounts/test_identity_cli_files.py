@@ -607,7 +607,7 @@ def test_what_is_exported_can_be_imported(start, home, tmp_path):
     herald_run(home, "import", path, HERALD_SERVERS=url(server), HERALD_TOKEN=token)
     for kind in ("csv", "jsonl"):
         out = tmp_path / f"out.{kind}"
-        done = herald_run(home, "export", out, HERALD_SERVERS=url(server))
+        done = herald_run(home, "export", out, HERALD_SERVERS=url(server), HERALD_TOKEN=token)
         assert "passwords are not exported" in done.stderr
         assert done.returncode == DONE and re.search(r"1,200 users, [\d,]+/s", done.stderr)
         assert out.stat().st_mode & 0o777 == 0o600

@@ -329,7 +329,21 @@ def test_a_csv_export_and_the_mirror_have_a_column_for_every_value_in_use(start,
     assert "have a value: admin;" in here.run("export", "--format", "csv").stderr
     assert "have a value: email_verified, disabled, admin, groups;" in here.run(
         "export", "--format", "csv", "--columns", "login,email").stderr
-    assert "creates every user enabled" in here.run("export", HERALD_TOKEN=None).stderr
+    assert "which users are disabled" in here.run("export", HERALD_TOKEN=None).stderr
+
+
+def test_an_export_without_an_admins_rights_creates_no_disabled_user_as_enabled(start, home):
+    here, there = Site(start(), home), Site(start(), home)
+    leaver = here.add(disabled=True)
+    for name, words in ("a.jsonl", []), ("a.csv", []), ("chosen.csv", ["--columns", "login,disabled"]):
+        assert here.run("export", home / name, *words, HERALD_TOKEN=None).returncode == DONE
+        done = there.run("import", home / name)
+        assert done.returncode == REFUSED and (words or "export the users as an admin" in done.stderr), done
+        (line,) = there.api("POST", f"/v1/import?file={name}", (home / name).read_bytes())["lines"]
+        assert line["why"] in done.stderr and there.api("GET", "/v1/identities")["identities"] == []
+    assert there.run("import", home / "a.csv", "--columns", "status=").returncode == DONE
+    assert there.run("import", home / "a.jsonl", "--columns", "status=").returncode == DONE
+    assert [user["login"] for user in there.api("GET", "/v1/identities")["identities"]] == [leaver]
 
 
 def test_an_export_with_settings_carries_mutes_speakers_and_empty_groups(start, home):
