@@ -54,7 +54,7 @@ static const struct {
     [COLUMN_GROUPS] = {"groups",
                        "groups, group, group names, groups_obj, cohort, class, memberOf, Gruppen, Gruppe, "
                        "Klasse, groupes, groupe, classe, grupos, grupo, clase"},
-    [COLUMN_EXPIRES] = {"account_expires_at", "account_expires_at"},
+    [COLUMN_EXPIRES] = {"account_expires_at", "account_expires_at, accountExpires, shadowExpire"},
     [COLUMN_GUEST] = {"guest", "guest, is guest, guest user, guest account"},
     [COLUMN_SUBJECT] = {"provider_subject", "provider_subject"},
     [COLUMN_ADMIN] = {"admin", "admin"},
@@ -418,6 +418,8 @@ static int find_columns(const struct columns_choice *args, const struct headings
                                 : i < COLUMN_ADMIN && find_known(known[i].names, all, at, err))
             return -1;
     }
+    columns->expiry_ticks = is_listed(all, columns->at[COLUMN_EXPIRES], "accountExpires");
+    columns->expiry_days = is_listed(all, columns->at[COLUMN_EXPIRES], "shadowExpire");
     settle_standing(args, all, columns);
     find_past(args, all, columns);
     if (!args->given[COLUMN_LOGIN] && find_logins(args, all, columns, err)) return -1;

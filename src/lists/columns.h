@@ -25,7 +25,7 @@ enum column {
     COLUMN_DELETED,
     COLUMN_STATUS,  // a word such as "active" or "suspended"
     COLUMN_GROUPS,  // a file may have several of these
-    COLUMN_EXPIRES, // has only one heading, because a column "expires" may be about a membership or a card
+    COLUMN_EXPIRES, // not "expires", because that column may be about a membership or a card
     COLUMN_GUEST,
     COLUMN_SUBJECT, // connects the account to the upstream provider
     COLUMN_ADMIN, // used only in Herald's exports or with --columns, so that no admin is created by accident
@@ -99,11 +99,13 @@ struct column_places {
         size_t totp;   // The user has an authenticator app.
         size_t client; // The user is the service account of the client in this column.
     } keycloak;
-    bool lone_uuid; // The column uuid may be another product's, so only its valid values count.
-    bool bare_id;   // The ID column is headed just "id".
-    bool ambiguous; // Several columns could be the login, and the admin must choose.
-    bool loose;     // the status column may instead hold a state or province
-    bool mixed;     // the password column may also contain hashes
+    bool expiry_ticks; // The expiry column is Active Directory's, which counts 100 ns from 1601.
+    bool expiry_days;  // The expiry column is that of /etc/shadow, which counts days from 1970.
+    bool lone_uuid;    // The column uuid may be another product's, so only its valid values count.
+    bool bare_id;      // The ID column is headed just "id".
+    bool ambiguous;    // Several columns could be the login, and the admin must choose.
+    bool loose;        // the status column may instead hold a state or province
+    bool mixed;        // the password column may also contain hashes
 };
 
 // The parsed --columns option, which maps fields to headings. An empty heading means that the field is not

@@ -193,8 +193,8 @@ static void detect_lines(struct list *reader, const char *name) {
         count_bytes(third, "0123456789") == third.len)
         err_set(&reader->failure, ERR_INVALID,
                 "this is a Unix %s file, which includes system accounts; extract the users who have a "
-                "password with: "
-                "grep '^[^:]*:[$]' /etc/shadow | cut -d: -f1,2 > users.htpasswd",
+                "password with: awk -F: -v OFS=, 'NR==1 {print \"login,password_hash,shadowExpire\"} "
+                "$2~/^[$]/ {print $1,$2,$8}' /etc/shadow > users.csv",
                 colons == SHADOW_COLONS ? "shadow" : "passwd");
     else if (has_ending(name, "htpasswd") ||
              (colons <= 2 && (kind == PASSWORD_HASH || kind == PASSWORD_LOCKED)))

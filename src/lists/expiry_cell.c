@@ -1,16 +1,46 @@
 // Reads an expiry date from a cell. See expiry_cell.h.
 #include "lists/expiry_cell.h"
 
-int expiry_cell_parse(struct str text, int64_t *expires_ms, struct err *err) {
+#define SHADOW_NEVER 99999u // Tools write this number of days for "never".
+#define TICKS_PER_S  10000000u
+#define TICKS_1970_S INT64_C(11644473600)
+
+static int parse_date(struct str text, int64_t *expires_ms, struct err *err) {
     struct time_text time;
     struct err why;
-    *expires_ms = 0;
-    if (str_equal_caseless(text, STR("never"))) return 0;
+    if (str_equal_caseless(text, STR("never"))) return 1;
     if (time_text_parse(text, &time, &why) == 0) {
         // Spreadsheets and databases write a date as midnight without a time zone.
         if (time.has_date && !time.has_zone && time.utc_ms % TIME_DAY_MS == 0) time.has_time = false;
-        if (expiry_of_time(&time, expires_ms, &why) == 0) return 0;
+        if (expiry_of_time(&time, expires_ms, &why) == 0) return 1;
     }
     return err_set(err, ERR_INVALID, "account_expires_at: %s; date cells in an xlsx or ods file also work",
                    why.text);
+}
+
+// A number for "never" is the directory's default, so it must not remove a date that an admin has set in Herald. In
+// shadowExpire, 0 can mean "never" or "expired", and 1 is the usual way to disable an account.
+static int parse_directory(struct str text, bool days, int64_t *expires_ms) {
+    uint64_t number;
+    if (str_equal_text(text, "-1")) return 0;
+    if (!text_parse_u64(text, &number)) return parse_date(text, expires_ms, NULL);
+    if (days ? number >= SHADOW_NEVER : number == 0) return 0;
+    int64_t ms =
+        days ? (int64_t)number * TIME_DAY_MS - 1000 : ((int64_t)(number / TICKS_PER_S) - TICKS_1970_S) * 1000;
+    if (days ? number == 0 : ms < EXPIRY_MIN_MS) return -1;
+    if (ms > EXPIRY_MAX_MS) return 0;
+    *expires_ms = ms < EXPIRY_MIN_MS ? EXPIRY_MIN_MS : ms;
+    return 1;
+}
+
+int expiry_cell_parse(struct str text, const struct column_places *columns, int64_t *expires_ms,
+                      struct err *err) {
+    *expires_ms = 0;
+    if (text.len == 0) return 0;
+    if (!columns->expiry_days && !columns->expiry_ticks) return parse_date(text, expires_ms, err);
+    int result = parse_directory(text, columns->expiry_days, expires_ms);
+    if (result >= 0) return result;
+    return err_set(err, ERR_INVALID,
+                   "the expiry date is unclear; write a date such as 2027-07-31 or -1 for never, or ignore "
+                   "the column with --columns account_expires_at=");
 }

@@ -204,7 +204,7 @@ static int take_member(enum column column, const struct members *members, size_t
                (column == COLUMN_FIRST || column == COLUMN_LAST)) {
         texts->drops_attribute = true;
         return 0;
-    } else if (kind != VALUE_TEXT) {
+    } else if (kind != VALUE_TEXT && !(kind == VALUE_NUMBER && column == COLUMN_EXPIRES)) {
         return err_set(err, ERR_INVALID, "the %s must be a string", record_thing(column));
     } else if (members->several[at] && (column == COLUMN_LOGIN || column == COLUMN_PASSWORD)) {
         return err_set(err, ERR_INVALID, "the record has more than one %s; keep only one",

@@ -2,11 +2,15 @@
 
 import csv
 import json
+import re
+import subprocess
 
 import pytest
 from herald_harness import Http, control, new_name
+from herald_harness.clock import Deadline
 from herald_harness.command import DONE, herald_run, url
 from herald_harness.importer import Importer
+from herald_harness.server import ROOT
 from herald_harness.workbooks import inline, ods, paragraphs, xlsx
 
 pytestmark = pytest.mark.open
@@ -29,7 +33,7 @@ def state(importer, login):
 
 def test_only_the_exported_or_a_chosen_column_is_read(importer):
     first, second = new_name(), new_name()
-    importer.report(f"login,expires,expires_at,accountExpires\n{first},{PAST},{PAST},{PAST}\n")
+    importer.report(f"login,expires,expires_at,passwordExpires\n{first},{PAST},{PAST},{PAST}\n")
     assert state(importer, first) == ("", False)
     importer.report(f"{HEADING}{first},{PAST}\n", "update", columns="account_expires_at=")
     assert state(importer, first) == ("", False)
@@ -38,6 +42,50 @@ def test_only_the_exported_or_a_chosen_column_is_read(importer):
     records = [{"login": second}, {"login": first, "until": NOON}, {"login": new_name(), "until": True}]
     assert "must be a string" in importer.report(json.dumps(records), "update", name="a.json", columns="account_expires_at=until")
     assert [state(importer, first), state(importer, second)] == [(NOON, False), ("", False)]
+
+
+def ldif(attributes):
+    return "".join(f"dn: uid={login},dc=example\nuid: {login}\n{attribute}\n\n" for login, attribute in attributes.items())
+
+
+def test_accounts_expire_as_in_their_directory(importer):
+    states = {"shadowExpire: 18475": (PAST, True), "shadowExpire: 1": ("2000-01-01T00:00:00.000Z", True),
+              "shadowExpire: 84006": ("2199-12-31", False), "shadowExpire: -1": ("", False), "shadowExpire: 99999": ("", False),
+              "accountExpires: 132407135990000000": (PAST, True), "accountExpires: 441348912000000000": (NOON, False),
+              "accountExpires: 0": ("", False), "accountExpires: 9223372036854775807": ("", False)}
+    attributes = {new_name(): attribute for attribute in states}
+    assert importer("users.ldif", ldif(attributes))[0]
+    assert {attribute: state(importer, login) for login, attribute in attributes.items()} == states
+    number, date = new_name(), new_name()
+    records = [{"login": number, "accountExpires": 132407135990000000}, {"login": date, "accountExpires": PAST}]
+    assert importer("users.json", json.dumps(records))[0] and state(importer, number) == state(importer, date) == (PAST, True)
+
+
+def test_an_unclear_expiry_of_a_directory_is_refused_with_the_remedy(importer):
+    attributes = {new_name(): one for one in ("shadowExpire: 0", "accountExpires: 46599", "accountExpires: 1.32407E+17")}
+    assert importer.report(ldif(attributes), name="a.ldif").count("--columns account_expires_at=\n") == len(attributes)
+    assert not any(importer.user(login) for login in attributes)
+    assert importer("a.ldif", ldif(attributes), "account_expires_at=")[0]
+
+
+def test_an_update_from_a_directory_disables_expired_users_and_removes_no_date(importer):
+    leaver, intern = importer.add(), importer.add(expires_at=FUTURE)
+    importer.report(ldif({leaver: "shadowExpire: 18475", intern: "accountExpires: 0"}), "update", name="a.ldif")
+    assert [state(importer, leaver), state(importer, intern)] == [(PAST, True), (FUTURE, False)]
+    importer.report(f"login,Account expires\n{intern},never\n", "update", columns="account_expires_at=Account expires")
+    assert state(importer, intern) == ("", False)
+
+
+def test_the_command_for_a_shadow_file_keeps_expiry_dates(importer, tmp_path):
+    active, expired, system = new_name(), new_name(), new_name()
+    hashed = "$apr1$pepper12$Xj4T3bTugGHJgrFdwjKiw/"
+    shadow = f"{active}:{hashed}:18000:0:99999:7:::\n{system}:*:18000:0:99999:7:::\n{expired}:{hashed}:18000:0:99999:7::18475:\n"
+    (tmp_path / "shadow").write_text(shadow)
+    (command, name), = re.findall(r"(?m)^(.* /etc/shadow .*> (.*))$", (ROOT / "docs/reference/import-formats.md").read_text())
+    assert command in importer("shadow", shadow)[1]
+    subprocess.run(["sh", "-ec", command.replace("/etc/", "")], cwd=tmp_path, timeout=Deadline().seconds, check=True)
+    assert importer(name, (tmp_path / name).read_text())[0]
+    assert state(importer, expired) == (PAST, True) and importer.signs_in(active, "Tulip-4471") and not importer.user(system)
 
 
 def test_a_date_is_understood_or_refused_with_its_line_and_cause(importer):
