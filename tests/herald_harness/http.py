@@ -4,6 +4,7 @@ strictly. Every answer to a request of the API is held against docs/openapi.yaml
 import base64
 import functools
 import json
+import os
 import re
 import socket
 from pathlib import Path
@@ -283,7 +284,11 @@ def control(server, **question):
     """Asks over the control socket."""
     with socket.socket(socket.AF_UNIX) as sock:
         sock.settimeout(Deadline().seconds)
-        sock.connect(str(Path(server.directory) / "control.sock"))
+        folder = os.open(server.directory, os.O_PATH)  # The directory's own path can be too long for a socket address.
+        try:
+            sock.connect(f"/proc/self/fd/{folder}/control.sock")
+        finally:
+            os.close(folder)
         sock.sendall(json.dumps(question).encode() + b"\n")
         data = b""
         while not data.endswith(b"\n"):
