@@ -59,13 +59,13 @@ int replay_admin(struct replay *replay, const struct named *named) {
                        both.restored.login);
 }
 
-static int list_modification(struct replay *replay, const struct account *account, const char *option,
-                             const char *value, const char *more, const char *what) {
+int replay_list_modification(struct replay *replay, const char *login, const char *option, const char *value,
+                             const char *more, const char *what) {
     struct buf options = {0};
     int rc = replay_option(&options, option, value) || buf_append_text(&options, more)
                  ? replay_out_of_memory(replay)
-                 : replay_list(replay, (struct undo){"user modify", {account->login}, buf_str(&options)},
-                               "%s %s", account->login, what);
+                 : replay_list(replay, (struct undo){"user modify", {login}, buf_str(&options)}, "%s %s",
+                               login, what);
     buf_free(&options);
     return rc;
 }
@@ -80,7 +80,7 @@ int replay_guest(struct replay *replay, const struct named *named) {
     if (both.restored.guest || both.restored.admin || !(both.is_deleted || both.earlier.guest)) return 0;
     if (modify(replay, named, &(struct change){.extension = {.sets_guest = true, .guest = true}}) != 0)
         return -1;
-    return list_modification(replay, &both.restored, "--guest", "no", "", "is a guest");
+    return replay_list_modification(replay, both.restored.login, "--guest", "no", "", "is a guest");
 }
 
 int replay_expiry(struct replay *replay, const struct named *named) {
@@ -94,9 +94,9 @@ int replay_expiry(struct replay *replay, const struct named *named) {
     if (modify(replay, named,
                &(struct change){.extension = {.sets_expiry = true, .expires_ms = expires_ms}}) != 0)
         return -1;
-    return list_modification(replay, &both.restored, "--expires",
-                             before_ms != 0 ? expiry_format(before_ms, date) : "never", "",
-                             "expires earlier");
+    return replay_list_modification(replay, both.restored.login, "--expires",
+                                    before_ms != 0 ? expiry_format(before_ms, date) : "never", "",
+                                    "expires earlier");
 }
 
 static int withdraw_address(struct replay *replay, const struct named *named, const struct account *account,
@@ -105,10 +105,10 @@ static int withdraw_address(struct replay *replay, const struct named *named, co
     if ((only_unverifies && email_parse_stored(str_of(account->email), &change.email, replay->err) != 0) ||
         modify(replay, named, &change) != 0)
         return -1;
-    return list_modification(replay, account, "--email", account->email,
-                             account->verified ? " --email-verified yes" : "",
-                             only_unverifies ? "has an address that is no longer verified"
-                                             : "has no address, because it was replaced");
+    return replay_list_modification(replay, account->login, "--email", account->email,
+                                    account->verified ? " --email-verified yes" : "",
+                                    only_unverifies ? "has an address that is no longer verified"
+                                                    : "has no address, because it was replaced");
 }
 
 // The former mailbox could reset the password, and applications would trust the address.
@@ -183,7 +183,7 @@ static int disconnect(struct replay *replay, const struct named *named, const st
                         ? "the account has lapsed"
                         : "the backup lacks its connection to the provider, so it would never lapse") != 0)
         return -1;
-    return list_modification(replay, restored, "--provider-subject", subject, "", what);
+    return replay_list_modification(replay, restored->login, "--provider-subject", subject, "", what);
 }
 
 int replay_subject(struct replay *replay, const struct named *named) {

@@ -70,6 +70,7 @@ static void name_account(struct reading *reading, unsigned sets) {
     if (sets & CHANGE_SETS_LAPSE)
         return; // A return does not overrule an admin's disabling in an older database.
     if (sets & CHANGE_SETS_DISABLED) name(reading, ASPECT_ENABLED, account);
+    if (sets & CHANGE_SETS_LOGIN) name(reading, ASPECT_LOGIN, account);
     if (sets & CHANGE_SETS_SUBJECT) name(reading, ASPECT_SUBJECT, account);
     if (sets & CHANGE_SETS_ADMIN) name(reading, ASPECT_ADMIN, account);
     if (sets & CHANGE_SETS_GUEST) name(reading, ASPECT_GUEST, account);
@@ -93,7 +94,7 @@ _Static_assert(sizeof(CHANGE_KINDS(MARK_SILENT)) - 1 == 43,
 
 // clang-format off
 #define CASES_THAT_ONLY_ALLOW                                                                                \
-    case CHANGE_CREATE: case CHANGE_TOKEN_ADD: case CHANGE_SCOPED_TOKEN_ADD: case CHANGE_GROUP_ADD:          \
+    case CHANGE_TOKEN_ADD: case CHANGE_SCOPED_TOKEN_ADD: case CHANGE_GROUP_ADD:                              \
     case CHANGE_WEBHOOK_ADD: case CHANGE_APP_ADD: case CHANGE_USER_ROOM_ADD: case CHANGE_LOGIN_RELEASE:      \
     case CHANGE_ROOM_NAME_RELEASE
 // A restore ends all keys and sign-up links. A request that waits for approval again gives no access.
@@ -108,8 +109,9 @@ _Static_assert(sizeof(CHANGE_KINDS(MARK_SILENT)) - 1 == 43,
 static void name_objects(struct reading *reading, const struct logged *logged) {
     switch (logged->kind) {
     SKIP_KINDS_WITHOUT_EVENT;
+    case CHANGE_CREATE: name(reading, ASPECT_NEW_ACCOUNT, &logged->uuid); break;
     case CHANGE_MODIFY: name_account(reading, logged->sets); break;
-    case CHANGE_DELETE: name_account(reading, CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN); break;
+    case CHANGE_DELETE: name_account(reading, CHANGE_SETS_DISABLED | CHANGE_SETS_ADMIN | CHANGE_SETS_LOGIN); break;
     case CHANGE_USER_ERASE:
         name(reading, logged->sets != 0 ? ASPECT_CONVERSATIONS : ASPECT_ERASURE, &logged->uuid);
         break;

@@ -5,6 +5,8 @@
 #include "store/backup/replay.h"
 #include "store/internal.h"
 
+#define RESTORED_PREFIX "restored-" // for a group or a user that must not get its name back
+
 // The aspects of an object that can give access, in the order in which the replay ends them. The order matters: an
 // admin cannot expire or be a guest, and the commands for members and applications need the group's earlier name. The report has the
 // reverse order, so the many lines about accounts come first, and do not push the others off the screen.
@@ -13,6 +15,7 @@
     /* aspect          function               subject, other */                                              \
     X(ERASURE,         replay_erasure)        /* account */                                                  \
     X(CONVERSATIONS,   replay_erasure)        /* account */                                                  \
+    X(LOGIN,           replay_login)          /* account */                                                  \
     X(SETTING,         replay_setting)        /* The first byte is the row in known_settings.c. */           \
     X(TOKEN,           replay_token)          /* token */                                                    \
     X(WEBHOOK,         replay_webhook)        /* webhook */                                                  \
@@ -35,7 +38,8 @@
     X(PASSWORD,        replay_password)       /* account */                                                  \
     X(ADDRESS,         replay_address)        /* account */                                                  \
     X(ENABLED,         replay_enabled)        /* account */                                                  \
-    X(LAPSE,           replay_lapse)          /* account */
+    X(LAPSE,           replay_lapse)          /* account */                                                  \
+    X(NEW_ACCOUNT,     replay_login)          /* account */
 // clang-format on
 
 enum aspect {
@@ -106,6 +110,9 @@ int replay_finish_report(struct replay *replay);
 
 // Copies the later confirmations, which are not in the change log.
 int replay_confirmations(struct replay *replay);
+// Lists "LOGIN WHAT", with a `herald user modify` that has the option, its value and the quoted options in `more`.
+int replay_list_modification(struct replay *replay, const char *login, const char *option, const char *value,
+                             const char *more, const char *what);
 
 // --- groups and rooms ----------------------------------------------------------------------------------------
 

@@ -10,8 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RESTORED_GROUP_PREFIX "restored-"
-
 int replay_room_name(struct replay *replay, const struct uuid *room, char name[LOGIN_MAX_BYTES + 1]) {
     struct group group;
     struct user_room user_room;
@@ -108,13 +106,13 @@ int replay_group_room(struct replay *replay, const struct named *named) {
 // has lost. Nor may it get its later name, which an intruder may have chosen.
 static int rename_group(struct replay *replay, const struct named *named, const struct group *group) {
     struct change change = {.kind = CHANGE_GROUP_MODIFY, .uuid = group->uuid, .sets = CHANGE_SETS_NAME};
-    char name[sizeof RESTORED_GROUP_PREFIX + LOGIN_MAX_BYTES];
-    (void)snprintf(name, sizeof name, RESTORED_GROUP_PREFIX "%s", group->name);
+    char name[sizeof RESTORED_PREFIX + LOGIN_MAX_BYTES];
+    (void)snprintf(name, sizeof name, RESTORED_PREFIX "%s", group->name);
     int is_taken =
         group_name_parse(str_of(name), &change.login, replay->err) != 0
             ? 1
             : store_group_named(replay->restored, change.login.fold, &(struct group){0}, replay->err);
-    if (is_taken == 1) uuid_format(&group->uuid, name + strlen(RESTORED_GROUP_PREFIX));
+    if (is_taken == 1) uuid_format(&group->uuid, name + strlen(RESTORED_PREFIX));
     if (is_taken < 0 || group_name_parse(str_of(name), &change.login, replay->err) != 0 ||
         replay_apply(replay, named, &change) != 0)
         return -1;

@@ -145,6 +145,13 @@
       "INSERT OR REPLACE INTO former_logins SELECT ?1, ?2, ?3, ?4, ?5, ?6 WHERE ?7 IS NULL OR "              \
       "((SELECT count(*) FROM former_logins WHERE uuid = ?4) < ?7 "                                          \
       "AND NOT EXISTS (SELECT 1 FROM former_logins WHERE fold = ?2))")                                       \
+    /* A restore has no revision for the row, so `freed` is negative. */                                     \
+    X(FORMER_LOGIN_RESERVE, false,                                                                           \
+      "INSERT OR REPLACE INTO former_logins "                                                                \
+      "VALUES ((SELECT ifnull(min(freed), 0) - 1 FROM former_logins WHERE freed < 0), ?1, ?2, ?3, ?4, 1)")   \
+    X(ACCOUNT_LOGINS, true,                                                                                  \
+      "SELECT login FROM accounts WHERE uuid = ?1 "                                                          \
+      "UNION ALL SELECT login FROM former_logins WHERE uuid = ?1")                                           \
     X(FORMER_LOGINS_ERASE, false, "DELETE FROM former_logins WHERE uuid = ?1 AND reserved = 0")              \
     X(DELETED_ACCOUNT, true,                                                                                 \
       "SELECT ifnull(login, '') FROM deleted_accounts d LEFT JOIN former_logins USING (freed) WHERE d.uuid " \

@@ -363,6 +363,59 @@ def test_a_renamed_group_gives_the_roles_of_neither_name(site):
     assert names() == [old, back]
 
 
+def logins_of(site, *users):
+    return [site.manage("GET", f"/v1/identities/{user.uuid}")["login"] for user in users]
+
+
+def test_a_login_that_another_user_has_taken_does_not_return_to_its_former_owner(site):
+    users = renamed, deleted, unrivalled, _ = [site.add_user(login) for login in ("ann", "bob", "cid", "restored-bob")]
+    backup = site.back_up()
+    site.add_app()
+    site.change_user(renamed, login="ann2")
+    site.change_user(unrivalled, login="cid2")
+    site.manage("DELETE", f"/v1/identities/{deleted.uuid}")
+    for login in "ann", "bob":
+        site.herald("app", "release", login)
+        successor = site.add_user(login)
+    site.herald("user", "erase", successor.login, "--yes")
+    for _ in range(2):
+        listing = site.restore(backup).stdout
+        assert logins_of(site, *users) == ["restored-ann", f"restored-{deleted.uuid}", "cid", "restored-bob"]
+        assert "is reserved" in site.run("user", "modify", "restored-ann", "--login", "ann").stderr
+    site.undo(listing)
+    assert logins_of(site, *users) == ["ann", "bob", "cid", "restored-bob"]
+    site.restore(backup)
+    assert logins_of(site, *users) == ["ann", "bob", "cid", "restored-bob"]
+
+
+def test_newer_logins_stay_reserved_if_an_application_may_know_them(site):
+    def create(login):
+        return site.request("POST", "/v1/identities", {"login": login, "password": new_secret()}, token=site.admin).status
+
+    ann = site.add_user("ann")
+    backup = site.back_up()
+    site.add_user("unknown")
+    assert site.restore(backup).stdout == "" and create("unknown") == 201
+
+    site.add_app()
+    backup = site.back_up()
+    for login in "ann2", "ann3":
+        site.change_user(ann, login=login)
+    lost, imported, erased = (site.add_user(login) for login in ("lost", "imported", "erased"))
+    site.herald("user", "erase", erased.login, "--yes")
+    listing = site.restore(backup).stdout
+    assert [create(login) for login in ("ann2", "ANN3", lost.login, imported.login, erased.login)] == [409] * 5
+    assert sorted(re.findall(r"app release (\S+)", listing)) == ["ann3", "imported", "lost"]
+    site.change_user(ann, login="ann3")
+    (users := site.home / "users.csv").write_text(f"login,uuid\nimported,{imported.uuid}\n")
+    site.herald("user", "import", users)
+    assert logins_of(site, ann, imported) == ["ann3", "imported"]
+    site.herald("app", "release", lost.login)
+    assert create(lost.login) == 201
+    site.restore(site.back_up())
+    assert create("ann2") == 409 and site.query("SELECT count(*) FROM accounts WHERE login = 'lost'") == [(1,)]
+
+
 def test_a_removed_member_stays_out_although_the_ban_was_lifted_and_a_lost_role_is_listed(site):
     ann, bob, cid = (site.add_user() for _ in range(3))
     members = f"/v1/rooms/{add_room(site, ann, bob, cid)['uuid']}/members"
