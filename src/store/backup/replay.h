@@ -3,7 +3,8 @@
 // A restore reads every *earlier* database of the data directory: the one that it replaces, and those in the folders of
 // reset.h. All of them count, because the previous restore may have used an older backup. Rules:
 //
-//  1. The change log only names the objects to look at. The object's last state in that database decides.
+//  1. The change log only names the objects to look at. The object's last state in that database decides. The log
+//     has no values, so a deleted room or member gets the restrictions that a logged change may have set.
 //  2. The newest database that names an object decides, so access that an admin has given back stays.
 //  3. The replay only takes access away. It never copies a credential or a subject, which may be an intruder's. The one
 //     exception is a later confirmation of a subject that the backup has, because its user would otherwise lapse early.

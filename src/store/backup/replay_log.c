@@ -56,6 +56,9 @@ static void name_pair(struct reading *reading, enum aspect aspect, const struct 
         (void)replay_out_of_memory(replay);
         return;
     }
+    if (entry->named.kind == 0) entry->named.first_kind = reading->logged->kind;
+    entry->named.repeats |= entry->named.kind == reading->logged->kind;
+    entry->named.sets |= reading->logged->sets;
     entry->named.kind = reading->logged->kind;
     entry->named.at_ms = reading->logged->at_ms;
 }

@@ -56,6 +56,10 @@ struct named {
     } key;
     enum change_kind kind; // of the last change that names it
     int64_t at_ms;
+    // These tell what may have happened to an object that has been deleted since.
+    enum change_kind first_kind;
+    bool repeats;  // Two consecutive changes have the same kind.
+    unsigned sets; // logged.sets of all changes
 };
 
 struct named_entry;

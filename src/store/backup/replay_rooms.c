@@ -46,7 +46,8 @@ static int list_member(struct replay *replay, const struct member_names *names, 
 
 // --- groups --------------------------------------------------------------------------------------------------
 
-// Deleting the group or the account also ends a membership, so only a logged removal counts as one.
+// Deleting the group or the account also ends a membership, so only a logged removal counts as one. No mute is
+// assumed then, because an import logs a change for every member of its list, and would mute the whole group.
 int replay_member(struct replay *replay, const struct named *named) {
     struct member_names names;
     struct membership restored = {0}, earlier = {0};
@@ -60,7 +61,7 @@ int replay_member(struct replay *replay, const struct named *named) {
     if (found == 0 && !room_is_general(&change.uuid)) return 0;
     bool is_removed = kept == 0 && named->kind == CHANGE_MEMBER_REMOVE;
     bool is_muted = earlier.muted && !restored.muted;
-    bool is_demoted = restored.moderator && !earlier.moderator && (kept == 1 || is_removed);
+    bool is_demoted = restored.moderator && !earlier.moderator;
     if (!(is_removed && found == 1) && !is_muted && !is_demoted) return 0;
     if (!is_removed) {
         change.kind = CHANGE_MEMBER_ADD;
@@ -77,15 +78,17 @@ int replay_member(struct replay *replay, const struct named *named) {
 }
 
 int replay_group_room(struct replay *replay, const struct named *named) {
-    struct group restored, earlier, speakers = {0};
+    struct group restored, earlier = {0}, speakers = {0};
     struct change change = {.kind = CHANGE_GROUP_MODIFY, .uuid = named->key.subject};
     char name[LOGIN_MAX_BYTES + 1];
     int found = replay_room_name(replay, &change.uuid, name);
     if (found == 1) found = store_group_or_general(replay->restored, &change.uuid, &restored, replay->err);
-    if (found == 1) found = store_group_or_general(replay->earlier, &change.uuid, &earlier, replay->err);
     if (found != 1) return found;
+    found = store_group_or_general(replay->earlier, &change.uuid, &earlier, replay->err);
+    // The speakers of a deleted group are unknown. With a UUID that no group has, only moderators can post.
+    if (found == 0 && named->sets & CHANGE_SETS_SPEAKERS) uuid_random(&earlier.speakers);
     int has_speakers = store_group(replay->restored, &restored.speakers, &speakers, replay->err);
-    if (has_speakers < 0) return -1;
+    if (found < 0 || has_speakers < 0) return -1;
     bool lets_post = has_speakers == 1 || uuid_is_nil(&restored.speakers);
     if (lets_post && !uuid_is_nil(&earlier.speakers) && !uuid_equal(&earlier.speakers, &restored.speakers)) {
         change.sets = CHANGE_SETS_SPEAKERS;
@@ -95,7 +98,8 @@ int replay_group_room(struct replay *replay, const struct named *named) {
     if (change.sets == 0 && change.room.sets == 0) return 0;
     if (replay_apply(replay, named, &change) != 0 ||
         (change.sets != 0 && replay_list(replay, (struct undo){"group speakers", {name, speakers.name}},
-                                         "posting in %s is limited to another group", name) != 0))
+                                         "posting in %s is limited to %s", name,
+                                         found == 1 ? "another group" : "its moderators") != 0))
         return -1;
     if (change.room.sets == 0) return 0;
     return replay_list(replay, (struct undo){"group options", {name}, STR(" --past all")},
@@ -159,10 +163,9 @@ int replay_user_room(struct replay *replay, const struct named *named) {
     if (found != 1) return found;
     int exists = store_user_room(replay->earlier, &named->key.subject, &earlier, replay->err);
     if (exists < 0) return -1;
-    // The log does not say what was changed in a room that has been deleted since, so it may have become private.
     bool is_private = exists == 0 || earlier.private_since != 0;
     struct user_room_change fields = {.is_private = is_private && restored.private_since == 0,
-                                      .archived = earlier.archived && !restored.archived};
+                                      .archived = (exists == 0 || earlier.archived) && !restored.archived};
     fields.sets =
         (fields.is_private ? USER_ROOM_SETS_PRIVATE : 0u) | (fields.archived ? USER_ROOM_SETS_ARCHIVED : 0u);
     if (fields.sets == 0) return 0;
@@ -195,7 +198,11 @@ int replay_room_member(struct replay *replay, const struct named *named) {
     bool is_banned =
         is_out && (earlier.removed || named->kind == CHANGE_ROOM_MEMBER_REMOVE) && !restored.removed;
     bool has_left = is_out && restored.joined != 0;
-    bool is_demoted = restored.moderator && !earlier.moderator && (exists == 1 || is_out);
+    bool is_demoted = restored.moderator && !earlier.moderator;
+    // Joining and muting are the same kind of change, but a member cannot join.
+    if (exists == 0)
+        earlier.muted =
+            named->repeats || (restored.joined != 0 && named->first_kind == CHANGE_ROOM_MEMBER_SET);
     struct user_room_change fields = {.muted = earlier.muted && !restored.muted};
     fields.sets =
         (fields.muted ? USER_ROOM_SETS_MUTED : 0u) | (is_demoted && !is_out ? USER_ROOM_SETS_MODERATOR : 0u);
@@ -206,7 +213,8 @@ int replay_room_member(struct replay *replay, const struct named *named) {
                                                     : CHANGE_ROOM_MEMBER_SET;
     if (change_user_room(replay, named, kind, &fields, earlier.locks & LOCKS_AGAINST_MEMBER, stays_out) !=
             0 ||
-        (fields.muted && list_member(replay, &names, NULL, "is muted in") != 0) ||
+        (fields.muted && list_member(replay, &names, NULL,
+                                     exists == 1 ? "is muted in" : "is muted as a precaution in") != 0) ||
         (is_demoted && list_member(replay, &names, NULL, "no longer moderates") != 0))
         return -1;
     if (!is_banned && !has_left) return 0;

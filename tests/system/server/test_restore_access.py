@@ -306,8 +306,55 @@ def test_a_room_that_became_private_before_its_deletion_returns_private(site):
     listing = site.restore(backup).stdout
     assert [site.request("GET", f"/v1/rooms/{room['uuid']}", user=stranger.basic).status
             for room in (closed, untouched)] == [404, 200]
-    assert f"{closed['name']} was changed and deleted, so it is private" in listing and len(listing.splitlines()) == 1
+    assert f"{closed['name']} was changed and deleted, so it is private" in listing
+    assert f"{closed['name']} is archived" in listing and len(listing.splitlines()) == 2
     assert texts(site, ann, f"to={closed['to']}") == []
+
+
+def test_a_deleted_group_returns_with_the_restrictions_that_it_may_have_had(site):
+    demoted, untouched, returned = (site.add_user() for _ in range(3))
+    group, speakers = site.add_group(demoted, untouched, returned), site.add_group(untouched)
+    name = group["name"]
+    site.herald("group", "promote", name, demoted.login)
+    site.herald("group", "options", name, "--past", "all")
+    backup, in_backup = site.back_up(), site.access()
+    site.herald("group", "speakers", name, speakers["name"])
+    for verb, user in ("demote", demoted), ("remove", returned), ("add", returned):
+        site.herald("group", verb, name, user.login)
+    site.herald("group", "options", name, "--past", "joined")
+    (users := site.home / "users.csv").write_text(f"login,groups\n{untouched.login},{name}\n")
+    site.herald("user", "import", users)
+    before = site.access()
+    site.manage("DELETE", f"/v1/groups/{group['uuid']}")
+    listing = site.restore(backup).stdout
+
+    assert site.access() == before
+    assert site.request("POST", f"/v1/activities?to={name}", {"text": "hi"}, user=returned.basic).status == 403
+    site.undo(listing)
+    assert site.access() == in_backup
+
+
+def test_a_deleted_user_room_returns_with_the_restrictions_that_it_may_have_had(site):
+    ann, muted, demoted, returned, newcomer, muted_newcomer = (site.add_user() for _ in range(6))
+    room, archived = add_room(site, ann, muted, demoted, returned), add_room(site, ann, private=True)
+    members = f"/v1/rooms/{room['uuid']}/members"
+    site.manage("PUT", f"{members}/{demoted.uuid}", {"moderator": True})
+    backup, in_backup = site.back_up(), site.access()
+    assert site.request("DELETE", f"{members}/{returned.uuid}", user=returned.basic).status == 204
+    for user, fields in ((muted, {"muted": True}), (demoted, {"moderator": False}), (returned, {}), (newcomer, {}),
+                         (muted_newcomer, {}), (muted_newcomer, {"muted": True})):
+        site.manage("PUT", f"{members}/{user.uuid}", fields)
+    site.manage("PATCH", f"/v1/rooms/{archived['uuid']}", {"archived": True})
+    before = site.access()
+    for one in room, archived:
+        site.manage("DELETE", f"/v1/rooms/{one['uuid']}")
+    listing = site.restore(backup).stdout
+
+    assert site.access() == (before & in_backup) - {("posts in room", demoted.login, "@" + room["name"])}
+    assert f"{muted.login} is muted as a precaution in @{room['name']}" in listing
+    for user, status in (newcomer, 202), (muted_newcomer, 403):
+        assert site.request("PUT", f"{members}/{user.uuid}", {}, user=user.basic).status < 300
+        assert site.request("POST", f"/v1/activities?to={room['to']}", {"text": "hi"}, user=user.basic).status == status
 
 
 def test_exact_undoes_a_mass_disabling_and_lists_it_without_commands(site):
