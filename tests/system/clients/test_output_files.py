@@ -1,11 +1,13 @@
 """No output file of `herald` replaces or creates one of a server's own files."""
 
+import contextlib
 import re
+import sqlite3
 import uuid
 
 import pytest
 from herald_harness import admin, data_names
-from herald_harness.command import DONE, herald_run, url
+from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.server import ROOT, binary
 
 REFUSAL = "is one of a server's own files"
@@ -84,6 +86,22 @@ def test_other_names_in_a_data_directory_and_these_names_elsewhere_are_allowed(r
     for path in stopped / "backup.2027", stopped / "backups/mine", stopped / "state.db.bak", "state.db", "state.db", "files":
         assert run("backup", path).returncode == DONE, path
     assert run("mirror", stopped, "--once").returncode == DONE
+
+
+def test_a_backup_replaces_only_a_backup_or_an_empty_file(run, home):
+    (home / "notes").write_text("my notes\n")
+    (home / "link").symlink_to("notes")
+    with contextlib.closing(sqlite3.connect(home / "other.db")) as database:
+        database.execute("CREATE TABLE notes (text)")
+    before = state_of(home)
+    for name in "notes", "link", "other.db":
+        done = run("backup", name)
+        assert done.returncode == REFUSED and f"{name} exists and is not a Herald backup" in done.stderr, done
+    assert {path: state for path, state in state_of(home).items() if ".local" not in path.parts} == before
+    (nightly := home / "nightly").touch()
+    for _ in range(2):
+        inode = nightly.stat().st_ino
+        assert run("backup", nightly).returncode == DONE and nightly.stat().st_ino != inode
 
 
 def test_every_name_in_the_manual_is_protected(run, stopped):

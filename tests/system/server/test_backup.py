@@ -379,11 +379,11 @@ def test_a_server_that_is_lost_in_the_middle_leaves_the_old_file(backup, start, 
     folder = tmp_path / "backups"
     folder.mkdir()
     file = folder / "roll"
-    file.write_text("the old one")
+    file.write_bytes(old := backup[:1000])
     giver = start.keep(Giver(backup, 900000, 0))
     done = herald_run(home, "backup", file, "--server", f"http://{giver.address}", HERALD_TOKEN="t")
     assert done.returncode in (1, 3) and done.stderr, done
-    assert file.read_text() == "the old one" and beside(file) == ["roll"]
+    assert file.read_bytes() == old and beside(file) == ["roll"]
     done = herald_run(home, "backup", "-", "--server", f"http://{giver.address}", HERALD_TOKEN="t")
     assert done.returncode != 0
     # Another one, or the same again, gives it from the beginning.
@@ -409,13 +409,13 @@ def test_what_was_damaged_on_its_way_is_no_backup(backup, start, home, tmp_path)
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL], ids=lambda number: number.name)
 def test_a_command_that_is_ended_leaves_the_old_file(backup, start, home, tmp_path, number):
     file = tmp_path / "roll"
-    file.write_text("the old one")
+    file.write_bytes(old := backup[:1000])
     giver = start.keep(Giver(backup, 900000, stalls=True))
     command = start.keep(Command(home, "backup", file, "--server", f"http://{giver.address}", HERALD_TOKEN="t"))
     eventually(lambda: any(path.stat().st_size > 800000 for path in tmp_path.glob("roll.*")), "half of it is there")
     command.signal(number)
     assert command.process.wait(Deadline().seconds) == (-number if number == signal.SIGKILL else 1)
-    assert file.read_text() == "the old one"
+    assert file.read_bytes() == old
     assert number == signal.SIGKILL or not list(tmp_path.glob("roll.*"))
 
 
