@@ -36,12 +36,11 @@
     "ELSE m.mentioned_groups END "                                                                           \
     "FROM messages m CROSS JOIN rooms r ON r.id = m.room CROSS JOIN usage u ON u.author = m.author "
 
-// These select the IDs between ?2 and ?3 from one index (message_walk.c). ?1 is the room or the author.
-#define IDS_OF_ROOM "SELECT id FROM messages WHERE room = ?1 AND id > ?2 AND id < ?3 "
-#define IDS_OF_AUTHOR                                                                                        \
-    "SELECT id FROM messages INDEXED BY messages_author WHERE author = ?1 AND id > ?2 AND id < ?3 "
-#define IDS_WITH_FILES                                                                                       \
-    "SELECT DISTINCT message FROM files INDEXED BY files_message WHERE message > ?2 AND message < ?3 "
+// These select the IDs of room ?1 between ?2 and ?3 from the room's index (message_walk.c).
+#define IDS_OF_ROOM "SELECT id FROM messages m WHERE room = ?1 AND id > ?2 AND id < ?3 "
+#define FILTERED_IDS                                                                                         \
+    IDS_OF_ROOM                                                                                              \
+    "AND +author BETWEEN ?4 AND ?5 AND (NOT ?6 OR EXISTS (SELECT 1 FROM files WHERE message = m.id)) "
 
 // Unread counts use these columns, of which the last says whether the row is a readable message (markers.c).
 #define UNREAD_SELECT "SELECT id, author, kind = 1 AND clock >= ?3 AND NOT " MESSAGE_IS_PURGED " "
@@ -141,11 +140,13 @@
     X(MESSAGE_KEYED, true, "SELECT id, fingerprint FROM messages WHERE key = ?1")                            \
     X(MESSAGES_AFTER, true, IDS_OF_ROOM "ORDER BY id")                                                       \
     X(MESSAGES_BEFORE, true, IDS_OF_ROOM "ORDER BY id DESC")                                                 \
-    X(AUTHORED_AFTER, true, IDS_OF_AUTHOR "ORDER BY id")                                                     \
-    X(AUTHORED_BEFORE, true, IDS_OF_AUTHOR "ORDER BY id DESC")                                               \
-    X(WITH_FILES_AFTER, true, IDS_WITH_FILES "ORDER BY message")                                             \
-    X(WITH_FILES_BEFORE, true, IDS_WITH_FILES "ORDER BY message DESC")                                       \
-    X(AUTHOR_NUMBERS, true, "SELECT author FROM usage WHERE uuid = ?1")                                      \
+    X(DISTANT_AFTER, true, IDS_OF_ROOM "ORDER BY id LIMIT 1 OFFSET ?4")                                      \
+    X(DISTANT_BEFORE, true, IDS_OF_ROOM "ORDER BY id DESC LIMIT 1 OFFSET ?4")                                \
+    X(FILTERED_AFTER, true, FILTERED_IDS "ORDER BY id")                                                      \
+    X(FILTERED_BEFORE, true, FILTERED_IDS "ORDER BY id DESC")                                                \
+    X(AUTHOR_NUMBERS, true,                                                                                  \
+      "SELECT min(author), max(author) FROM (SELECT author FROM usage WHERE uuid = ?1 "                      \
+      "UNION ALL SELECT created FROM accounts WHERE uuid = ?1)")                                             \
     X(MESSAGE_NEXT_AGE, true, "SELECT elapsed_ms, id FROM messages WHERE id > ?1 ORDER BY id LIMIT 1")       \
     X(MESSAGE_AFTER_EXPIRED, false,                                                                          \
       "SELECT id FROM messages WHERE id >= (SELECT min(next_removal) FROM rooms "                            \

@@ -1,12 +1,11 @@
 // Lists the rows of several rooms in the order of their IDs, for history, searches and subscribers that catch up.
 //
-// A walk reads IDs from indexes, and then reads only the rows whose ID all of its lists have:
+// A walk reads IDs only from the indexes of its rooms, so other rooms do not affect its work:
 //
-//   the author's messages ─┐
-//   messages with files  ──┼─► in every list? ─► read the row ─► access check ─► callback
-//   room 1, room 2, ...  ──┘
+//   room 1 ─► filter by author and files ─┐
+//   room 2 ─► filter by author and files ─┴─► merge ─► read the row ─► access check ─► callback
 //
-// A room lists its rows, or its pins, or the candidates of the search index. No part of an index is read twice.
+// A room lists its rows, or its pins, or the candidates of the search index.
 // store_messages_in (messages.h) is a walk that runs once.
 #pragma once
 

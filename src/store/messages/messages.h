@@ -151,8 +151,7 @@ struct message_query {
 int store_messages_all(struct store *store, struct message_query *query, message_callback *each,
                        void *context, struct err *err);
 // Lists the rows that any of `count` views allows, in the order of their IDs (message_walk.h). The time depends on
-// the number of those rooms and rows. With `author` or `has_files` it also depends on such rows in other rooms, of which
-// the query reads a bounded number.
+// the number of those rooms and rows.
 int store_messages_in(struct store *store, const struct room_view *views, size_t count,
                       struct message_query *query, message_callback *each, void *context, struct err *err);
 // Fills an empty buffer with the struct room_view of each room that `account` can read. Returns 0 or -1.

@@ -4,7 +4,7 @@
 
 #include "backup_file.h"
 #include "base/dice.h"
-#include "chat.h"
+#include "file_changes.h"
 #include "store/backup/image.h"
 #include "store/messages/message_search.h"
 #include "store/messages/message_walk.h"
@@ -401,7 +401,87 @@ static void a_search_reads_only_the_rows_that_its_narrowest_index_lists(void **s
     assert_int_equal(rows_read(store, BOB, "q3", 0, 1), 1);
     assert_int_equal(rows_read(store, BOB, "usual", BOB, 1), 1);
     assert_int_equal(rows_read(store, BOB, "figures", ANN, 1), 1);
-    assert_in_range(rows_read(store, CEM, "", ANN, 1), 1, 100);
+    assert_int_equal(rows_read(store, CEM, "", ANN, 1), 1);
+}
+
+// Returns the instructions that SQLite has executed since the last call.
+static int take_work(struct store *store) {
+    int work = 0;
+    for (sqlite3_stmt *each = NULL; (each = sqlite3_next_stmt(store->db, each)) != NULL;)
+        work += sqlite3_stmt_status(each, SQLITE_STMTSTATUS_VM_STEP, true);
+    return work;
+}
+
+#define FILTERED_SEARCHES 32
+
+// The bits of a search's number choose its direction, its word and its filters.
+static void count_work(struct store *store, int work[FILTERED_SEARCHES]) {
+    for (unsigned i = 0; i < FILTERED_SEARCHES; i++) {
+        const struct uuid author = uuid_of(i & 1 ? ANN : BOB);
+        struct message_query query = {.scan_max = UINT_MAX,
+                                      .author = i & 2 ? &author : NULL,
+                                      .has_files = i & 4,
+                                      .backward = i & 8,
+                                      .position = i & 8 ? MESSAGE_ID_MAX : 0};
+        (void)take_work(store);
+        struct found found = search(store, CEM, i & 16 ? "fjord" : "", query);
+        work[i] = take_work(store);
+        buf_free(&found.ids);
+    }
+}
+
+// Cem can read only General. The first and the last hidden message stay, because the end of an index saves
+// SQLite a step.
+static void the_work_of_a_search_does_not_depend_on_hidden_rooms(void **state) {
+    struct store *store = store_of(state);
+    int with_hidden[FILTERED_SEARCHES], without[FILTERED_SEARCHES];
+    set(store, "herald.files.size", "1MiB");
+    share(store, BOB, group_room(CLASS), 100);
+    for (unsigned round = 0; round < 10; round++) {
+        flood(store, ANN, group_room(CLASS), "[\"fjord\"]", 20);
+        flood(store, round % 2 ? ANN : DAN, general_room(), "[\"fjord\"]", 30);
+        share(store, ANN, general_room(), 200 + round);
+        share(store, BOB, group_room(CLASS), 300 + round);
+    }
+    build(store);
+    count_work(store, with_hidden);
+    assert_int_equal(store_exec(store,
+                                "DELETE FROM messages WHERE room > 0 AND id > (SELECT min(id) FROM messages) "
+                                "AND id < (SELECT max(id) FROM messages);"
+                                "DELETE FROM files WHERE message NOT IN (SELECT id FROM messages)",
+                                NULL),
+                     0);
+    assert_int_equal(ask(store, "SELECT count(*) FROM messages WHERE room > 0"), 2);
+    count_work(store, without);
+    for (unsigned i = 0; i < FILTERED_SEARCHES; i++)
+        if (with_hidden[i] != without[i])
+            fail_msg("search %u: %d instructions instead of %d", i, with_hidden[i], without[i]);
+    // Bob has now never posted, which saves only the reading of this row.
+    assert_int_equal(
+        store_exec(store,
+                   "DELETE FROM usage WHERE author = (SELECT created FROM accounts WHERE login = 'bob')",
+                   NULL),
+        0);
+    count_work(store, without);
+    for (unsigned i = 0; i < FILTERED_SEARCHES; i++) assert_in_range(with_hidden[i] - without[i], 0, 20);
+}
+
+// A UUID that was deleted and imported again has several numbers.
+static void a_search_finds_all_numbers_of_an_author_and_none_between_them(void **state) {
+    struct store *store = store_of(state);
+    const struct uuid author = uuid_of(ANN);
+    struct message_query query = {.kinds = MESSAGES_HISTORY, .scan_max = UINT_MAX, .author = &author};
+    struct buf text = {0};
+    post(store, ANN, general_room(), "a");
+    post(store, BOB, general_room(), "b");
+    post(store, CEM, general_room(), "c");
+    assert_int_equal(store_exec(store,
+                                "UPDATE usage SET uuid = (SELECT uuid FROM accounts WHERE login = 'ann') "
+                                "WHERE author = (SELECT max(author) FROM usage)",
+                                NULL),
+                     0);
+    assert_int_equal(messages_of(store, &author, ROOMS_ALL, &query, append_body, &text, NULL), 2);
+    assert_text(&text, "a c ");
 }
 
 // A node that installs a snapshot gets the other node's index.
@@ -484,6 +564,8 @@ int main(int argc, char **argv) {
         CHAT_TEST(expiry_does_not_depend_on_the_index_on_snapshots_or_on_the_grouping_of_batches),
         CHAT_TEST(the_index_is_built_in_steps_and_then_skips_other_messages),
         CHAT_TEST(a_search_reads_only_the_rows_that_its_narrowest_index_lists),
+        CHAT_TEST(the_work_of_a_search_does_not_depend_on_hidden_rooms),
+        CHAT_TEST(a_search_finds_all_numbers_of_an_author_and_none_between_them),
         CHAT_TEST(a_paused_search_is_complete_although_the_index_has_shrunk),
         CHAT_TEST(an_index_of_another_format_is_ignored_and_replaced),
         CHAT_TEST(a_damaged_block_is_reported_and_stops_the_build),
