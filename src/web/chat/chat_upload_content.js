@@ -3,11 +3,13 @@
 //   PNG                       the same pixels without metadata, unless the user chooses the original
 //   GIF, animated WebP        unchanged, so that animations keep moving
 //   other images (photos)     upright, scaled and without metadata, unless the user chooses the original
+//   MP4, MOV, undecoded HEIC  the same frames without metadata, unless the user chooses the original
 //   anything else             unchanged, as a plain file
 //
 // A large image also gets a preview, which the timeline shows in its place. The preview of a video is one of its frames.
 import { pause } from "../dom.js";
 import { AUTOMATIC_MAX_BYTES } from "./chat_files.js";
+import { blankMetadata } from "./chat_iso_media.js";
 import { playerTag } from "./chat_player.js";
 import { withoutMetadata } from "./chat_png.js";
 import { decodePicture, encodePicture } from "../pictures.js";
@@ -15,7 +17,7 @@ import { decodePicture, encodePicture } from "../pictures.js";
 // A limit on the area keeps a panorama or a scrolling screenshot legible. Not every browser has a canvas with a longer side.
 const [PHOTO_PIXELS, PHOTO_SIDE] = [2560 * 2560, 16_384];
 // Browsers do not know the media type of every format that cameras write.
-const CAMERA_NAME = /\.(hei[cf]|avif|tiff?|dng|cr[23]|nef|arw|mov|mp4)$/i;
+const CAMERA_NAME = /\.(hei[cf]|hif|avif|tiff?|dng|cr[23]|nef|arw|mov|mp4|m4v|3gp)$/i;
 // This is twice the largest size in the timeline, for screens with a high density.
 const PREVIEW_SIDE = 720;
 const PREVIEW_BYTES = 128 * 1024;
@@ -122,10 +124,13 @@ export async function contentOf(source, keepOriginal) {
     image = mayBeImage && (await decodePicture(unchanged).catch(() => null));
   const png = type === "image/png" ? await withoutMetadata(source) : null,
     isPhoto = Boolean(image) && type !== "image/png" && !isAnimated;
-  const offersOriginal = png ? png.blob.size < source.size : isPhoto,
-    mayHaveMetadata = !png && (mayBeImage || source.type.startsWith("video/") || CAMERA_NAME.test(source.name));
-  const facts = { offersOriginal, hasMetadata: offersOriginal ? keepOriginal : mayHaveMetadata };
-  let file = png && !keepOriginal ? named(png.blob, source.name) : unchanged;
+  const mayHaveMetadata = !png && (mayBeImage || source.type.startsWith("video/") || CAMERA_NAME.test(source.name)),
+    blanked = mayHaveMetadata && !image ? await blankMetadata(source) : null;
+  const offersOriginal = png ? png.blob.size < source.size : (blanked?.isChanged ?? isPhoto),
+    keepsMetadata = mayHaveMetadata && !isPhoto && !blanked?.isComplete;
+  const facts = { offersOriginal, hasMetadata: keepsMetadata || (offersOriginal && keepOriginal) },
+    cleaned = !keepOriginal && (png ?? blanked);
+  let file = cleaned ? named(cleaned.blob, source.name, unchanged.type) : unchanged;
   if (!mayBeImage && playerTag(file.name, file.type) === "video") return { file, ...facts, ...(await videoPreview(file)) };
   // Other browsers may not know the format of an original, such as HEIC.
   if (!image || (keepOriginal && !type)) return { file, ...facts };

@@ -4,6 +4,7 @@ These tests share one page and call its modules, so they are short enough for th
 screen are in test_web_privacy_screens.py."""
 
 import base64
+import struct
 
 import pytest
 from herald_harness.chat_files import DRAW, PLACE, FileTeam, exif, image_hint, png, turned, window, with_chunks
@@ -28,6 +29,7 @@ HELPERS = """window.BroadcastChannel = class { postMessage() {} };
 # Returns the record of a file that the user has added, after its upload.
 UPLOAD = """const file = new File([Uint8Array.from(atob(a[1]), (byte) => byte.charCodeAt(0))], a[0]);
     const upload = new chat_upload.Upload(await newTab("ann"), () => {}, "", file);
+    upload.keepsOriginal = a[2];
     await upload.start();
     return upload.record;"""
 STORE_TEXTS = """const ann = await newTab("ann"), places = [session.tabStorage(ann, "draft"), session.keptStorage(ann, "outbox")];
@@ -57,11 +59,49 @@ def call(window, team):
     return run
 
 
-def upload(call, name, data):
+def upload(call, name, data, original=False):
     """Returns whether the tray warns of metadata, and the bytes that the server has received."""
-    record = call("chat_upload", UPLOAD, name, base64.b64encode(data).decode())
+    record = call("chat_upload", UPLOAD, name, base64.b64encode(data).decode(), original)
     received = call("", "return [...await (await fetch(`/v1/files/${a[0]}`)).bytes()]", record["ids"][0])
     return record["hasMetadata"], bytes(received)
+
+
+def box(kind, *parts):
+    return struct.pack(">I4s", 8 + len(b"".join(parts)), kind) + b"".join(parts)
+
+
+def blank(original):
+    return box(b"free", bytes(len(original) - 8))
+
+
+def track(handler, *parts, samples=b""):
+    description = box(b"minf", box(b"stbl", box(b"stsd", samples)))
+    return box(b"trak", box(b"mdia", box(b"hdlr", bytes(8), handler), description), *parts)
+
+
+def video(*parts, change=bytes, brand=b"qt  "):
+    """Returns a video with a location in each usual place. The function `change` gets these boxes."""
+    keys = box(b"meta", box(b"keys", box(b"mdta", b"com.apple.quicktime.location.ISO6709")), box(b"ilst", PLACE))
+    tracks = track(b"vide", change(box(b"udta", box(b"loci", PLACE)))) + track(b"meta", samples=b"mebx video-orientation")
+    movie = box(b"moov", tracks, change(box(b"udta", box(b"\xa9xyz", PLACE))), change(keys), *parts)
+    return box(b"ftyp", brand) + struct.pack(">I4sQ6s", 1, b"mdat", 22, b"frames") + movie + change(box(b"uuid", b"XMP", PLACE))
+
+
+def heic(version, kinds=(b"Exif", b"mime"), place=PLACE):
+    """Returns a photo whose Exif item has two extents. From `version` 1 of `iloc`, its XMP item is in `idat`."""
+    number, size = ">I" if version == 2 else ">H", len(place)
+
+    def item(key, method, base, *extents):
+        return (struct.pack(number, key) + struct.pack(">H", method) * (version > 0) + struct.pack(">HIH", 0, base, len(extents))
+                + b"".join(struct.pack(">QI", *extent) for extent in extents))
+
+    start, inline = box(b"ftyp", b"heic") + box(b"mdat", place, b"pixels", place, place * (version == 0)), version > 0
+    entries = [box(b"infe", bytes([3 if version == 2 else 2, 0, 0, 0]), struct.pack(number, key), bytes(2), kind, b"\0")
+               for key, kind in enumerate([b"hvc1", *kinds], 1)]
+    places = box(b"iloc", bytes([version, 0, 0, 0, 0x84, 0x40]), struct.pack(number, 3), item(1, 0, 0, (20 + size, 6)),
+                 item(2, 0, 20, (0, size), (size + 6, size)), item(3, inline, 0, (0 if inline else 26 + 2 * size, size)))
+    types = box(b"iinf", bytes([version // 2, 0, 0, 0]), struct.pack(number, 3), *entries)
+    return start + box(b"meta", bytes(4), box(b"hdlr", bytes(8), b"pict"), places, types, box(b"idat", place * inline))
 
 
 # --- files and keys ---
@@ -75,6 +115,38 @@ def test_a_photo_is_uploaded_without_its_location(window, call):
 def test_a_png_is_uploaded_without_its_location(call):
     located = with_chunks(png(3, 2), eXIf=exif(1), **dict.fromkeys(["tEXt", "iTXt", "zTXt", "prVt"], b"Place\0" + PLACE)) + PLACE
     assert upload(call, "map.png", located) == (False, png(3, 2))
+
+
+def test_a_video_is_uploaded_without_its_location_unless_the_user_chooses_the_original(call):
+    assert upload(call, "film.mov", video()) == (False, video(change=blank))
+    assert upload(call, "film.mov", video(), original=True) == (True, video())
+
+
+@pytest.mark.parametrize("version", [0, 1, 2])
+def test_a_heic_photo_is_uploaded_without_its_location(call, version):
+    assert upload(call, "phone.heic", heic(version)) == (False, heic(version, (b"free", b"free"), bytes(len(PLACE))))
+
+
+@pytest.mark.parametrize("rest", [track(b"meta", samples=b"gpmd"), track(b"meta", samples=b"mebx location.ISO6709"),
+                                  box(b"gps "), b"\xff" * 12], ids=["GoPro", "Apple", "unknown box", "damaged box"])
+def test_the_user_is_warned_of_a_video_that_may_also_record_its_route(call, rest):
+    assert upload(call, "film.mp4", video(rest)) == (True, video(rest, change=blank))
+
+
+def test_a_raw_photo_and_a_damaged_heic_photo_are_sent_unchanged_with_a_warning(call):
+    files = {"raw.cr3": video(brand=b"crx "), "cut.heic": heic(1)[:-20], "odd.heic": heic(1).replace(b"\x84", b"\xff")}
+    for name, data in files.items():
+        assert upload(call, name, data) == (True, data)
+
+
+def test_a_large_video_is_not_read_into_memory(call):
+    assert call("chat_upload_content", """const real = Blob.prototype.arrayBuffer;
+        const source = new File([new Uint8Array(a[0]), new Uint8Array(1 << 20)], "film.mov");
+        let read = 0;
+        Blob.prototype.arrayBuffer = function () { return (read += this.size), real.call(this); };
+        const { file, hasMetadata } = await chat_upload_content.contentOf(source, false);
+        Blob.prototype.arrayBuffer = real;
+        return [file.size === source.size, hasMetadata, read < 4096];""", list(video() + b"\0\0\0\0mdat")) == [True, False, True]
 
 
 @pytest.mark.parametrize("name", ["phone.heic", "film.mov"])
