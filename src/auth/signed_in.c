@@ -3,16 +3,22 @@
 #include "auth/signed_in.h"
 
 #include "auth/blocked.h"
+#include "base/atomic_file.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "store/signin/user_credentials.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <utlist.h>
 
 #define WRITE_RETRY_MS 1000
+#define RESERVED       500 // sign-outs that fit into the file on a full disk; it grows while there is space
 
 struct held {
     struct secret_digest secret;
@@ -26,17 +32,26 @@ struct held {
     struct held *prev, *next;
 };
 
+struct record { // an unwritten sign-out in the file; a nil ID ends the list
+    struct uuid id;
+    struct secret_digest secret;
+};
+
 struct signed_in {
     pthread_mutex_t mutex;
     struct held *held;
     unsigned count;
     _Atomic uint64_t sign_outs;
     uint64_t writes_from_ms; // the monotonic time before which no write of a sign-out begins
+    int fd;                  // the file, or -1
+    size_t recorded;         // the number of sign-outs in the file
 };
 
 struct signed_in *signed_in_open(void) {
     struct signed_in *all = calloc(1, sizeof *all);
-    if (all != NULL) pthread_mutex_init(&all->mutex, NULL);
+    if (all == NULL) return NULL;
+    pthread_mutex_init(&all->mutex, NULL);
+    all->fd = -1;
     return all;
 }
 
@@ -49,6 +64,7 @@ static void drop(struct signed_in *all, struct held *held) {
 void signed_in_close(struct signed_in *all) {
     if (all == NULL) return;
     while (all->held != NULL) drop(all, all->held);
+    if (all->fd >= 0) close(all->fd);
     pthread_mutex_destroy(&all->mutex);
     free(all);
 }
@@ -129,6 +145,22 @@ static void make_room(struct signed_in *all, const struct held *added) {
         drop(all, lowest);
 }
 
+// Overwrites the file in place, because a full disk has no space for a new one. It does not sync, so that a failing
+// disk cannot stall the workers.
+static void save(struct signed_in *all) {
+    struct record *records = all->fd >= 0 ? calloc(all->count + all->recorded + 1, sizeof *records) : NULL;
+    const struct held *held;
+    size_t count = 0;
+    if (records == NULL) return;
+    DL_FOREACH(all->held, held)
+    if (held->over && !held->written) records[count++] = (struct record){held->session.id, held->secret};
+    size_t size = (count > all->recorded ? count + 1 : all->recorded) * sizeof *records;
+    if (pwrite(all->fd, records, size, 0) != (ssize_t)size)
+        log_warn(L_MSG("cannot write the file sign_outs, so a restart would undo the pending sign-outs"));
+    all->recorded = count;
+    free(records);
+}
+
 static int hold(struct signed_in *all, const struct held *what) {
     struct held *held = malloc(sizeof *held);
     if (held == NULL) return -1;
@@ -141,6 +173,7 @@ static int hold(struct signed_in *all, const struct held *what) {
     DL_APPEND(all->held, held);
     all->count++;
     if (held->over) atomic_fetch_add(&all->sign_outs, 1);
+    if (held->over) save(all);
     pthread_mutex_unlock(&all->mutex);
     return 0;
 }
@@ -166,6 +199,21 @@ int signed_in_hold(struct signed_in *all, const struct change *change, uint64_t 
 int signed_in_leave(struct signed_in *all, const struct secret_digest *secret,
                     const struct stored_session *session) {
     return hold(all, &(struct held){.secret = *secret, .over = true, .session = *session});
+}
+
+int signed_in_load(struct signed_in *all, const char *directory) {
+    char path[ATOMIC_FILE_PATH];
+    struct record record;
+    int rc = 0;
+    (void)snprintf(path, sizeof path, "%s/sign_outs", directory);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0 || posix_fallocate(fd, 0, RESERVED * sizeof record) != 0)
+        log_warn(L_MSG("cannot reserve disk space for pending sign-outs"), L_STR("path", path));
+    while (rc == 0 && read(fd, &record, sizeof record) == sizeof record && !uuid_is_nil(&record.id))
+        rc = signed_in_leave(all, &record.secret, &(struct stored_session){.id = record.id});
+    all->fd = fd;
+    all->recorded = all->count;
+    return rc;
 }
 
 bool signed_in_has_left(struct signed_in *all, const struct uuid *id) {
@@ -211,6 +259,7 @@ void signed_in_finish_write(struct signed_in *all, const struct uuid *id, bool w
     pthread_mutex_lock(&all->mutex);
     all->writes_from_ms = written ? 0 : clock_monotonic_ms() + WRITE_RETRY_MS;
     DL_FOREACH(all->held, held) held->written |= written && uuid_equal(&held->session.id, id);
+    if (first_unwritten(all) == NULL) save(all);
     pthread_mutex_unlock(&all->mutex);
 }
 

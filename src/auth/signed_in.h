@@ -13,6 +13,9 @@
 struct signed_in;
 struct signed_in *signed_in_open(void); // Returns NULL if out of memory.
 void signed_in_close(struct signed_in *all);
+// Reads the unwritten sign-outs of the last run from DIRECTORY/sign_outs, and keeps that file current from now on. The
+// file's space is reserved in advance. Call it once, before any other use. Returns -1 if out of memory.
+int signed_in_load(struct signed_in *all, const char *directory);
 
 // Finds the session or reset link with this token digest, and its account, in memory or through `store`.
 // Returns 1 if found, 0 if it does not exist or has ended, and -1 on error.

@@ -192,6 +192,7 @@ int worker_open(struct http_worker *worker, struct http_server *server, unsigned
     }
     worker->told = proposer_clock(worker->proposer); // No subscribers exist yet.
     workers_on_turn(on->workers, index, on_turned, worker);
+    if (signed_in_has_unwritten(server->signed_in)) worker_tick_soon(worker);
     return 0;
 }
 

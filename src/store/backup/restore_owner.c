@@ -46,10 +46,10 @@ static bool give_uploads(int directory, const struct stat *owner) {
 }
 
 bool restore_owner_set(int directory) {
-    static const char *const kept[] = {FILES_FOLDER,     "node.id",       "server.id",     "unnamed_files",
-                                       "invitations",    "problems",      "reel",          "neighbours",
-                                       "server_secret",  "damaged_files", "backup_volume", "last_running",
-                                       "signup_summary", "registrations", "imported_files"};
+    static const char *const kept[] = {FILES_FOLDER,     "node.id",       "server.id",      "unnamed_files",
+                                       "invitations",    "problems",      "reel",           "neighbours",
+                                       "server_secret",  "damaged_files", "backup_volume",  "last_running",
+                                       "signup_summary", "registrations", "imported_files", "sign_outs"};
     struct stat owner;
     bool are_given = true;
     if (fstat(directory, &owner) != 0) return false;

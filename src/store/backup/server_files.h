@@ -13,7 +13,7 @@
     X("files") X("files_volume") X("damaged_files") X("unnamed_files") X("imported_files") X("importing")    \
     X("invitations") X("problems") X("signup_summary") X("last_running") X("backup_volume")                  \
     X("backup.[01]") X("backup.[01]-journal") X("backup.[01]-wal") X("backup.[01]-shm")                      \
-    X("before-upgrade.db") X("old_copies")                                                                   \
+    X("before-upgrade.db") X("old_copies") X("sign_outs")                                                    \
     X("shrinking.db") X("shrinking.db-journal") X("restoring") X("restored") X("resetting") X("was_reset")   \
     X("reset-[0-9]*T[0-9]*Z") X("earlier-[0-9]*T[0-9]*Z") X("rooms") X("rooms.import") X("rooms.rejected")
 // clang-format on

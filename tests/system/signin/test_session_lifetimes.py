@@ -1,5 +1,6 @@
 """The settings herald.session.*, the extension of kept sessions, and a sign-in over another session."""
 
+import resource
 import sqlite3
 from contextlib import closing
 
@@ -157,6 +158,21 @@ def test_a_sign_out_on_a_full_disk_closes_sites_at_once_and_is_written_later(sta
     herald.server.stop()
     restarted = Sessions(start(data=tmp_path / "data"))
     assert not any(map(site.at(restarted).admits_on_every_worker, cookies)) and not any(map(restarted.is_signed_in, sessions))
+
+
+def test_a_sign_out_on_a_full_disk_outlasts_a_crash_and_is_written_after_the_restart(start):
+    herald = Sessions(start())
+    user = herald.add_user()
+    *ended, other = (herald.keep(user) for _ in range(3))
+    # The database cannot write beyond its first page, while the start of a file can still be overwritten.
+    resource.prlimit(herald.server.process.pid, resource.RLIMIT_FSIZE, (4096, resource.RLIM_INFINITY))
+    for cookie in ended:
+        assert herald.request("DELETE", "/v1/sessions/self", headers=SAME_ORIGIN, Cookie=cookie).code == "sign_out_pending"
+    herald.server.kill()
+    herald = herald.at(start.restart(herald.server))
+    assert not any(map(herald.is_signed_in, ended)) and herald.is_signed_in(other)
+    eventually(lambda: len(herald.listed(user)) == 1, "the server writes the sign-outs")
+    eventually(lambda: not any((herald.server.directory / "sign_outs").read_bytes()), "the file forgets them")
 
 
 @pytest.mark.long
