@@ -320,14 +320,17 @@ struct expiry_schedule *expiry_schedule_open(const char *directory, struct propo
         (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
-    *schedule = (struct expiry_schedule){
-        .proposer = proposer,
-        .member = member,
-        .home = home,
-        .store = store,
-        .commits = UINT64_MAX,
-        .lapses = {.store = store, .proposer = proposer, .submit = submit, .context = schedule},
-        .trusted_ms = clock_wall_ms()};
+    *schedule = (struct expiry_schedule){.proposer = proposer,
+                                         .member = member,
+                                         .home = home,
+                                         .store = store,
+                                         .commits = UINT64_MAX,
+                                         .lapses = {.store = store,
+                                                    .proposer = proposer,
+                                                    .member = member,
+                                                    .submit = submit,
+                                                    .context = schedule},
+                                         .trusted_ms = clock_wall_ms()};
     (void)snprintf(schedule->path, sizeof schedule->path, "%s/last_running", directory);
     find_next(schedule);
     if (keeps_time(schedule)) load_time(schedule); // Otherwise the file was not kept current.

@@ -4,6 +4,7 @@
 #include "auth/lapse.h"
 #include "base/expiry_date.h"
 #include "base/problem_list.h"
+#include "cluster/members/member_problems.h"
 #include "http/mail/lapse_reminder.h"
 #include "http/upstream/client.h"
 #include "upstream/options.h"
@@ -118,7 +119,8 @@ int lapse_plan_run(struct lapse_plan *plan, int64_t trusted_ms, int64_t until_ms
     if (restored_ms > now_ms) restored_ms = now_ms; // The clock ran ahead at the restore.
     if (next_ms <= restored_ms) return lapse_due(plan, lapse_time, restored_ms, err);
     if (trusted_ms == 0) return 0;
-    const struct upstream_check latest = upstream_check_latest();
+    struct upstream_check latest = upstream_check_latest();
+    if (member_peer_has_problem(plan->member, LISTED_PROVIDER)) latest.passed = false; // rule 3
     bool fails = latest.begun_ms != 0 && !latest.passed;
     if (needs_heartbeat(&plan->record, trusted_ms, fails)) {
         plan->submit(plan->context, &(struct change){.kind = CHANGE_LAPSE_HEARTBEAT,

@@ -6,7 +6,8 @@
 //  2. A due heartbeat (store/directory/lapses.h) precedes everything else, so that an interruption is on record before
 //     anybody lapses. Nothing is proposed while the clock is in doubt.
 //  3. An account lapses only after a fresh check of the provider has passed, or at lapse_latest_time. The client repeats
-//     a failed check (http/upstream/client.h), so a single failure is no interruption.
+//     a failed check (http/upstream/client.h), so a single failure is no interruption. The check also counts as failed
+//     while another node lists the problem `provider`, because only a node with sign-ins may notice a refused secret.
 //  4. Users are reminded only while the provider works, and only if they can sign in through it.
 //  5. An account is not blocked before its lapse is written, because its user cannot renew without a write either. No
 //     cache is therefore switched off (auth/blocked.h).
@@ -18,11 +19,13 @@
 #define LAPSE_ROUND 64u // changes that are outstanding at a time
 
 struct http_server;
+struct member;
 
 struct lapse_plan {
     // The owner sets these fields, and zeroes the others.
     struct store *store;
     struct proposer *proposer;
+    struct member *member; // NULL on a single server
     void (*submit)(void *context, const struct change *change);
     void *context;
     struct http_server *http; // It sends the reminders. It is NULL during startup.

@@ -120,6 +120,18 @@ void member_report_problems(struct member *member, struct roster_member *report)
     pthread_mutex_unlock(&member->mutex);
 }
 
+bool member_peer_has_problem(struct member *member, enum listed_id id) {
+    if (member == NULL) return false;
+    const struct member_view *view = &member->view;
+    bool found = false;
+    pthread_mutex_lock(&member->mutex);
+    for (size_t i = 0; i < view->roster.count; i++)
+        found |= view->there[i] && view->roster.members[i].problems[id] != 0 &&
+                 strcmp(view->roster.members[i].id, view->self) != 0;
+    pthread_mutex_unlock(&member->mutex);
+    return found;
+}
+
 // --- the checks -------------------------------------------------------------------------------------------
 
 void member_note_unlinked(struct member *member, const char *names) {

@@ -4,6 +4,7 @@
 // them into the node's list of problems (base/problem_list.h).
 #pragma once
 
+#include "base/problem_list.h"
 #include "base/text.h"
 #include "store/journal.h"
 
@@ -47,6 +48,9 @@ bool member_trouble(struct member *member, enum member_trouble which, const char
 void member_own_trouble(const struct member *member, char text[]);
 // Adds those problems, the list of problems and the state of mail to this node's report.
 void member_report_problems(struct member *member, struct roster_member *report);
+
+// Returns whether another online node reports the problem. Any thread may call this, and `member` may be NULL.
+bool member_peer_has_problem(struct member *member, enum listed_id id);
 
 // Lists the lost quorum as a problem, or clears it. Call it on the cluster thread.
 void member_check_quorum(struct member *member);

@@ -6,10 +6,10 @@ from herald_harness.cluster import needs_etcd
 from herald_harness.expiry import is_disabled
 from herald_harness.factors import ADDRESS
 from herald_harness.faults import Clocked
-from herald_harness.lapses import LapseSite, add_connected, await_lapse
+from herald_harness.lapses import LapseSite, add_connected, await_lapse, query
 from herald_harness.mail_server import MailServer
 from herald_harness.replicas import await_equal_tables
-from herald_harness.upstream import MockProvider
+from herald_harness.upstream import MockProvider, ask_proof
 
 pytestmark = [needs_etcd, pytest.mark.long]
 
@@ -54,3 +54,30 @@ def test_a_new_coordinator_repeats_no_reminder_and_keeps_a_postponement(start, t
     assert [node.count_log("event=account_lapsed") for node in cluster.members] == [0, 1]
     assert len(smtp.received) == 1
     await_equal_tables(cluster)
+
+
+def test_a_secret_that_the_provider_refuses_on_another_node_postpones_lapses(start, tmp_path):
+    upstream = start.keep(MockProvider())
+    upstream.checks_code_first = True  # The coordinator's own check passes with any secret.
+    cluster = WithProvider(start, tmp_path)
+    cluster.shared = upstream.options("1h", ADDRESS)
+    cluster.found()
+    cluster.join()
+    cluster.await_ready()
+    cluster.hand_over("s1")
+    site = LapseSite(cluster.members[0], upstream, cluster, ADDRESS)
+    user = add_connected(site)
+    secret, upstream.secret = upstream.secret, "a new secret"
+    assert ask_proof(cluster.members[1], upstream, user.login).status == 503
+    eventually(lambda: site.problems().get("provider") == "the node s2 reports this", "the coordinator has the report", 60)
+
+    def is_interrupted():
+        return query(site, "SELECT working_ms < running_ms FROM lapse_record") == [(1,)]
+
+    site.jump_to(site.lapses_at(user) + 100)
+    assert is_interrupted()
+    site.jump_to(site.lapses_at(user) + 100)
+    assert is_interrupted() and not is_disabled(site, user)
+    upstream.secret = secret
+    assert ask_proof(cluster.members[1], upstream, "newcomer").status == 201
+    eventually(lambda: not is_interrupted(), "the coordinator records the recovery", 60)
