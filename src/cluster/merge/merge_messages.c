@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cluster/merge/merge_files.h"
 #include "store/directory/directory.h"
+#include "store/messages/habits.h"
 #include "store/messages/history_import.h"
 #include "store/messages/messages.h"
 
@@ -34,14 +35,22 @@ struct message_merge {
     struct store *had, *has;
     uint64_t shared;
     int64_t now_us;
-    enum { MERGE_STARTING, MERGE_SEARCHING, MERGE_ERASING, MERGE_DELETING_FILES, MERGE_IMPORTING } phase;
+    enum {
+        MERGE_STARTING,
+        MERGE_SEARCHING,
+        MERGE_ERASING,
+        MERGE_DELETING_FILES,
+        MERGE_IMPORTING,
+        MERGE_HABITS
+    } phase;
     uint64_t default_age_ms;
     // The search examines windows of IDs, each twice as long as the previous one and just below it.
     uint64_t window_start, window_end;
     uint64_t import_end; // Both databases have the rows up to this ID from the same import of a history.
     uint64_t common;     // ID of the newest message that both databases have; 0 if none was found
     struct message_query query;
-    size_t erased; // number of bulk deletions that have been emitted
+    size_t erased;   // number of bulk deletions that have been emitted
+    uint64_t habits; // number of saved messages, marks and reactions that have been examined
     struct merged_group *groups;
     struct file_merge files;
 };
@@ -315,6 +324,39 @@ static bool emit_row(const struct stored_message *row, void *context) {
     return has_files == 0 && step->emit(&change, step->context);
 }
 
+struct habit_search {
+    struct root_search copy;
+    struct change *change;
+};
+
+// Both sides can have an imported row from an earlier merge.
+static bool find_copy(const struct stored_message *row, void *context) {
+    struct habit_search *search = context;
+    search->change->message.room = stored_message_room(row, &search->change->message.author);
+    return row->imported || find_root(row, &search->copy);
+}
+
+// Rule 6.
+static bool emit_habit(struct change *change, void *context) {
+    struct merge_step *step = context;
+    struct habit_search search = {.copy.step = step, .change = change};
+    step->merge->habits++;
+    if (store_message(step->merge->had, STR(""), change->message.id, find_copy, &search, step->err) < 0 ||
+        search.copy.found < 0)
+        step->rc = -1;
+    if (search.copy.found != 1) return step->rc == 0;
+    change->message.id = search.copy.id;
+    if (change->extension.thread != 0) change->extension.thread = search.copy.id;
+    return step->emit(change, step->context);
+}
+
+static int merge_habits(struct merge_step *step) {
+    const struct message_merge *merge = step->merge;
+    int count = store_message_habits(merge->had, merge->common, merge->habits, merge->now_us, emit_habit,
+                                     step, step->err);
+    return count < 0 || step->rc != 0 ? -1 : count > 0;
+}
+
 int message_merge_step(struct message_merge *merge, merge_emit *emit, void *context, struct err *err) {
     struct merge_step step = {.merge = merge, .emit = emit, .context = context, .err = err};
     switch (merge->phase) {
@@ -322,13 +364,15 @@ int message_merge_step(struct message_merge *merge, merge_emit *emit, void *cont
     case MERGE_SEARCHING: return search(&step);
     case MERGE_ERASING: return erase(&step);
     case MERGE_DELETING_FILES: return delete_files(&step);
+    case MERGE_HABITS: return merge_habits(&step);
     case MERGE_IMPORTING: break;
     }
     if (file_merge_is_busy(&merge->files))
         return file_merge_step(&merge->files, emit, context, err) == 0 ? 1 : -1;
     step.applied = merge->query.position;
     if (store_messages_all(merge->had, &merge->query, emit_row, &step, err) < 0 || step.rc != 0) return -1;
-    return !merge->query.finished || file_merge_is_busy(&merge->files);
+    if (merge->query.finished && !file_merge_is_busy(&merge->files)) merge->phase = MERGE_HABITS;
+    return 1;
 }
 
 void message_merge_repeat_upload(struct message_merge *merge) {

@@ -11,6 +11,8 @@
 //  3. Nobody can read a merged message who could not read it on the side that accepted it.
 //  4. A message that is older than its room's age limit is left out, because the cluster may have expired it.
 //  5. A reply follows its root, which has another ID if its own was taken, or if both sides accepted its key.
+//  6. Users' saves, unread marks and reactions follow a merged message. Those on shared messages stay as the cluster has
+//     them, like favourites. Their rows have no revision, so an addition on one side looks like a removal on the other.
 #pragma once
 
 #include "store/store.h"

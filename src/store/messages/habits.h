@@ -58,3 +58,9 @@ struct changed_habit {
 int store_habits_after(struct store *store, uint64_t *serial,
                        int (*each)(const struct changed_habit *habit, void *context, struct err *err),
                        void *context, struct err *err);
+
+// Lists the saved messages, marks and reactions on the messages above the ID `after`, each as the change that creates it,
+// without its room. It skips the first `offset`, in an order that is fixed while the database does not change. Returns the
+// number of calls, or -1.
+int store_message_habits(struct store *store, uint64_t after, uint64_t offset, int64_t now_us,
+                         bool (*each)(struct change *change, void *context), void *context, struct err *err);

@@ -9,6 +9,7 @@ from herald_harness.cluster import await_tree, needs_etcd
 from herald_harness.command import herald_run, url
 from herald_harness.http import Http, basic
 from herald_harness.network import network
+from herald_harness.replicas import await_equal_tables, tables_of
 from herald_harness.room_delivery import Subscriber, posted, request
 from herald_harness.rooms import School
 from herald_harness.sse import Reader
@@ -325,7 +326,7 @@ def test_updates_and_typing_cross_the_nodes_of_a_cluster(start, cluster):
 
 @needs_etcd
 @pytest.mark.long
-def test_a_merge_keeps_messages_and_deletions_but_not_the_annotations_of_the_lone_node(start, tmp_path):
+def test_a_merge_keeps_the_reactions_saves_and_marks_of_the_merged_messages(start, tmp_path):
     with network(3) as machines:
         cluster = Surviving.founded(start, tmp_path, machines)
         alone, other = cluster.members[:2]
@@ -346,9 +347,12 @@ def test_a_merge_keeps_messages_and_deletions_but_not_the_annotations_of_the_lon
         new = f"/v1/activities/log.rooms/{send(alone, 'POST', '/v1/activities?to=7b', {'n': 3})['id']}"
         for message in kept, new:
             send(alone, "PUT", f"{message}/reactions/{quote(THUMB)}")
+        send(alone, "PUT", f"{new}/saved")
+        send(alone, "PUT", "/v1/read?to=7b", {"unread": int(new.rpartition("/")[2])})
         send(alone, "DELETE", deleted)
         cluster.come_together()
-        cluster.await_same()
-        assert [(message["activity"]["n"], message.get("reactions"), message.get("pinned"))
-                for message in send(other, "GET", "/v1/messages")["messages"]] == [(3, None, None), (1, None, True)]
+        await_equal_tables(cluster)
+        assert [(message["activity"]["n"], len(message.get("reactions", [])), message.get("pinned"), message.get("saved"))
+                for message in send(other, "GET", "/v1/messages")["messages"]] == [(3, 1, None, True), (1, 0, True, None)]
+        assert [mark for mark in tables_of(other)["reads"]["marked"] if mark] == [int(new.rpartition("/")[2])]
         send(other, "PUT", f"{new}/reactions/{quote(THUMB)}")
