@@ -54,7 +54,7 @@ void audit(enum audit_event event, const struct audit *what) {
     size_t count = 2;
     char uuid[UUID_TEXT_SIZE], by_uuid[UUID_TEXT_SIZE];
     struct str login = what->login;
-    if (login.len > LOGIN_MAX_BYTES) login.len = LOGIN_MAX_BYTES; // A failed login can have any length.
+    if (login.len > LOGIN_MAX_BYTES) login.len = LOGIN_MAX_BYTES; // A typed name can be longer.
     if (what->address && what->address[0]) fields[count++] = L_STR("address", what->address);
     if (login.ptr) fields[count++] = L_STRN("login", login);
     if (what->uuid) fields[count++] = uuid_field("uuid", what->uuid, uuid);

@@ -105,7 +105,7 @@ enum audit_event {
 struct audit {
     // The client's numeric address, without a port. It is also left out when it is empty.
     const char *address;
-    // The target of the logged action: an account, or the login as it was typed.
+    // The target of the logged action: an account. A typed name that names none may be a password.
     struct str login;
     const struct uuid *uuid;
     // Who performed the logged action.

@@ -50,9 +50,10 @@ static void desk_count(atomic_uint_fast64_t *counter) {
 }
 
 static void desk_refuse(struct desk *desk, struct request *request, const char *info) {
+    bool is_known = request->looked_up || request->of_signup || request->of_lock;
     desk_count(&desk->failed);
     audit_from(AUDIT_login_failed, &request->from,
-               (struct audit){.login = buf_str(&request->username),
+               (struct audit){.login = is_known ? buf_str(&request->username) : (struct str){0},
                               .details = {L_STR("reason", request->obstacle)}});
     desk_answer(request, VERDICT_WRONG, "", info);
 }

@@ -41,6 +41,7 @@ struct pending_bind {
     struct buf name;   // case-folded and terminated
     struct buf password;
     bool caught_up;
+    bool is_known; // `name` belongs to a user, so it is not a password in the wrong field.
 };
 
 // --- the addresses of applications ------------------------------------------------------------------------
@@ -160,6 +161,28 @@ static void respond(struct ldap_conn *conn, int id, enum ldap_code code, const c
     ldap_conn_respond(conn, id, OPERATION_BIND, (struct ldap_response){.code = code, .text = text});
 }
 
+static bool names_account(const struct ldap_conn *conn, struct str name) {
+    return store_find_login_or_email(conn->worker->view.store, name, &(struct account){0}, NULL) == 1;
+}
+
+// An application puts whatever was typed as the username into its DN template, and that may be a password. This copies
+// only the containers and the names of accounts. The DN can be malformed, so it is merely split at commas.
+static void mask_dn(const struct ldap_conn *conn, struct str dn, struct buf *out) {
+    for (size_t at = 0, end = 0; at < dn.len; at = ++end) {
+        while (at < dn.len && dn.ptr[at] == ' ') at++;
+        for (end = at; end < dn.len && dn.ptr[end] != ',';) end++;
+        struct str part = {dn.ptr + at, end - at};
+        const char *equals = memchr(part.ptr, '=', part.len);
+        size_t prefix = equals != NULL ? (size_t)(equals - part.ptr) + 1 : 0;
+        enum attribute type = attribute_find((struct str){part.ptr, prefix - (prefix > 0)}, false);
+        bool is_shown = type == ATTRIBUTE_ou || type == ATTRIBUTE_dc || type == ATTRIBUTE_o ||
+                        names_account(conn, (struct str){part.ptr + prefix, part.len - prefix});
+        if (!is_shown) part.len = type != ATTRIBUTE_UNKNOWN ? prefix : 0;
+        (void)buf_printf(out, "%.*s%s%s", (int)part.len, part.ptr, is_shown ? "" : "...",
+                         end < dn.len ? "," : "");
+    }
+}
+
 void bind_log_refusal(struct ldap_conn *conn, const char *key, struct str name, const char *why) {
     struct ldap_server *server = conn->worker->server;
     char client[ADDRESS_TEXT_SIZE];
@@ -175,14 +198,21 @@ void bind_log_refusal(struct ldap_conn *conn, const char *key, struct str name, 
     pthread_mutex_unlock(&server->lock);
     if (!allowed) return;
     if (name.len > LOGGED_NAME_MAX) name.len = LOGGED_NAME_MAX;
+    struct buf masked = {0};
+    if (strcmp(key, "dn") == 0) {
+        mask_dn(conn, name, &masked);
+        name = buf_str(&masked);
+    }
     address_format(&conn->transport.peer, client);
     log_info(L_MSG("LDAP bind refused"), L_STR("client", client), L_STRN(key, name), L_STR("why", why),
              suppressed > 0 ? L_UINT("suppressed", suppressed) : (struct log_field){0});
+    buf_free(&masked);
 }
 
 static void log_refusal(const struct pending_bind *bind, const char *why) {
     const char *of_user = bind->kind == DN_UNIX_USER ? "unix_name" : "login";
-    bind_log_refusal(bind->conn, bind->kind == DN_APP ? "app" : of_user, str_of(bind->name.data), why);
+    bind_log_refusal(bind->conn, bind->kind == DN_APP ? "app" : of_user,
+                     str_of(bind->kind == DN_APP || bind->is_known ? bind->name.data : "..."), why);
 }
 
 // Refuses a request for a reason that the client may know.
@@ -237,6 +267,7 @@ static struct request *request_for_login(struct pending_bind *bind, struct store
     struct account account;
     // Case folding can make a login longer than a login may be, so prefer its stored spelling.
     bool known = store_find(store, bind->name.data, &account, NULL, NULL) == 1;
+    bind->is_known = known || names_account(bind->conn, str_of(bind->name.data));
     return request_new(REQUEST_VERIFY, &bind->conn->transport.peer,
                        str_of(known ? account.login : bind->name.data), buf_str(&bind->password));
 }
@@ -244,7 +275,8 @@ static struct request *request_for_login(struct pending_bind *bind, struct store
 // Failures count against the owner's login. An unknown name gets a prefix, so that it slows no user who has it as a login.
 static struct request *request_for_unix_name(struct pending_bind *bind, struct store *store) {
     struct unix_entry user;
-    if (store_unix_named(store, str_of(bind->name.data), &user, NULL) != 1 || user.fields.is_group) {
+    bind->is_known = store_unix_named(store, str_of(bind->name.data), &user, NULL) == 1;
+    if (!bind->is_known || user.fields.is_group) {
         user.owner = (struct uuid){0};
         (void)snprintf(user.label, sizeof user.label, "unix/%.*s", UNIX_NAME_MAX, bind->name.data);
     }
@@ -365,7 +397,7 @@ static void authenticate(struct ldap_conn *conn, const struct ldap_request *requ
     if (target.kind != DN_USER && target.kind != DN_UNIX_USER && target.kind != DN_APP) {
         const char *why = "the DN is neither uid=LOGIN,ou=people nor cn=NAME,ou=apps below ldap_base";
         audit_from(AUDIT_login_failed, &conn->transport.peer,
-                   (struct audit){.login = request->name, .details = {L_STR("reason", why)}});
+                   (struct audit){.details = {L_STR("reason", why)}});
         bind_log_refusal(conn, "dn", request->name, why);
         respond(conn, request->id, CODE_INVALID_CREDENTIALS, WRONG);
         return;

@@ -37,7 +37,7 @@ static void reset_free(struct reset *reset) {
 static void conclude(struct reset *reset, const char *result) {
     bool known = !uuid_is_nil(&reset->account.uuid);
     audit_from(AUDIT_reset_requested, &reset->from,
-               (struct audit){.login = str_of(known ? reset->account.login : reset->login),
+               (struct audit){.login = known ? str_of(reset->account.login) : (struct str){0},
                               .uuid = known ? &reset->account.uuid : NULL,
                               .details = {L_STR("result", result)}});
     reset_free(reset);
@@ -69,8 +69,7 @@ static const char *refusal(struct reset *reset) {
     const struct account *account = &reset->account;
     bool recent = false;
     struct store *store = worker_store(reset->worker);
-    if (store_find_login_or_email(store, str_of(reset->login), &reset->account, NULL) != 1)
-        return "unknown_user";
+    if (uuid_is_nil(&account->uuid)) return "unknown_user";
     if (account->connected) return "connected";
     if (account_is_blocked(account)) return "disabled";
     if (account->admin) return "admin";
@@ -106,6 +105,8 @@ static void on_responded(struct mail *mail, void *context) {
     struct reset *reset = (struct reset *)mail;
     (void)context;
     struct http_worker *worker = reset->worker;
+    if (store_find_login_or_email(worker_store(worker), str_of(reset->login), &reset->account, NULL) != 1)
+        reset->account.uuid = (struct uuid){0};
     if (worker->draining)
         conclude(reset, "not_stored");
     else if (!mailer_is_enabled(worker->server->mailer))

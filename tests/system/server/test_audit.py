@@ -37,12 +37,13 @@ def test_failed_logins_are_logged_with_address_and_name(start):
     guess(server, name)
     told(server, "login_failed", address=GUESSER, login=name)
     with Http(server, source=GUESSER) as http:
-        assert http.get("/v1/settings", user=(nobody := new_name(), new_secret())).status == 401
+        assert http.get("/v1/settings", user=(new_name(), new_secret())).status == 401
         assert http.get("/v1/settings", token="herald_" + "a" * 52).status == 401
-    told(server, "login_failed", address=GUESSER, login=nobody)
+    assert "login" not in told(server, "login_failed", address=GUESSER, reason='"unknown user"')
     told(server, "token_refused", address=GUESSER)
     guess(server, "long " * 1000)
-    assert len(server.wait_log("login=.long long").text) < 500
+    server.wait_log("event=login_failed", count=3)
+    assert "long long" not in server.log_text()
 
 
 def test_what_becomes_of_accounts_is_logged_with_who_did_it(start):

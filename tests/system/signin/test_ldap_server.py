@@ -116,7 +116,7 @@ def test_failed_binds_are_audited_and_throttled_but_not_per_address_behind_an_ap
     server.wait_log("event=client_refused address=127.0.0.3 app=mail")
     for number in range(10):
         assert shared.bind(user_dn(f"typo{number}"), "wrong") == other.bind(user_dn(f"typo{number}"), "wrong") == 49
-    server.wait_log("event=login_failed address=127.0.0.2 login=typo9")
+    server.wait_log("event=login_failed address=127.0.0.2 reason=", count=10)
     throttled = other.ask(bind_request(ANN, directory.password))
     assert throttled.code == 49 and "too many failed binds" in throttled.text
     assert shared.bind(ANN, directory.password) == 0
@@ -150,7 +150,7 @@ def test_refused_binds_are_logged_with_their_reason_up_to_a_limit(start):
     for _ in range(70):
         assert client.bind(ANN, "") == 53
     assert client.bind("last", password) == 49
-    server.wait_log("event=login_failed address=127.0.0.1 login=last reason=")
+    server.wait_log("event=login_failed address=127.0.0.1 reason=.*ldap_base", count=2)
     assert server.count_log(msg="LDAP bind refused") == 60
     assert password not in server.log_text() and web_app[1] not in server.log_text()
 

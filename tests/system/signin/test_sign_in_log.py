@@ -3,9 +3,10 @@
 from contextlib import closing
 
 from herald_harness import Http, factors
-from herald_harness.directory import OPTIONS, Ldap, user_dn
+from herald_harness.directory import BASE, OPTIONS, Ldap, user_dn
 from herald_harness.forward import Site, add_password, basic
 from herald_harness.last_active import Calendar
+from herald_harness.mail_requests import reset
 from herald_harness.server import LogLine
 
 HOME, AWAY = "127.0.0.2", "127.0.0.3"
@@ -89,8 +90,46 @@ def test_the_log_has_the_reason_for_a_failure_and_the_response_does_not(start):
     first, *others = (try_everywhere(provider.server, *attempt) for attempt in attempts.values())
     assert first[0] == 401 and others == [first] * 4
     assert logged(provider, "login_failed", "login", "reason") == [
-        (login, reason) for reason, (login, _) in attempts.items() for _ in range(3)]
+        (None if reason == "unknown user" else login, reason) for reason, (login, _) in attempts.items() for _ in range(3)]
     assert logged(provider, "signed_in", "address") == [("127.0.0.1",)]  # the enrolment
+
+
+def test_a_password_in_the_username_field_is_not_logged(start):
+    provider = open_provider(start, login_failures=1, login_delay="1h", login_delay_max="1h")
+    user, server = provider.add_user(), provider.server
+    typed = "tr0ub4dor-and-3"
+    assert provider.session(login=typed, password=user.login).status == 401
+    with closing(server.client(source=HOME)) as tcp:
+        tcp.send_login(typed, user.login)
+        tcp.expect_refusal("LOGIN_FAILED")
+    with closing(Ldap(server, AWAY)) as ldap:
+        assert ldap.bind(user_dn(typed), "one") == ldap.bind(user_dn(typed), "two") == ldap.bind(user_dn(typed), "three") == 49
+        server.wait_log("too many failed binds")
+    with closing(Ldap(server, "127.0.0.4")) as ldap:
+        assert ldap.bind(f"uid={typed},ou=users,ou=unix,{BASE}", user.login) == ldap.bind(typed, user.login) == 49
+    for name in typed, user.login:
+        reset(provider, name)
+    assert logged(provider, "reset_requested", "login", "result") == [(None, "mail_off"), (user.login, "mail_off")]
+    assert set(logged(provider, "login_failed", "address", "login")) == {(f"127.0.0.{number}", None) for number in range(1, 5)}
+    assert typed not in server.log_text()
+
+
+def test_a_refused_dn_is_logged_without_names_that_belong_to_no_user(start):
+    provider = open_provider(start)
+    ann = provider.add_user().login
+    expected = {f"uid={ann},ou=users,{BASE}": f"uid={ann},ou=users,{BASE}",
+                f"uid=secret,ou=users,{BASE}": f"uid=...,ou=users,{BASE}",
+                "CN=top,secret=1, OU=people, o=school": "CN=...,...,OU=people,o=school",
+                "dc=org,ou=people,uid=secret": "dc=org,ou=people,uid=...",
+                "secret@example.org": "...", "secret=": "...", "=,,x": "...,...,...", ann: ann}
+    with closing(Ldap(provider.server, HOME)) as ldap:
+        for dn, shown in expected.items():
+            for password, code in ("a password", 49), ("", 53):
+                mark = provider.server.log_length()
+                assert ldap.bind(dn, password) == code
+                why = "ldap_base" if password else "needs a password"
+                assert provider.server.wait_log(why, msg="LDAP bind refused", after=mark).fields["dn"] == shown
+    assert "secret" not in str(logged(provider, "login_failed", "login"))
 
 
 def test_a_protected_site_logs_why_it_refuses_an_app_password(start):
