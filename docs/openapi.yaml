@@ -3462,7 +3462,7 @@ paths:
       tags: [sessions]
       summary: Reset second factors
       description: >-
-        Removes the user's authenticator app, recovery codes and passkeys, as if each were removed singly. App passwords and SSH keys stay.
+        Removes the user's authenticator app, recovery codes and passkeys, as if each were removed singly. It also ends the user's grants, password links and other sessions. App passwords and SSH keys stay.
       security: [{account: []}, {session: []}, {admin: []}]
       parameters:
         - name: uuid

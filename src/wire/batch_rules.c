@@ -31,4 +31,6 @@ void batch_choose_new_rules(struct change *change, uint8_t level) {
     change->extension.mentions_groups = level >= needed && change->extension.groups.len > 0;
     needed = change_extension_level(&(struct change_extension){.requires_factor = true});
     if (change_can_remove_factor(change)) change->extension.requires_factor = level >= needed;
+    needed = change_extension_level(&(struct change_extension){.ends_sessions = true});
+    change->extension.ends_sessions = level >= needed && change->kind == CHANGE_CREDENTIAL_RESET;
 }

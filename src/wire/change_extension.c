@@ -244,6 +244,10 @@ void change_extension_code(struct coder *coder, struct change *change) {
         extension->guest = code_flag(coder, extension->guest);
     }
     code_provider(coder, change);
+    if (extension->ends_sessions) {
+        coder_require(coder, change->kind == CHANGE_CREDENTIAL_RESET);
+        code_uuid(coder, &change->signin.session);
+    }
     if (change->kind == CHANGE_SIGNUP_ADD)
         coder_require(coder, coder->status != 0 || signup_terms_decode(change, &(struct signup_terms){0}));
 }

@@ -60,6 +60,7 @@
 //   by_provider  A SESSION_ADD of a connected account spends the single-use ID `proof`.
 //   requires_factor  The change follows FACTOR_SETTING. A SETTING_PUT that turns it on, and the removal of an authenticator
 //             app while it is on, cause logouts. A new passkey counts as the factor of the session `signin.session`.
+//   ends_sessions  A CREDENTIAL_RESET also ends the account's grants, links and sessions, except `signin.session`.
 // clang-format off
 #define CHANGE_EXTENSIONS(X)                                                                                 \
     X(recorded, 20)                                                                                          \
@@ -89,7 +90,8 @@
     X(sets_subject, 35)                                                                                      \
     X(lapse, 35)                                                                                             \
     X(by_provider, 35)                                                                                       \
-    X(requires_factor, 35)
+    X(requires_factor, 35)                                                                                   \
+    X(ends_sessions, 35)
 // clang-format on
 
 // The change log and the audit log add this to the CHANGE_SETS_... bits of a GROUP_MODIFY with `sets_rooms`.

@@ -50,6 +50,11 @@ def reset_factors(site: Any, ways: WaysIn) -> None:
     site.manage("DELETE", credentials_of(ways.user))
 
 
+def remove_factor(site: Any, ways: WaysIn) -> None:
+    listed = site.manage("GET", credentials_of(ways.user))["credentials"]
+    site.manage("DELETE", f"{credentials_of(ways.user)}/{next(one['id'] for one in listed if one['kind'] == 'totp')}")
+
+
 def reset_unused_passkey(site: Any, ways: WaysIn) -> None:
     site.add_passkey(ways.user)
     reset_factors(site, ways)
@@ -98,21 +103,21 @@ ENDS = {
         "another user signs in": case(lambda site, ways: site.sign_in(site.chief, ways.cookie)),
         "revoke the session": case(lambda site, ways: site.manage("DELETE", f"{ways.path}/sessions/{ways.sid}")),
     },
-    "Revoke all sessions": {"revoke all sessions": case(lambda site, ways: site.manage("DELETE", f"{ways.path}/sessions"))},
+    "Revoke all sessions, or reset second factors": {
+        "revoke all sessions": case(lambda site, ways: site.manage("DELETE", f"{ways.path}/sessions")),
+        "reset after a passkey": case(reset_factors, factor="passkey"),
+        "reset after a password": case(reset_unused_passkey),
+        "reset after a code": case(reset_factors, factor="code"),
+    },
     "Revoke the sign-in to the application or site": {"revoke the grants": case(revoke_grants)},
     "New password or authenticator app": {
         "the user changes the password": case(change_own_password),
         "an admin sets the password": case(lambda site, ways: site.change_user(ways.user, password=new_secret()), factor="code"),
         "new authenticator app": case(lambda site, ways: site.enrol(ways.user)),
     },
-    "Reset second factors, after a sign-in with a passkey": {"reset after a passkey": case(reset_factors, factor="passkey")},
-    "Reset second factors, after another sign-in": {
-        "reset after a password": case(reset_unused_passkey),
-        "reset after a code": case(reset_factors, factor="code"),
-    },
     "The application requires a second factor that the session lacks or loses": {
         "require a factor after a password": case(require_factor),
-        "reset a required factor": case(reset_factors, factor="code", second_factor=True),
+        "remove a required factor": case(remove_factor, factor="code", second_factor=True),
     },
     "The user is no longer in an admitted group": {
         "leave the group": case(leave_group),

@@ -200,9 +200,11 @@ def write_credentials(site: WritingSite) -> None:
 def write_lost_factors(site: WritingSite) -> None:
     """From level 7 on, a passkey's session ends with a reset of the factors, and a passkey survives a reset by mail."""
     robbed, forgetful = site.add_user(), add_user(site)
-    cookie = cookie_of(site.use_passkey(site.add_passkey(robbed, site.enrol(robbed).cookie)))
+    by_code = site.enrol(robbed).cookie
+    cookie = cookie_of(site.use_passkey(site.add_passkey(robbed, by_code)))
     site.tokens(site.add_app(), cookie)
     site.manage("DELETE", credentials_of(robbed))
+    assert site.is_signed_in(by_code) == (site.level < 35)
     site.add_passkey(forgetful)
     reset(site, forgetful.login)
     assert site.session(link=site.services.smtp.wait_link(forgetful.email), password="another password").status == 201

@@ -278,8 +278,8 @@ static const struct cli_row subcommands[] = {
      .action = remove_one, .check = check_id, .more = "herald credential list shows the IDs.\n" NEEDS_OWNER,
      .example = "alice 9b2e4d6f-1a3c-4870-8d5e-2f7a0c9b4e61"},
     {"reset", "LOGIN", 1, 1, "remove all of a user's second factors", .action = reset,
-     .more = "This removes the authenticator app, the recovery codes and the passkeys.\n" NEEDS_OWNER,
-     .manual = "Sessions that began with a passkey end, and the others count as password sign-ins.",
+     .more = "This removes the authenticator app, recovery codes and passkeys, "
+             "and signs the user out.\n" NEEDS_OWNER,
      .example = "bob"},
     {"totp", "LOGIN", 1, 1, "set up an authenticator app", .action = add_totp, .needs = FOR_OWNER,
      .more = "The command shows a QR code, asks for the app's code, and prints ten recovery codes.\n"

@@ -1,10 +1,12 @@
 // Lists and removes credentials, and describes the routes for second factors. See credential_routes.h.
 #include "http/factors/credential_routes.h"
 
+#include "auth/signed_in.h"
 #include "base/translatable.h"
 #include "http/call_answer.h"
 #include "http/directory/edit.h"
 #include "http/factors/challenges.h"
+#include "http/server_private.h"
 #include "http/signin/credentials.h"
 #include "store/directory/unix_entries.h"
 #include "store/signin/apps.h"
@@ -113,7 +115,10 @@ static bool begin_removal(struct call *call, enum change_kind kind) {
 }
 
 static bool reset_factors(struct call *call) {
-    return begin_removal(call, CHANGE_CREDENTIAL_RESET);
+    if (!begin_removal(call, CHANGE_CREDENTIAL_RESET)) return false;
+    if (call->credentials.kind == CREDENTIALS_COOKIE)
+        call->edit->proposal.change.signin.session = call->session.id;
+    return true;
 }
 
 // An invalid ID stays nil, which names no credential.
@@ -126,6 +131,9 @@ static bool remove_credential(struct call *call) {
 
 bool credentials_changed(struct call *call, const struct answer *answer) {
     enum change_kind kind = call->edit->proposal.change.kind;
+    // The database cannot end the sessions that are only in memory.
+    if (kind == CHANGE_CREDENTIAL_RESET && answer->outcome == OUTCOME_DONE)
+        (void)signed_in_end(call->worker->server->signed_in, &call->target, NULL, &call->session.id);
     if (kind == CHANGE_CREDENTIAL_ADD && answer->outcome == OUTCOME_DONE)
         enrolment_respond(call, answer);
     else if (kind == CHANGE_CREDENTIAL_ADD && answer->outcome == OUTCOME_TAKEN)
@@ -179,7 +187,8 @@ static const struct route routes[] = {
      .steps = change_steps, .guests = true, .operation = "resetSecondFactors", .tag = "sessions",
      .summary = "Reset second factors",
      .about = "Removes the user's authenticator app, recovery codes and passkeys, as if each were removed "
-              "singly. App passwords and SSH keys stay.",
+              "singly. It also ends the user's grants, password links and other sessions. App passwords "
+              "and SSH keys stay.",
      .gives = "204,404"},
     {METHOD_DELETE, CREDENTIALS "/{credential}", WHO_OWNER, TAKES_NOTHING, JSON_MAX,
      .prepare = remove_credential, .steps = change_steps, .guests = true, .operation = "removeCredential",

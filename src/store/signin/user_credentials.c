@@ -226,6 +226,15 @@ static int revoke_sign_ins(struct store *store, const struct change *change, uin
                      AS_NUMBER(FACTORS_CODE));
 }
 
+// Ends the account's grants, links and sessions, except for signin.session.
+static int end_other_sessions(struct store *store, const struct change *change, uint64_t account,
+                              struct err *err) {
+    struct row others =
+        ROW_BEGIN(store, STATEMENT_SESSIONS_END_OTHERS, AS_NATURAL(account), AS_ID(&change->signin.session));
+    if (sessions_revoke(&others, change, END_REVOKED, err) != 0) return -1;
+    return logouts_mark(store, change, (struct logout_selection){.account = change->member}, err);
+}
+
 // Finds the change's account, which it stores in the answer, and checks the credential version.
 static enum outcome meet_account(struct store *store, const struct change *change, struct answer *answer,
                                  struct err *err) {
@@ -284,6 +293,8 @@ enum outcome apply_credential_reset(struct store *store, const struct change *ch
     if (outcome == OUTCOME_DONE &&
         (drop_kinds(store, answer->account.created, KINDS_FACTOR, STR(""), err) != 0 ||
          revoke_sign_ins(store, change, answer->account.created, FACTORS_ALL, err) != 0 ||
+         (change->extension.ends_sessions &&
+          end_other_sessions(store, change, answer->account.created, err) != 0) ||
          account_history_add(store, change, &answer->account,
                              (struct account_action){.kind = HISTORY_factors_reset}, err) != 0))
         return OUTCOME_FAILED;
@@ -336,11 +347,7 @@ static int end_password_access(struct store *store, const struct change *change,
     if (STORE_RUN(store, STATEMENT_CREDENTIAL_VERSION, err, AS_NATURAL(answer->account.created),
                   AS_NATURAL(answer->account.credential_version)) != 0)
         return -1;
-    struct row others = ROW_BEGIN(store, STATEMENT_SESSIONS_END_OTHERS, AS_NATURAL(answer->account.created),
-                                  AS_ID(&change->signin.session));
-    if (sessions_revoke(&others, change, END_REVOKED, err) != 0 ||
-        logouts_mark(store, change, (struct logout_selection){.account = change->member}, err) != 0)
-        return -1;
+    if (end_other_sessions(store, change, answer->account.created, err) != 0) return -1;
     end_connections(answer);
     return session_note(store, &change->signin.session, FACTOR_TOTP, "", err);
 }

@@ -130,7 +130,7 @@ async function credentialSections(herald, entry, path, changed) {
             {},
             "This removes the authenticator app, recovery codes and passkeys of ",
             name(entry.now.login),
-            `. Sessions that began with a passkey end, and the others lose their second factor. The ${entry.now.provider_subject ? "provider" : "password"} alone will then sign in, so make sure that the request really comes from this user.`,
+            `. The user's sessions and unused password links end. The ${entry.now.provider_subject ? "provider" : "password"} alone will then sign in, so make sure that the request really comes from this user.`,
           ),
           !entry.now.provider_subject &&
             make("p", {}, "If the device may have been stolen, first check the user's e-mail address and set a new password."),

@@ -1,9 +1,10 @@
 """What password resets do to second factors, and what the removal of a factor does to its sessions and grants."""
 
+import resource
 from contextlib import closing
 
 import pytest
-from herald_harness import Deadline, Server, new_secret
+from herald_harness import Deadline, Server, eventually, new_secret
 from herald_harness.command import herald_run, url
 from herald_harness.factors import ADDRESS, Passkey, Site, cookie_of, credentials_of, refusal
 from herald_harness.mail_requests import add_user, invite, reset
@@ -134,7 +135,7 @@ def test_the_sessions_and_grants_of_a_removed_passkey_end(site, how):
     tokens = [site.tokens(wiki, cookie, scope="openid offline_access") for cookie in (by_password, lost, other)]
     unredeemed = site.code(wiki, lost)
     remove_first(site, user, how)
-    remaining = [True, False, how == "singly"]
+    remaining = [how == "singly", False, how == "singly"]
     assert [site.is_signed_in(cookie) for cookie in (by_password, lost, other)] == remaining
     assert [site.accepts(one) for one in tokens] == [site.refresh(wiki, one).status == 200 for one in tokens] == remaining
     assert site.redeem(wiki, unredeemed).status == 400
@@ -150,19 +151,41 @@ def test_a_session_ends_with_its_passkey_although_it_has_set_up_an_authenticator
     assert not site.is_signed_in(lost) and site.refresh(wiki, tokens).status == 400
 
 
-@pytest.mark.parametrize("how", ["singly", "reset"])
-def test_sign_ins_with_a_removed_authenticator_app_count_as_password_sign_ins(site, how):
+def test_sign_ins_with_a_removed_authenticator_app_count_as_password_sign_ins(site):
     user, wiki, payroll = site.add_user(), site.add_app(), site.add_app(second_factor=True)
     app = site.enrol(user)
     cookies = [app.cookie] + [cookie_of(site.session(user, code=code)) for code in (app.next_code(), app.recovery_codes[0])]
     grants = [(site.tokens(wiki, cookie), site.tokens(payroll, cookie), site.code(payroll, cookie)) for cookie in cookies]
-    remove_first(site, user, how)
+    remove_first(site, user, "singly")
     site.add_passkey(user)
     for cookie, (plain, guarded, unredeemed) in zip(cookies, grants):
         assert lacks_factor(site, payroll, cookie) and site.redeem(payroll, unredeemed).status == 400
         assert site.refresh(payroll, guarded).status == 400 and not site.accepts(guarded)
         assert site.verify(site.refresh(wiki, plain).json["id_token"])["amr"] == ["pwd"]
         assert refusal(site.send(cookie, "POST", "/v1/challenges", {"kind": "totp"})) == SIGN_IN_AGAIN
+
+
+@pytest.mark.parametrize("who", ["admin", "user"])
+def test_a_reset_ends_all_sessions_grants_and_links_except_the_session_that_asks(site, who):
+    user, chief, wiki = site.add_user(), site.add_admin(), site.add_app()
+    app, admin_cookie = site.enrol(user), site.sign_in(chief)
+    phone = cookie_of(site.session(user, code=app.next_code()))
+    tokens, link = site.tokens(wiki, phone, scope="openid offline_access"), site.link(user)
+    assert site.send(app.cookie if who == "user" else admin_cookie, "DELETE", credentials_of(user)).status == 204
+    assert [site.is_signed_in(cookie) for cookie in (phone, app.cookie, admin_cookie)] == [False, who == "user", True]
+    assert not site.accepts(tokens) and site.refresh(wiki, tokens).status == 400
+    assert site.session(link=link, password=new_secret()).status == 401 and site.session(user).status == 201
+
+
+def test_a_reset_ends_a_session_that_began_on_a_full_disk(start):
+    site = Site(start())
+    user = site.add_user()
+    resource.prlimit(site.server.process.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
+    phone = site.sign_in(user)
+    resource.prlimit(site.server.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
+    assert site.is_signed_in(phone)
+    eventually(lambda: site.request("DELETE", credentials_of(user), token=site.admin).status == 204, "the reset is stored")
+    assert not site.is_signed_in(phone)
 
 
 @pytest.mark.long

@@ -176,7 +176,8 @@ def test_removing_the_authenticator_app_marks_the_sessions_that_need_a_second_fa
         staff.open(session)
     site.change_app(staff.wiki, second_factor=True)
     assert staff.rows(due=False) == {"wiki on tablet", "mail on tablet"}
-    site.manage("DELETE", credentials_of(staff.user))
+    totp, = site.manage("GET", credentials_of(staff.user))["credentials"]
+    site.manage("DELETE", f"{credentials_of(staff.user)}/{totp['id']}")
     assert "wiki on tablet" in staff.due() and staff.rows(due=False) == {"mail on tablet"}
     site.change_app(staff.mail, second_factor=True)
     assert "mail on tablet" in staff.due()

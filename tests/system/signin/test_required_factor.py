@@ -183,7 +183,8 @@ def test_a_first_passkey_opens_its_session_and_a_password_adds_no_further_factor
     assert not protected.admits_on_every_worker(site_cookie)
 
     site.manage("DELETE", credentials_of(guest))
-    assert not site.is_signed_in(cookie) and session_of(site, intruder)["second_factor_step"] == "set_up"
+    assert not site.is_signed_in(cookie) and not site.is_signed_in(intruder)
+    assert session_of(site, site.sign_in(guest))["second_factor_step"] == "set_up"
 
 
 def test_only_a_recent_sign_in_of_an_admin_or_the_server_changes_the_setting(start, home):
@@ -238,7 +239,8 @@ def test_a_session_that_loses_its_factor_loses_its_applications_and_streams(star
         cookie = site.enrol(user).cookie
         tokens = site.tokens(receiver.app, cookie)
         stream = start.keep(Reader(site.server, "?rooms=all", Host="herald", Cookie=cookie)).begun()
-        site.manage("DELETE", credentials_of(user))
+        totp, = site.manage("GET", credentials_of(user))["credentials"]
+        site.manage("DELETE", f"{credentials_of(user)}/{totp['id']}")
         assert not site.accepts(tokens) and session_of(site, cookie)["second_factor_step"] == "set_up"
         assert receiver.await_sessions() == {sid_of(tokens): user.uuid}
         eventually(lambda: stream.event() is None, "the stream ends")

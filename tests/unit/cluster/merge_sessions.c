@@ -269,6 +269,25 @@ static void a_reset_of_second_factors_ends_the_session_of_a_passkey(void **state
     assert_string_equal(credentials_of(cluster, ANN), "");
 }
 
+static struct change resetting(uint8_t level, unsigned spared) {
+    struct change reset = from_machine(change_of(CHANGE_CREDENTIAL_RESET, 0));
+    reset.member = id_of(ANN);
+    reset.signin.session = id_of(spared);
+    batch_choose_new_rules(&reset, level);
+    return reset;
+}
+
+static void a_reset_of_second_factors_ends_all_other_sessions_from_level_35_on(void **state) {
+    (void)state;
+    write_to(cluster, resetting(34, PHONE));
+    assert_left(LAPTOP, PHONE, GRANT, OFFLINE);
+    write_to(alone, resetting(35, PHONE));
+    write_to(cluster, grant(DERIVED_OFFLINE, LAPTOP, SCOPE_OFFLINE));
+    merge();
+    assert_left(PHONE);
+    assert_true(is_due(LAPTOP));
+}
+
 static void an_expiry_or_an_eviction_ends_nothing_in_the_cluster(void **state) {
     (void)state;
     for (unsigned i = 0; i < ACCOUNT_SESSIONS_MOST; i++) write_to(alone, session(alone, MANY + i, ANN));
@@ -481,6 +500,7 @@ int main(void) {
         SPLIT_TEST(a_deletion_ends_the_sessions_despite_a_conflict),
         SPLIT_TEST(an_authenticator_app_ends_the_sessions_although_it_was_removed_again),
         SPLIT_TEST(a_reset_of_second_factors_ends_the_session_of_a_passkey),
+        SPLIT_TEST(a_reset_of_second_factors_ends_all_other_sessions_from_level_35_on),
         SPLIT_TEST(an_expiry_or_an_eviction_ends_nothing_in_the_cluster),
         SPLIT_TEST(an_undelivered_logout_becomes_due_in_the_cluster),
         SPLIT_TEST(a_sign_out_in_the_cluster_logs_out_what_the_other_side_derived),
