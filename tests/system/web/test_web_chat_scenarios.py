@@ -378,5 +378,6 @@ def test_every_screen_fits_and_passes_axe(start, browse, width, dark):
     chat.keys("Escape")
     open_account_menu(chat)
     chat.press("Sign out")
+    chat.press("Discard and sign out")
     chat.find("[name=login]")
     check()

@@ -108,6 +108,24 @@ def test_signing_out_asks_before_it_discards_a_change(team, chat):
     chat.reads("Signing out discards them.")
 
 
+@pytest.mark.parametrize("keep", [False, True])
+def test_signing_out_asks_before_it_discards_a_draft_with_text(team, chat, keep):
+    def sign_out():
+        chat.click("#me button")
+        chat.press("Sign out")
+    chat.connect(keep=keep)
+    chat.write("Dear parents")
+    sign_out()
+    chat.reads("Signing out discards them.")
+    chat.press("Cancel")
+    chat.reload()
+    assert chat.ready().draft() == "Dear parents"
+    chat.click(".composer textarea")
+    chat.keys("Control+a", " ")
+    sign_out()
+    chat.find("[name=login]")
+
+
 def test_deleting_and_following_fail_visibly(team, chat):
     root = team.post("ann", "7b", "Mine")["id"]
     team.post("bob", "7b", "Reply", thread=root)

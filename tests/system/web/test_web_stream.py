@@ -173,6 +173,7 @@ def test_people_look_after_their_own_account(browse, shared):
     window.type(".composer textarea", "nobody else's business")
     assert window.run(ground) != light
     open_menu("Sign out")
+    window.press("Discard and sign out")
     window.type("[name=login]", window.login)
     window.type("[name=password]", "a better one")
     window.press("Sign in")

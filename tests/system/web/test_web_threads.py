@@ -450,6 +450,7 @@ def test_only_a_kept_session_shares_its_drafts_with_later_tabs_until_the_sign_ou
         has(chat, ".pending")
         chat.click("#me > button")
         chat.press("Sign out")
+        chat.press("Discard and sign out")
         chat.find("[name=password]")
     assert "private" not in chat.run("return JSON.stringify([localStorage, sessionStorage])")
 
