@@ -64,6 +64,20 @@ def test_admin_link_asks_before_it_creates_or_promotes_a_further_admin(start, ho
     assert list(json.loads(done.stdout)) == ["ok", "login", "address"] and "cid was created as an admin" in done.stderr
 
 
+def test_without_a_terminal_admin_link_needs_yes_only_to_promote_a_further_admin(start, home):
+    server = start()
+
+    def run(*words):
+        return herald_run(home, "admin", "link", *words, "--data", server.directory)
+    with Http(server) as http:
+        (_, first), (_, pupil) = make(http), make(http)
+        assert [run(first[0]).returncode for _ in range(2)] == [DONE, DONE]
+        refused = run(pupil[0])
+        assert (refused.returncode, refused.stdout) == (REFUSED, "") and "add --yes" in refused.stderr, refused.stderr
+        assert admins(server) == [first[0]] and sign_in(http, pupil).status == 201
+    assert "#link=" in run(pupil[0], "--yes").stdout and admins(server) == [first[0], pupil[0]]
+
+
 def test_admins_and_tokens_are_listed_without_an_http_port(start, home):
     server = start()
     assert "has no admin" in herald_run(home, "admin", "list", "--data", server.directory).stderr

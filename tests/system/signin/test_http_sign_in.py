@@ -243,7 +243,7 @@ def test_the_first_admin_and_one_who_is_locked_out_get_a_link_on_the_machine(sta
         assert use_link(http, link("ADMIN"), new_secret()).json["uuid"] == first.json["uuid"]
         assert own(http, cookie_of(first)).status == 401  # locked out, and in again
         identity, user = make(http)
-        other = use_link(http, link(user[0]), new_secret()).json
+        other = use_link(http, link(user[0], "--yes"), new_secret()).json
         assert (other["uuid"], other["admin"]) == (identity["uuid"], True)
     server.wait_log(f"event=link_made .*login={user[0]}")
     assert "herald_" not in server.log_text()
