@@ -243,10 +243,19 @@ const char *import_guard_login(struct store *store, const struct change *creatio
                               out);
 }
 
+bool import_has_sent(const struct change *change) {
+    struct str key = str_of(change->request.key);
+    return str_take_prefix(&key, LINE_KEY_PREFIX) && key.len == LINE_KEY_DIGITS;
+}
+
+void import_recall_uuid(struct store *store, struct change *change) {
+    if (change->kind == CHANGE_CREATE && !change->moved)
+        store_recall_lost_uuid(store, change->login.fold, &change->uuid);
+}
+
 // If the database cannot be read, the preview reports that.
 bool import_revives_account(struct store *store, const struct change *change) {
     char release[LOGIN_MAX_BYTES + 1];
-    struct str key = str_of(change->request.key);
-    return change->moved && str_take_prefix(&key, LINE_KEY_PREFIX) && key.len == LINE_KEY_DIGITS &&
+    return change->moved && import_has_sent(change) &&
            store_deleted_account(store, &change->uuid, release, NULL) != 0;
 }

@@ -48,6 +48,10 @@ const char *import_guard_uuid(struct store *store, const struct line_user *user,
 // another account has given up without a reservation.
 const char *import_guard_login(struct store *store, const struct change *creation, bool any_former,
                                struct buf *out);
+// Returns true if the change has an idempotency key of `herald import`. Any client can send such a key.
+bool import_has_sent(const struct change *change);
+// Gives a new account without a UUID of its own the UUID that it had before a restore. Only admins may cause this.
+void import_recall_uuid(struct store *store, struct change *change);
 // Returns true if `herald import` has sent this change, and the UUID is that of a deleted account. The command then gets
 // the refusal from a preview. Other clients of POST /v1/identities may reuse such a UUID.
 bool import_revives_account(struct store *store, const struct change *change);

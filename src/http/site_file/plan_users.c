@@ -11,6 +11,7 @@
 #include "store/directory/account_expiry.h"
 #include "store/directory/attributes.h"
 #include "store/directory/subjects.h"
+#include "store/signin/apps.h"
 
 struct user {
     bool exists;
@@ -286,6 +287,7 @@ bool site_plan_user(struct site_entry *entry) {
     user.after = user.before;
     if (!user.exists) {
         uuid_timed(&user.after.uuid, user.change.at_ms);
+        store_recall_lost_uuid(entry->plan->store, login->fold, &user.after.uuid);
         memcpy(user.after.login, login->name, sizeof user.after.login);
         user.after.has_secret = value_member_text(entry->body, "password").len > 0;
     }

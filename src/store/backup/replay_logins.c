@@ -2,6 +2,7 @@
 // replay_private.h, and store/signin/former_logins.c for the reservations.
 #include "store/backup/replay_private.h"
 
+#include "store/directory/privacy.h"
 #include "store/signin/apps.h"
 
 #include <stdio.h>
@@ -37,6 +38,16 @@ static int rename_user(struct replay *replay, const struct named *named, const s
                                     "is renamed, because the login has passed to another user");
 }
 
+// Without the restore, a list would have found this account by its login. Lists may therefore create it again with its
+// UUID, unless it was disabled or a visitor has chosen the login. Returns 1, 0 or -1.
+static int is_lost_for_lists(struct replay *replay, const struct account *account) {
+    enum creator creator;
+    int found = store_find_uuid(replay->restored, &account->uuid, &(struct account){0}, NULL, replay->err);
+    if (found != 0 || account->disabled) return found < 0 ? -1 : 0;
+    found = store_creator(replay->earlier, &account->uuid, &creator, replay->err);
+    return found == 1 ? creator == CREATOR_ADMIN : found;
+}
+
 // Reserves a login for its owner in the earlier database, and takes it from any other account.
 static int protect_login(struct replay *replay, const struct named *named, const char *text) {
     struct login login;
@@ -56,9 +67,12 @@ static int protect_login(struct replay *replay, const struct named *named, const
             return 0;
         if (rename_user(replay, named, &holder) != 0) return -1;
     }
+    int is_lost = earlier == LOGIN_IS_IN_USE ? is_lost_for_lists(replay, &owner) : 0;
+    if (is_lost < 0) return -1;
     replay->restored->former_logins = FORMER_LOGINS_SOME;
     if (STORE_RUN(replay->restored, STATEMENT_FORMER_LOGIN_RESERVE, replay->err, AS_TEXT(login.fold),
-                  AS_TEXT(login.name), AS_ID(&owner.uuid), AS_NUMBER(named->at_ms)) != 0) {
+                  AS_TEXT(login.name), AS_ID(&owner.uuid), AS_NUMBER(named->at_ms),
+                  AS_NUMBER(is_lost ? 2 : 1)) != 0) {
         replay->is_broken = true;
         return -1;
     }

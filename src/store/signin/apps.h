@@ -90,6 +90,9 @@ struct former_login {
 };
 // Finds the account that has given up a case-folded login. Returns 1, 0 or -1.
 int store_former_login(struct store *store, const char *fold, struct former_login *former, struct err *err);
+// If a restore has lost the account with this login, and a list may create it again, sets *uuid to that account's. After
+// an error, *uuid stays, and the reservation refuses the creation.
+void store_recall_lost_uuid(struct store *store, const char *fold, struct uuid *uuid);
 // Returns 1 if the UUID is that of a deleted account and is not released, or else 0 or -1. `release` gets the login or
 // UUID to release. A deletion below batch level 28 is known only if it has reserved the login.
 int store_deleted_account(struct store *store, const struct uuid *uuid, char release[LOGIN_MAX_BYTES + 1],

@@ -1,7 +1,8 @@
 // Remembers the logins that accounts have given up, and the UUIDs of deleted accounts.
 //
 // While any application exists, only admins change logins. A login that is freed by a rename or a deletion then
-// stays reserved for the UUID that had it, until an admin releases it.
+// stays reserved for the UUID that had it, until an admin releases it. A restore also reserves the logins that are newer
+// than its backup (store/backup/replay_logins.c).
 //
 // With extension.remembers_login, the login is recorded without an application too. Such a row reserves nothing: it only
 // stops site files, and the next account with that login removes it. If users rename themselves to the login, the row
@@ -40,6 +41,13 @@ int store_former_login(struct store *store, const char *fold, struct former_logi
     former->reserved = found == 1 && row_number(&row, 2) != 0;
     row_end(&row);
     return found;
+}
+
+void store_recall_lost_uuid(struct store *store, const char *fold, struct uuid *uuid) {
+    struct uuid lost;
+    struct row row = ROW_BEGIN(store, STATEMENT_LOST_ACCOUNT, AS_TEXT(fold));
+    if (row_next(&row, &(struct err){0}) == 1 && row_id(&row, 0, &lost)) *uuid = lost;
+    row_end(&row);
 }
 
 int store_deleted_account(struct store *store, const struct uuid *uuid, char release[LOGIN_MAX_BYTES + 1],

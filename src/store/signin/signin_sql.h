@@ -145,10 +145,14 @@
       "INSERT OR REPLACE INTO former_logins SELECT ?1, ?2, ?3, ?4, ?5, ?6 WHERE ?7 IS NULL OR "              \
       "((SELECT count(*) FROM former_logins WHERE uuid = ?4) < ?7 "                                          \
       "AND NOT EXISTS (SELECT 1 FROM former_logins WHERE fold = ?2))")                                       \
-    /* A restore has no revision for the row, so `freed` is negative. */                                     \
+    /* A restore has no revision for the row, so `freed` is negative. `reserved` is 2 for LOST_ACCOUNT. */   \
     X(FORMER_LOGIN_RESERVE, false,                                                                           \
       "INSERT OR REPLACE INTO former_logins "                                                                \
-      "VALUES ((SELECT ifnull(min(freed), 0) - 1 FROM former_logins WHERE freed < 0), ?1, ?2, ?3, ?4, 1)")   \
+      "VALUES ((SELECT ifnull(min(freed), 0) - 1 FROM former_logins WHERE freed < 0), ?1, ?2, ?3, ?4, ?5)")  \
+    X(LOST_ACCOUNT, true,                                                                                    \
+      "SELECT uuid FROM former_logins f WHERE fold = ?1 AND reserved = 2 "                                   \
+      "AND NOT EXISTS (SELECT 1 FROM accounts WHERE uuid = f.uuid) "                                         \
+      "AND NOT EXISTS (SELECT 1 FROM deleted_accounts WHERE uuid = f.uuid)")                                 \
     X(ACCOUNT_LOGINS, true,                                                                                  \
       "SELECT login FROM accounts WHERE uuid = ?1 "                                                          \
       "UNION ALL SELECT login FROM former_logins WHERE uuid = ?1")                                           \

@@ -463,6 +463,38 @@ def test_newer_logins_stay_reserved_if_an_application_may_know_them(site):
     assert create("ann2") == 409 and site.query("SELECT count(*) FROM accounts WHERE login = 'lost'") == [(1,)]
 
 
+def test_lists_create_the_lost_users_again_with_their_uuids(site):
+    def import_users(*logins, options=()):
+        (users := site.home / "users.csv").write_text("\n".join(("login", *logins, "")))
+        return site.run("user", "import", users, *options)
+
+    site.options["open"] = "yes"
+    site.server.finish()
+    site.start()
+    site.add_app()
+    ann = site.add_user("ann")
+    backup = site.back_up()
+    lost = [site.add_user(login) for login in ("applied", "imported", "posted")]
+    site.change_user(ann, login="ann2")
+    site.change_user(site.add_user("disabled"), disabled=True)
+    site.manage("DELETE", f"/v1/identities/{site.add_user('deleted').uuid}")
+    assert site.request("POST", "/v1/identities", {"login": "visitor", "password": new_secret()}).status == 201
+    (file := site.home / "site.json").write_text(json.dumps({"users": {"applied": {}}}))
+    for _ in range(2):
+        site.restore(backup)
+        assert site.request("POST", "/v1/identities", {"login": "imported", "password": new_secret()},
+                            headers={"Idempotency-Key": "import-" + "0" * 64}).status == 409
+        site.herald("apply", file)
+        for options in ["--dry-run"], []:
+            assert import_users("imported", options=options).returncode == 0
+        response = site.request("POST", "/v1/import", b"login\nposted\n", token=site.admin, headers={"Content-Type": "text/csv"})
+        assert response.status == 200, response
+        assert logins_of(site, *lost) == ["applied", "imported", "posted"]
+    assert "refused 4" in import_users("ann2", "disabled", "deleted", "visitor").stdout
+    site.manage("DELETE", f"/v1/identities/{lost[0].uuid}")
+    assert "is reserved" in site.run("apply", file).stderr
+
+
 def test_a_removed_member_stays_out_although_the_ban_was_lifted_and_a_lost_role_is_listed(site):
     ann, bob, cid = (site.add_user() for _ in range(3))
     members = f"/v1/rooms/{add_room(site, ann, bob, cid)['uuid']}/members"
