@@ -601,6 +601,21 @@ static void saves_marks_and_reactions_follow_a_merged_message_to_its_id(void **s
     assert_int_equal(number_in_cluster("SELECT sum(message) FROM reactions WHERE emoji = '+'"), taken + 1);
 }
 
+static void merged_reactions_keep_their_order(void **state) {
+    (void)state;
+    split();
+    uint64_t id = post(alone, TEAM, ANN, "ours");
+    for (const char *const *emoji = (const char *[]){"2", "3", "1", NULL}; *emoji != NULL; emoji++) {
+        struct change change = message_change(CHANGE_REACT, BOB, *emoji);
+        change.message.id = id;
+        apply(alone, change);
+    }
+    merge();
+    assert_int_equal(
+        number_in_cluster("SELECT group_concat(emoji, '') FROM (SELECT * FROM reactions ORDER BY serial)"),
+        231);
+}
+
 static void more_saved_messages_than_one_page_holds_are_merged(void **state) {
     (void)state;
     split();
@@ -619,6 +634,7 @@ int main(void) {
         TEST(a_deletion_on_either_side_wins_and_so_does_the_later_edit),
         TEST(a_merged_message_keeps_the_groups_that_it_mentions),
         TEST(saves_marks_and_reactions_follow_a_merged_message_to_its_id),
+        TEST(merged_reactions_keep_their_order),
         TEST(more_saved_messages_than_one_page_holds_are_merged),
         TEST(replies_follow_their_root_to_its_id_in_the_cluster),
         TEST(replies_to_a_removed_root_never_join_another_message),
