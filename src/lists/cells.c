@@ -1,8 +1,9 @@
-// Chooses which cells of an imported row give the login, name and e-mail address. See cells.h.
+// Chooses which cells of an imported row give the login, name, e-mail address and expiry date. See cells.h.
 #include "lists/cells.h"
 
 #include "base/uuid.h"
 #include "lists/account_status.h"
+#include "lists/expiry_cell.h"
 #include "lists/slack_roles.h"
 #include "lists/workbook.h"
 
@@ -154,6 +155,18 @@ static bool has_uuid(const struct str *cells, size_t at) {
     return at != COLUMN_ABSENT && uuid_parse(record_trim(cells[at]), &uuid) && !uuid_is_nil(&uuid);
 }
 
+// A directory can have both accountExpires and shadowExpire, and fill one of them with its number for "never".
+static void choose_expiry(struct column_places *row, const struct str *cells, struct texts *texts) {
+    int64_t expires_ms;
+    for (size_t i = 0; i < row->candidate_count; i++) {
+        const struct column_candidate *one = &row->candidates[i];
+        if (one->is != COLUMN_EXPIRES) continue;
+        row->at[COLUMN_EXPIRES] = one->at;
+        texts->expiry_kind = one->kind;
+        if (expiry_cell_parse(record_trim(cells[one->at]), one->kind, &expires_ms, NULL) != 0) return;
+    }
+}
+
 void cells_choose(struct list *reader, const struct str *cells, struct column_places *row,
                   struct texts *texts) {
     static const enum column simple[] = {COLUMN_FIRST, COLUMN_LAST, COLUMN_EMAIL};
@@ -169,6 +182,7 @@ void cells_choose(struct list *reader, const struct str *cells, struct column_pl
         if (filled) row->at[simple[i]] = filled->at;
     }
     if (!reader->chosen->given[COLUMN_NAME]) choose_name(row, cells, texts->own, texts->exported);
+    choose_expiry(row, cells, texts);
     texts->has_full_name = row->at[COLUMN_NAME] != COLUMN_ABSENT;
     if (texts->has_full_name) drop_unreadable_parts(row, cells, texts);
     texts->login_is_email = row->at[COLUMN_LOGIN] == row->at[COLUMN_EMAIL];

@@ -1,4 +1,5 @@
-// Chooses, row by row, which cells give the login, the name and the e-mail address. docs/reference/import-formats.md has the rules.
+// Chooses, row by row, which cells give the login, name, e-mail address and expiry date.
+// docs/reference/import-formats.md has the rules.
 #pragma once
 
 #include "lists/record.h"

@@ -220,6 +220,12 @@ static void add_candidate(struct column_places *columns, enum column column, siz
         columns->candidates[columns->candidate_count++] = (struct column_candidate){column, at, kind};
 }
 
+static enum candidate_kind kind_of(const struct headings *all, enum column column, size_t at) {
+    if (column == COLUMN_NAME && is_listed(all, at, partial_names)) return CANDIDATE_PARTIAL_NAME;
+    if (is_listed(all, at, "accountExpires")) return CANDIDATE_TICKS;
+    return is_listed(all, at, "shadowExpire") ? CANDIDATE_DAYS : CANDIDATE_PLAIN;
+}
+
 // Adds the file's columns whose headings are in `list` to the candidates for a field, in the order of `list`.
 // Returns how many there are.
 static size_t add_candidates(const char *list, const struct headings *all, enum column column,
@@ -229,8 +235,7 @@ static size_t add_candidates(const char *list, const struct headings *all, enum 
     while (next_name(&list, &name)) {
         size_t at = COLUMN_ABSENT;
         if (find(name.text, all, &at, NULL)) continue;
-        bool partial = column == COLUMN_NAME && is_listed(all, at, partial_names);
-        add_candidate(columns, column, at, partial ? CANDIDATE_PARTIAL_NAME : CANDIDATE_PLAIN);
+        add_candidate(columns, column, at, kind_of(all, column, at));
     }
     return columns->candidate_count - before;
 }
@@ -418,8 +423,6 @@ static int find_columns(const struct columns_choice *args, const struct headings
                                 : i < COLUMN_ADMIN && find_known(known[i].names, all, at, err))
             return -1;
     }
-    columns->expiry_ticks = is_listed(all, columns->at[COLUMN_EXPIRES], "accountExpires");
-    columns->expiry_days = is_listed(all, columns->at[COLUMN_EXPIRES], "shadowExpire");
     settle_standing(args, all, columns);
     find_past(args, all, columns);
     if (!args->given[COLUMN_LOGIN] && find_logins(args, all, columns, err)) return -1;
@@ -432,6 +435,11 @@ static int find_columns(const struct columns_choice *args, const struct headings
     for (enum column i = COLUMN_NAME; i <= COLUMN_EMAIL; i++)
         if ((i <= COLUMN_LAST || i == COLUMN_EMAIL) && !args->given[i] && columns->at[i] != COLUMN_ABSENT)
             (void)add_candidates(known[i].names, all, i, columns);
+    size_t expires = columns->at[COLUMN_EXPIRES];
+    if (args->given[COLUMN_EXPIRES])
+        add_candidate(columns, COLUMN_EXPIRES, expires, kind_of(all, COLUMN_EXPIRES, expires));
+    else
+        (void)add_candidates(known[COLUMN_EXPIRES].names, all, COLUMN_EXPIRES, columns);
     settle_hashes(args, all, columns);
     find_roles(args, all, columns);
     find_suspects(args, all, columns);

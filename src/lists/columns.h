@@ -52,6 +52,8 @@ enum candidate_kind {
     CANDIDATE_ID,           // The column holds either the login or an internal ID.
     CANDIDATE_REPLACES_ID,  // The column supplies the login when the ID column holds an internal ID.
     CANDIDATE_PARTIAL_NAME, // The column holds either the full name or one part of it.
+    CANDIDATE_TICKS,        // The column is Active Directory's expiry time, which counts 100 ns from 1601.
+    CANDIDATE_DAYS,         // The column is the expiry date of /etc/shadow, which counts days from 1970.
 };
 
 struct column_candidate {
@@ -99,13 +101,11 @@ struct column_places {
         size_t totp;   // The user has an authenticator app.
         size_t client; // The user is the service account of the client in this column.
     } keycloak;
-    bool expiry_ticks; // The expiry column is Active Directory's, which counts 100 ns from 1601.
-    bool expiry_days;  // The expiry column is that of /etc/shadow, which counts days from 1970.
-    bool lone_uuid;    // The column uuid may be another product's, so only its valid values count.
-    bool bare_id;      // The ID column is headed just "id".
-    bool ambiguous;    // Several columns could be the login, and the admin must choose.
-    bool loose;        // the status column may instead hold a state or province
-    bool mixed;        // the password column may also contain hashes
+    bool lone_uuid; // The column uuid may be another product's, so only its valid values count.
+    bool bare_id;   // The ID column is headed just "id".
+    bool ambiguous; // Several columns could be the login, and the admin must choose.
+    bool loose;     // the status column may instead hold a state or province
+    bool mixed;     // the password column may also contain hashes
 };
 
 // The parsed --columns option, which maps fields to headings. An empty heading means that the field is not

@@ -33,12 +33,11 @@ static int parse_directory(struct str text, bool days, int64_t *expires_ms) {
     return 1;
 }
 
-int expiry_cell_parse(struct str text, const struct column_places *columns, int64_t *expires_ms,
-                      struct err *err) {
+int expiry_cell_parse(struct str text, enum candidate_kind kind, int64_t *expires_ms, struct err *err) {
     *expires_ms = 0;
     if (text.len == 0) return 0;
-    if (!columns->expiry_days && !columns->expiry_ticks) return parse_date(text, expires_ms, err);
-    int result = parse_directory(text, columns->expiry_days, expires_ms);
+    if (kind == CANDIDATE_PLAIN) return parse_date(text, expires_ms, err);
+    int result = parse_directory(text, kind == CANDIDATE_DAYS, expires_ms);
     if (result >= 0) return result;
     return err_set(err, ERR_INVALID,
                    "the expiry date is unclear; write a date such as 2027-07-31 or -1 for never, or ignore "

@@ -9,6 +9,7 @@ struct texts {
     bool literal[COLUMN_COUNT];        // the value was quoted
     char times[2][CLOCK_RFC3339_SIZE]; // storage for normalized timestamps
     struct str issuer;                 // the provider_issuer, or empty
+    enum candidate_kind expiry_kind;   // the kind of the column that gave the expiry date
     bool locked;                       // A password or hash column marks the account as locked.
     bool digest;                       // The clear-text password looks like a digest.
     bool drops_password;               // The row has a subject, so its password or hash is left out.

@@ -61,6 +61,18 @@ def test_accounts_expire_as_in_their_directory(importer):
     assert importer("users.json", json.dumps(records))[0] and state(importer, number) == state(importer, date) == (PAST, True)
 
 
+def test_the_first_of_several_expiry_columns_that_has_a_date_counts(importer):
+    states = {",,18475": (PAST, True), ",0,18475": (PAST, True), ",132407135990000000,-1": (PAST, True),
+              f"{FUTURE},0,18475": (FUTURE, False), "never,,18475": ("", False), ",0,-1": ("", False)}
+    rows = {new_name(): cells for cells in states}
+    text = "login,account_expires_at,accountExpires,shadowExpire\n" + "".join(f"{login},{cells}\n" for login, cells in rows.items())
+    report = importer.report(text)
+    assert {cells: state(importer, login) for login, cells in rows.items()} == states and "--columns" not in report
+    samba = new_name()
+    importer.report(ldif({samba: "accountExpires: 0\nshadowExpire: 18475"}), name="a.ldif")
+    assert state(importer, samba) == (PAST, True)
+
+
 def test_an_unclear_expiry_of_a_directory_is_refused_with_the_remedy(importer):
     attributes = {new_name(): one for one in ("shadowExpire: 0", "accountExpires: 46599", "accountExpires: 1.32407E+17")}
     assert importer.report(ldif(attributes), name="a.ldif").count("--columns account_expires_at=\n") == len(attributes)
