@@ -174,8 +174,8 @@ const char *const core_schemas[] = {
     ("            properties: {line: {type: integer, format: int32}, login: {type: string}, why: {type: "
      "string}, code: {type: string, description: \"It is `sub_dropped` or `id_dropped` if `columns` could "
      "keep a "
-     "`sub` or an `id` as the UUID, `factor_dropped` if a second factor is lost, `disabled` if a refused "
-     "line disables "
+     "`sub` or an `id` as the UUID, `factor_dropped` if a second factor and the password are lost, "
+     "`disabled` if a refused line disables "
      "the account, or `status` if the note explains the "
      "status of a guest, a leaver or an expired account.\"}}"),
     "        lines:",

@@ -362,7 +362,7 @@ export const open = (root, page) => {
         ...countNotes("to disable anyway:", disabled, "disabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
         ...countNotes("with a rare change of groups. Check that these are the same people:", moves, "moves.csv"),
-        ...countNotes("without their second factor:", factors, "second-factors.csv"),
+        ...countNotes("without their password and second factor:", factors, "second-factors.csv"),
         ...countNotes("to review:", other, "check.csv"),
       ),
     );
@@ -553,7 +553,7 @@ export const open = (root, page) => {
         ...countNames(groups.length === 1 ? "new group: " : "new groups: ", groups),
         ...countNotes("disabled anyway:", disabled, "disabled.csv"),
         ...countNotes("with a status to check:", status, "status.csv"),
-        ...countNotes("without their second factor:", factors, "second-factors.csv"),
+        ...countNotes("without their password and second factor:", factors, "second-factors.csv"),
       ];
       settings.hidden = over;
       // Let the admin choose the same file again after correcting it.

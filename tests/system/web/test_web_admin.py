@@ -53,13 +53,13 @@ def test_the_import_of_a_keycloak_realm_offers_to_keep_the_ids_and_names_lost_se
     window.press("Users")
     window.press("Import users")
     window.type("[type=file]:not([hidden])", str(file))
-    window.reads("without their second factor")
+    window.reads("without their password and second factor")
     window.reads("is a bot or a service account")
     window.press("Keep each user’s id")
     window.wait("!document.body.innerText.includes('Keep each user')")
     window.press("Import 1 user")
     window.reads("1 user imported")
-    window.reads("without their second factor")
+    window.reads("without their password and second factor")
     assert ask(roll, "GET", f"/v1/identities?login={user['username']}")["uuid"] == user["id"]
 
 
