@@ -75,13 +75,14 @@ int row_names(unsigned set, struct buf *out) {
     return 0;
 }
 
-void row_usual(bool secrets, unsigned filled, struct row_columns *columns) {
+void row_usual(bool secrets, bool hides_status, unsigned filled, struct row_columns *columns) {
     // Next to only one of these two columns, an import would take `name` for the other one.
     if (filled & NAME_PARTS) filled |= NAME_PARTS;
-    *columns = (struct row_columns){.count = USUAL + secrets};
+    *columns = (struct row_columns){.count = USUAL + secrets, .hides_status = hides_status};
     for (size_t i = 0; i < columns->count; i++) columns->names[i] = all[i];
     for (unsigned i = OPTIONAL; i < ROW_COLUMNS_MOST; i++)
         if (filled & 1u << i && strcmp(all[i], "admin") != 0) columns->names[columns->count++] = all[i];
+    if (hides_status) columns->names[columns->count++] = "status";
 }
 
 static const char *find(struct str name) {
@@ -200,8 +201,8 @@ int row_write(struct buf *out, const struct value *identity, const struct row_co
     return status || buf_append_text(out, "\r\n") ? -1 : 0;
 }
 
-int row_write_json(struct buf *out, struct parser *parser, const struct value *identity) {
-    if (!value_member(identity, "expires_at") && !value_member(identity, "second_factors") &&
+int row_write_json(struct buf *out, struct parser *parser, const struct value *identity, bool hides_status) {
+    if (!hides_status && !value_member(identity, "expires_at") && !value_member(identity, "second_factors") &&
         !value_member(identity, "lapses_at"))
         return value_write(parser, identity, out);
     struct value_walk walk = value_walk(identity);
@@ -213,7 +214,7 @@ int row_write_json(struct buf *out, struct parser *parser, const struct value *i
             (is_withheld(identity, name) ? buf_append_text(out, "null") : value_write(parser, value, out)))
             return -1;
     }
-    return buf_append_text(out, "}");
+    return buf_append_text(out, hides_status ? ",\"status\":\"" ACCOUNT_STATUS_HIDDEN "\"}" : "}");
 }
 
 struct str row_plain(struct str field) {

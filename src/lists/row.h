@@ -25,7 +25,7 @@ int row_names(unsigned set, struct buf *out); // appends "email, groups"; return
 // Selects the default CSV columns: those of every export, the password hash if `secrets` is set, and then the
 // optional columns in `filled`. `admin` is never a default, because an import with an admin token would
 // refuse those lines.
-void row_usual(bool secrets, unsigned filled, struct row_columns *columns);
+void row_usual(bool secrets, bool hides_status, unsigned filled, struct row_columns *columns);
 // Parses a list of account fields, such as "login,email,groups". Returns -1 and sets `err` if it is invalid.
 int row_choose(const char *list, struct row_columns *columns, struct err *err);
 
@@ -40,8 +40,9 @@ int row_heading(struct buf *out, const struct row_columns *columns);
 // Writes a row. A value that a spreadsheet would treat as a formula (= + - @) gets a leading apostrophe.
 int row_write(struct buf *out, const struct value *identity, const struct row_columns *columns);
 // Writes the account for JSON Lines, without a line ending. "expires_at" gets the name that an import reads, and
-// "lapses_at", "other_provider" and the fields of `activity=true` are left out.
+// "lapses_at", "other_provider" and the fields of `activity=true` are left out. `hides_status` adds the
+// field "status" with ACCOUNT_STATUS_HIDDEN.
 // Neither function writes the hash of an account that lists a second factor.
-int row_write_json(struct buf *out, struct parser *parser, const struct value *identity);
+int row_write_json(struct buf *out, struct parser *parser, const struct value *identity, bool hides_status);
 bool row_is_computed(struct str text);  // true if a spreadsheet would treat it as a formula
 struct str row_plain(struct str field); // removes the apostrophe that escapes a formula

@@ -333,15 +333,6 @@ enum exits api_find_uuid(struct api *api, const char *login, char uuid[UUID_TEXT
     return outcome == EXIT_DONE && !found ? EXIT_REFUSED : outcome;
 }
 
-bool api_knows_groups(struct api *api) {
-    struct ask ask = {0};
-    if (!api->is_admin) return false;
-    api_fill(api, &ask, "GET", "/v1/groups?limit=1", (struct str){0});
-    bool knows = api_wait(api, &ask) && ask.end == ASK_ANSWERED && ask.status == 200;
-    ask_fini(&ask);
-    return knows;
-}
-
 // --- answers --------------------------------------------------------------------------------------------
 
 const struct value *api_value(struct api *api, const struct ask *ask) {

@@ -71,9 +71,6 @@ bool api_rest(struct api *api, unsigned ms);
 #define API_PAUSE_MOST 10000u // while a server is looked for
 void api_pause(struct api *api, unsigned *pause_ms, unsigned most_ms);
 
-// Returns true if the credentials may list groups. A token with scopes may lack that right.
-bool api_knows_groups(struct api *api);
-
 // An ask of this command's patience. `tail` is percent-encoded and put behind `path`.
 void api_fill(const struct api *api, struct ask *ask, const char *method, const char *path, struct str tail);
 // Adds a query parameter to the path of a request that api_fill has prepared. A NULL value adds nothing.

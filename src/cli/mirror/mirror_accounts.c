@@ -1,6 +1,7 @@
 // Writes the account files of `herald mirror`. See mirror_accounts.h.
 #include "cli/mirror/mirror_accounts.h"
 
+#include "cli/connect/lookup.h"
 #include "cli/connect/pages.h"
 #include "cli/local/place.h"
 #include "lists/row.h"
@@ -78,7 +79,7 @@ static void path_of(const struct accounts *accounts, const char *name, char path
 static int pair_begin(struct pair *pair, struct accounts *accounts, struct err *err) {
     char path[PLACE_MAX], beside[PLACE_MAX];
     *pair = (struct pair){.accounts = accounts};
-    row_usual(false, accounts->filled, &pair->columns);
+    row_usual(false, !accounts->is_admin, accounts->filled, &pair->columns);
     path_of(accounts, "accounts.jsonl", path);
     path_of(accounts, "accounts.jsonl.new", beside);
     if (place_begin(&pair->lines, path, beside, err) != 0) return -1;
@@ -104,7 +105,8 @@ static void pair_drop(struct pair *pair) {
 static int pair_add(struct pair *pair, const struct value *identity, struct str line) {
     buf_truncate(&pair->row, 0);
     if (!line.ptr) {
-        if (row_write_json(&pair->row, pair->accounts->api->parser, identity) != 0) return -1;
+        if (row_write_json(&pair->row, pair->accounts->api->parser, identity, !pair->accounts->is_admin) != 0)
+            return -1;
         line = buf_str(&pair->row);
     }
     atomic_file_piece(&pair->lines, line);
@@ -191,8 +193,8 @@ static bool is_strange(const struct pair *pair) {
 
 static enum exits add_list(struct pair *pair) {
     const struct pages pages = {.api = pair->accounts->api,
-                                .path = pair->accounts->groups ? IDENTITIES "?groups=true&" PAGES_LIMIT
-                                                               : IDENTITIES "?" PAGES_LIMIT,
+                                .path = pair->accounts->is_admin ? IDENTITIES "?groups=true&" PAGES_LIMIT
+                                                                 : IDENTITIES "?" PAGES_LIMIT,
                                 .things = "identities",
                                 .fd = pair->lines.fd,
                                 .where = "the mirror",
@@ -212,14 +214,14 @@ static enum exits fetch(const struct accounts *accounts, struct account_change *
     enum exits outcome = EXIT_DONE;
     char path[96];
     (void)snprintf(path, sizeof path, IDENTITIES "/%s%s", change->uuid,
-                   accounts->groups ? "?groups=true" : "");
+                   accounts->is_admin ? "?groups=true" : "");
     api_fill(api, &ask, "GET", path, (struct str){0});
     bool answered = api_wait(api, &ask) && ask.end == ASK_ANSWERED;
     if (!answered) {
         outcome = ask.end == ASK_DISTRUSTED ? refusal_say(api, &ask) : EXIT_UNREACHABLE;
     } else if (ask.status == 200) {
         const struct value *identity = value_read(api->parser, buf_str(&ask.answer), &err);
-        if (!identity || row_write_json(&change->line, api->parser, identity) != 0) {
+        if (!identity || row_write_json(&change->line, api->parser, identity, !accounts->is_admin) != 0) {
             say("%s: cannot parse the response; is it a Herald server?", api->urls[ask.server]);
             outcome = EXIT_REFUSED;
         }
@@ -239,14 +241,15 @@ static int add_change(struct pair *pair, struct account_change *change) {
     return identity ? pair_add(pair, identity, buf_str(&change->line)) : -1;
 }
 
-// Copies a line of accounts.jsonl, or its updated version. Returns -1 if the line is invalid or memory runs
-// out.
+// Copies a line of accounts.jsonl, or its updated version. Returns -1 if the line is invalid or was written
+// with other rights, or if memory runs out.
 static int add_line(struct pair *pair, struct str line) {
     struct accounts *accounts = pair->accounts;
     struct account_change key = {0};
     struct err err;
     const struct value *identity = value_read(accounts->api->parser, line, &err);
     if (!str_copy(value_member_text(identity, "uuid"), key.uuid, sizeof key.uuid) || !key.uuid[0]) return -1;
+    if ((value_member(identity, "status") == NULL) != accounts->is_admin) return -1;
     struct account_change *change =
         bsearch(&key, accounts->changes, accounts->change_count, sizeof key, by_uuid);
     return change ? add_change(pair, change) : pair_add(pair, identity, line);
@@ -353,7 +356,10 @@ enum exits accounts_update(struct accounts *accounts, struct mirror_state *state
     enum exits outcome = EXIT_DONE;
     bool from_list = all || accounts->all;
     if (!from_list && accounts->change_count == 0) return outcome;
-    if (!accounts->groups) accounts->groups = api_knows_groups(accounts->api);
+    // A user can lose the admin role, but a token keeps its rights.
+    if (!accounts->is_admin || !accounts->api->is_token)
+        outcome = lookup_admin_rights(accounts->api, &accounts->is_admin);
+    if (outcome != EXIT_DONE) return outcome;
     if (!from_list) from_list = !accounts_as_left(accounts, state);
     for (size_t i = 0; i < accounts->change_count && !from_list && outcome == EXIT_DONE; i++)
         outcome = fetch(accounts, &accounts->changes[i]);

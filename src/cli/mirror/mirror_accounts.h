@@ -26,7 +26,7 @@ struct accounts {
     struct account_change changes[ACCOUNTS_CHANGED];
     size_t change_count;
     bool all;        // too many changes to track; download all accounts
-    bool groups;     // the server reports group membership
+    bool is_admin;   // The server returns groups and the status only to an admin.
     unsigned filled; // the optional columns of accounts.csv (row_filled)
     // True if the server's database was restored or replaced (it has a new epoch) since the files were
     // written. A restored database still has accounts from the files. If the database has none of the first

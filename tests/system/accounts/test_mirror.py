@@ -14,7 +14,7 @@ import threading
 from pathlib import Path
 
 import pytest
-from herald_harness import admin, eventually, needs, reserve_port
+from herald_harness import admin, control, eventually, needs, reserve_port
 from herald_harness.cluster import Cluster, ask
 from herald_harness.command import DONE, REFUSED, UNREACHABLE, USAGE, Command, command_environment, herald, herald_run, url
 from herald_harness.freezer import halt
@@ -120,6 +120,20 @@ def test_accounts_are_written_as_export_does_and_follow_each_change(roll, tmp_pa
     mirror.expect_exit(DONE)
     assert sorted(path.name for path in directory.iterdir()) == [*ACCOUNTS, "mirror.state", "settings"]
     assert len(mirror.err) == 1, mirror.err
+
+
+def test_the_files_say_whether_the_mirror_had_an_admins_rights(roll, tmp_path):
+    password = "Tulip-4471"
+    roll.do("create", "alice", "--password", password)
+    roll.do("group", "add", "7b", "alice")
+    assert control(roll.server, command="admin_add", login="alice")["ok"]
+    for login, words in ("bob", []), ("carol", ["--user", "alice", "--password", password]), ("dora", []):
+        roll.do("create", login)
+        assert roll.run(tmp_path / "mirror", "--once", *words, HERALD_TOKEN=None).returncode == DONE
+        exports = [herald_run(roll.home, "export", "--format", form, *words, HERALD_SERVERS=url(roll.server)).stdout
+                   for form in ("csv", "jsonl")]
+        assert [read(tmp_path / "mirror" / name) for name in ACCOUNTS] == exports
+        assert all(("7b" if words else "unknown") in text for text in exports)
 
 
 def test_a_machine_that_fails_and_comes_back_has_what_all_have(roll, tmp_path):
