@@ -65,8 +65,8 @@ def test_the_first_of_several_expiry_columns_that_has_a_date_counts(importer):
     states = {",,18475": (PAST, True), ",0,18475": (PAST, True), ",132407135990000000,-1": (PAST, True),
               f"{FUTURE},0,18475": (FUTURE, False), "never,,18475": ("", False), ",0,-1": ("", False)}
     rows = {new_name(): cells for cells in states}
-    text = "login,account_expires_at,accountExpires,shadowExpire\n" + "".join(f"{login},{cells}\n" for login, cells in rows.items())
-    report = importer.report(text)
+    lines = "".join(f"{login},{cells}\n" for login, cells in rows.items())
+    report = importer.report("login,account_expires_at,accountExpires,shadowExpire\n" + lines)
     assert {cells: state(importer, login) for login, cells in rows.items()} == states and "--columns" not in report
     samba = new_name()
     importer.report(ldif({samba: "accountExpires: 0\nshadowExpire: 18475"}), name="a.ldif")
