@@ -106,18 +106,38 @@ class Cleaner {
     if (!text.includes("mebx") || text.includes("location")) this.isComplete = false;
   }
 
+  // Lists the items that describe only auxiliary pictures, such as an HDR gain map or a depth map, which need that description.
+  /** @param {Box | undefined} iref */
+  async #auxiliaryDescriptions(iref) {
+    if (!iref) return [];
+    const idBytes = (await this.#read(iref)).version() === 0 ? 2 : 4,
+      links = [];
+    for (const box of await this.#boxes(iref, 4)) {
+      const fields = await this.#read(box),
+        from = fields.number(idBytes);
+      links.push({ type: box.type, from, to: Array.from({ length: fields.number(2) }, () => fields.number(idBytes)) });
+    }
+    const pictures = new Set(links.filter(({ type }) => type === "auxl").map(({ from }) => from));
+    return links.filter(({ type, to }) => type === "cdsc" && to.every((id) => pictures.has(id))).map(({ from }) => from);
+  }
+
   // A photo consists of items. `iinf` has their types, and `iloc` has their positions. XMP has the type `mime`.
   /** @param {Box} meta */
   async #cleanItems(meta) {
-    const { iinf, iloc, idat } = Object.fromEntries((await this.#boxes(meta, 4)).map((box) => [box.type, box])),
+    const { iinf, iloc, iref, idat } = Object.fromEntries((await this.#boxes(meta, 4)).map((box) => [box.type, box])),
+      needed = await this.#auxiliaryDescriptions(iref),
       unwanted = new Set();
     for (const entry of await this.#boxes(iinf, (await this.#read(iinf)).version() === 0 ? 6 : 8)) {
       const fields = await this.#read(entry),
         id = fields.number(fields.version() < 3 ? 2 : 4),
-        at = fields.at + 2;
-      if (!/Exif|mime/.test(fields.text.slice(at, at + 4))) continue;
-      unwanted.add(id);
-      this.#rename(entry.start + at);
+        at = fields.at + 2,
+        type = fields.text.slice(at, at + 4);
+      // An embedded file of another media type may be the picture itself, and may have metadata of its own.
+      if (type === "mime" && !fields.text.includes("xml")) this.isComplete = false;
+      else if (type === "Exif" || (type === "mime" && !needed.includes(id))) {
+        unwanted.add(id);
+        this.#rename(entry.start + at);
+      }
     }
     const table = await this.#read(iloc),
       version = table.version(),
@@ -135,19 +155,20 @@ class Cleaner {
           end = start + table.number(lengthBytes);
         if (this.#stepsLeft-- <= 0) throw new RangeError();
         if (!isUnwanted) continue;
-        if (isExternal || !area || area.start + end > area.end) throw new RangeError();
+        // A length of 0 stands for the whole area.
+        if (isExternal || !area || end === start || area.start + end > area.end) throw new RangeError();
         this.edits.push({ start: area.start + start, end: area.start + end });
       }
     }
     if (unwanted.size > 0) throw new RangeError();
   }
 
-  /** @param {Box[]} boxes */
-  async #cleanAll(boxes) {
+  /** @param {Box[]} boxes @param {boolean} hasMovie Without a movie, `meta` is the content of the file. */
+  async #cleanAll(boxes, hasMovie) {
     for (const box of boxes)
-      if (box.type === "moov") await this.#cleanAll(await this.#boxes(box));
+      if (box.type === "moov") await this.#cleanAll(await this.#boxes(box), true);
       else if (box.type === "trak") await this.#cleanTrack(box);
-      else if (box.type === "meta" && (await this.#holdsPhoto(box))) await this.#cleanItems(box);
+      else if (box.type === "meta" && (!hasMovie || (await this.#holdsPhoto(box)))) await this.#cleanItems(box);
       else if (METADATA.test(box.type)) this.#blank(box);
       else if (!HARMLESS.test(box.type)) this.isComplete = false;
   }
@@ -163,8 +184,9 @@ class Cleaner {
     const boxes = await this.#boxes({ start: 0, end: this.#file.size });
     // Canon's raw photos need their `uuid` boxes.
     if ((await this.#read({ start: 4, end: 12 })).text === "ftypcrx ") return false;
-    if (!boxes.some(({ type }) => /moov|meta/.test(type))) return false;
-    await this.#cleanAll(boxes);
+    const types = boxes.map(({ type }) => type);
+    if (!types.includes("moov") && !types.includes("meta")) return false;
+    await this.#cleanAll(boxes, types.includes("moov"));
     return true;
   }
 }

@@ -32,6 +32,7 @@ UPLOAD = """const file = new File([Uint8Array.from(atob(a[1]), (byte) => byte.ch
     upload.keepsOriginal = a[2];
     await upload.start();
     return upload.record;"""
+XMP = b"application/rdf+xml\0"
 STORE_TEXTS = """const ann = await newTab("ann"), places = [session.tabStorage(ann, "draft"), session.keptStorage(ann, "outbox")];
     const store = () => places.forEach((place) => place.set("private text"));
     const copies = () => JSON.stringify([localStorage, sessionStorage]).split("private text").length - 1;
@@ -96,12 +97,28 @@ def heic(version, kinds=(b"Exif", b"mime"), place=PLACE):
                 + b"".join(struct.pack(">QI", *extent) for extent in extents))
 
     start, inline = box(b"ftyp", b"heic") + box(b"mdat", place, b"pixels", place, place * (version == 0)), version > 0
-    entries = [box(b"infe", bytes([3 if version == 2 else 2, 0, 0, 0]), struct.pack(number, key), bytes(2), kind, b"\0")
+    entries = [box(b"infe", bytes([3 if version == 2 else 2, 0, 0, 0]), struct.pack(number, key), bytes(2), kind, b"\0", XMP)
                for key, kind in enumerate([b"hvc1", *kinds], 1)]
     places = box(b"iloc", bytes([version, 0, 0, 0, 0x84, 0x40]), struct.pack(number, 3), item(1, 0, 0, (20 + size, 6)),
                  item(2, 0, 20, (0, size), (size + 6, size)), item(3, inline, 0, (0 if inline else 26 + 2 * size, size)))
     types = box(b"iinf", bytes([version // 2, 0, 0, 0]), struct.pack(number, 3), *entries)
     return start + box(b"meta", bytes(4), box(b"hdlr", bytes(8), b"pict"), places, types, box(b"idat", place * inline))
+
+
+def layered_heic(kind=b"mime", place=PLACE, version=0):
+    """Returns a photo (item 1) and its HDR gain map (item 2). Item 3 is the XMP of the photo, and item 4 that of the map."""
+    number = "I" if version else "H"
+    items = [(b"hvc1", b"pixels"), (b"hvc1", b"gains"), (kind, place), (b"mime", b"HDRGainMapHeadroom")]
+    entries, places, data = [], [], b""
+    for key, (name, content) in enumerate(items, 1):
+        entries.append(box(b"infe", struct.pack(">B3xHH4sx", 2, key, 0, name), XMP))
+        places.append(struct.pack(">HHHII", key, 0, 1, 20 + len(data), len(content)))
+        data += content
+    links = [box(name, struct.pack(f">{number}H{number}", source, 1, target))
+             for name, source, target in [(b"cdsc", 3, 1), (b"cdsc", 4, 2), (b"auxl", 2, 1)]]
+    return box(b"ftyp", b"heic") + box(b"mdat", data) + box(
+        b"meta", bytes(4), box(b"hdlr", bytes(8), b"pict"), box(b"iinf", struct.pack(">IH", 0, 4), *entries),
+        box(b"iref", bytes([version, 0, 0, 0]), *links), box(b"iloc", struct.pack(">IHH", 0, 0x4400, 4), *places))
 
 
 # --- files and keys ---
@@ -125,6 +142,30 @@ def test_a_video_is_uploaded_without_its_location_unless_the_user_chooses_the_or
 @pytest.mark.parametrize("version", [0, 1, 2])
 def test_a_heic_photo_is_uploaded_without_its_location(call, version):
     assert upload(call, "phone.heic", heic(version)) == (False, heic(version, (b"free", b"free"), bytes(len(PLACE))))
+
+
+@pytest.mark.parametrize("version", [0, 1])
+def test_a_heic_photo_keeps_the_description_of_its_hdr_gain_map(call, version):
+    assert upload(call, "phone.heic", layered_heic(version=version)) == (False, layered_heic(b"free", bytes(len(PLACE)), version))
+
+
+def test_a_heic_photo_keeps_an_embedded_picture_and_the_user_is_warned(call):
+    data = layered_heic().replace(XMP, b"image/jpeg".ljust(len(XMP), b"\0"))
+    assert upload(call, "phone.heic", data) == (True, data)
+
+
+def test_a_heic_photo_whose_handler_is_not_its_first_box_keeps_its_tables(call):
+    def reordered(data):
+        handler = box(b"hdlr", bytes(8), b"pict")
+        return data.replace(handler, b"") + handler
+
+    assert upload(call, "phone.heic", reordered(layered_heic())) == (False, reordered(layered_heic(b"free", bytes(len(PLACE)))))
+
+
+# A length of 0 stands for the rest of the file.
+def test_the_user_is_warned_of_heic_metadata_without_a_length(call):
+    data = layered_heic().replace(struct.pack(">II", 31, len(PLACE)), struct.pack(">II", 31, 0))
+    assert upload(call, "phone.heic", data) == (True, data)
 
 
 @pytest.mark.parametrize("rest", [track(b"meta", samples=b"gpmd"), track(b"meta", samples=b"mebx location.ISO6709"),
