@@ -67,6 +67,22 @@ def test_the_filter_combines_with_the_others(team):
         assert listed(team, "ann", f"&{query}") == expected, query
 
 
+def test_pins_saved_messages_and_threads_are_filtered_by_author_and_files_in_both_directions(team):
+    root = share(team, "bob", "7b")
+    texts = [team.post(login, "7b", "no file", thread=root)["id"] for login in ("bob", "mara")]
+    files = [share(team, login, "7b", query=f"&thread={root}") for login in ("mara", "bob")]
+    share(team, "bob", "7b")
+    for message in root, *texts, *files:
+        team.request("bob", "PUT", f"/v1/activities/log.rooms/{message}/pin")
+        team.request("ann", "PUT", f"/v1/activities/log.rooms/{message}/saved")
+    filters = {"by=bob": [root, texts[0], files[1]], "files=true": [root, *files], "by=mara&files=true": [files[0]]}
+    for source in "pinned=true", "saved=true", f"to=7b&thread={root}":
+        for query, expected in filters.items():
+            for start, step in ("after=0", 1), (f"before={2**53}", -1):
+                page = team.request("ann", "GET", f"/v1/messages?{source}&{query}&{start}")
+                assert [message["id"] for message in page["messages"]] == expected[::step], (source, query, start)
+
+
 @pytest.mark.long
 def test_pages_in_both_directions_find_every_file_among_other_messages(team):
     dice, expected = new_dice(), []

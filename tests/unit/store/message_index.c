@@ -379,7 +379,7 @@ static void the_index_is_built_in_steps_and_then_skips_other_messages(void **sta
     assert_int_equal(ask(store, "SELECT count(*) FROM signatures"), 0);
 }
 
-// Returns how many rows a search has read, including those of other rooms.
+// Returns how many rows a search has read.
 static int rows_read(struct store *store, unsigned reader, const char *text, unsigned author,
                      size_t matches) {
     const struct uuid uuid = uuid_of(author);
@@ -392,7 +392,7 @@ static int rows_read(struct store *store, unsigned reader, const char *text, uns
     return sqlite3_stmt_status(store->statements[STATEMENT_MESSAGE], SQLITE_STMTSTATUS_RUN, true);
 }
 
-static void a_search_reads_only_the_rows_that_its_narrowest_index_lists(void **state) {
+static void a_search_reads_only_the_rows_that_pass_the_index_and_the_filter(void **state) {
     struct store *store = store_of(state);
     flood(store, ANN, group_room(CLASS), "[\"the usual\"]", 1000);
     post(store, BOB, group_room(CLASS), "[\"the usual\"]");
@@ -563,7 +563,7 @@ int main(int argc, char **argv) {
         cmocka_unit_test(search_agrees_with_and_without_the_index),
         CHAT_TEST(expiry_does_not_depend_on_the_index_on_snapshots_or_on_the_grouping_of_batches),
         CHAT_TEST(the_index_is_built_in_steps_and_then_skips_other_messages),
-        CHAT_TEST(a_search_reads_only_the_rows_that_its_narrowest_index_lists),
+        CHAT_TEST(a_search_reads_only_the_rows_that_pass_the_index_and_the_filter),
         CHAT_TEST(the_work_of_a_search_does_not_depend_on_hidden_rooms),
         CHAT_TEST(a_search_finds_all_numbers_of_an_author_and_none_between_them),
         CHAT_TEST(a_paused_search_is_complete_although_the_index_has_shrunk),
