@@ -489,7 +489,9 @@ def test_a_cookie_loses_what_a_removed_second_factor_gave(start):
     visits = [(site, site.enter(session)) for session in sessions for site in (plain, guarded)]
     assert all(site.admits_on_every_worker(cookie) for site, cookie in visits)
     for user in (with_code, with_passkey):
-        provider.manage("DELETE", factors.credentials_of(user))
+        path = factors.credentials_of(user)
+        factor = next(one for one in provider.manage("GET", path)["credentials"] if one["kind"] in ("totp", "passkey"))
+        provider.manage("DELETE", f"{path}/{factor['id']}")
     assert [site.admits_on_every_worker(cookie) for site, cookie in visits] == [True, False, False, False]
 
 
