@@ -2,167 +2,10 @@
 #include "cluster/merge/merge_messages.h"
 
 #include "../store/user_room_changes.h"
-#include "base/clock.h"
-#include "cluster/log/order_batch.h"
-#include "cluster/merge/merge.h"
-#include "sides.h"
-#include "store/directory/directory.h"
+#include "message_sides.h"
 #include "store/directory/erasure.h"
-#include "store/internal.h"
-#include "store/messages/habits.h"
 #include "store/messages/history_import.h"
-#include "store/messages/messages.h"
 #include "wire/group_mentions.h"
-
-#include <inttypes.h>
-
-enum { ANN = 1, BOB = 2, CAT = 4, DAN = 5, EVE = 6, TEAM = 10, CLUB = 11, PLOT = 12, CHAT = 13 };
-
-static struct sides sides;
-static struct store *alone, *cluster; // the writers of the abandoned database and of the cluster's
-static uint64_t shared;
-static int64_t now_us;
-
-static struct uuid uuid_of(unsigned number) {
-    return change_of(CHANGE_CREATE, number).uuid;
-}
-
-static struct change group_change(enum change_kind kind, unsigned group, unsigned sets,
-                                  struct room_options options) {
-    struct change change = change_of(kind, group);
-    if (kind == CHANGE_GROUP_ADD)
-        change.login = change_creating(group == TEAM ? "team" : "club", group).login;
-    change.room = (struct room_change){.sets = sets, .options = options};
-    return change;
-}
-
-static struct change joining(unsigned group, unsigned account) {
-    struct change change = change_of(CHANGE_MEMBER_ADD, group);
-    change.member = uuid_of(account);
-    return change;
-}
-
-static struct change message_change(enum change_kind kind, unsigned author, const char *text) {
-    struct change change;
-    message_change_init(&change, (int)kind, now_us += 1500);
-    change.message.author = uuid_of(author);
-    change.value = str_of(text);
-    return change;
-}
-
-// Returns the ID of the message.
-static uint64_t post(struct store *store, unsigned group, unsigned author, const char *text) {
-    struct change change = message_change(CHANGE_MESSAGE, author, text);
-    change.message.room.uuid = uuid_of(group);
-    apply(store, change);
-    return (uint64_t)now_us;
-}
-
-static void alter(struct store *store, enum change_kind kind, uint64_t id, const char *text) {
-    struct change change = message_change(kind, ANN, text);
-    change.message.id = id;
-    apply(store, change);
-}
-
-static bool append_body(const struct stored_message *message, void *text) {
-    return buf_printf(text, "%.*s ", (int)message->body.len, message->body.ptr) == 0;
-}
-
-// Compares what the account reads in the cluster's database with `expected`. Root 0 stands for the whole room.
-static void assert_thread(unsigned account, unsigned group, uint64_t root, const char *expected) {
-    struct message_query query = {.kinds = MESSAGES_HISTORY, .scan_max = 10000, .thread = root};
-    struct room_ref room = {.uuid = uuid_of(group)};
-    struct uuid reader = uuid_of(account);
-    struct room_view view;
-    struct buf text = {0};
-    assert_int_equal(store_room_view(cluster, &reader, &room, &view, NULL), 1);
-    assert_true(store_messages_in(cluster, &view, 1, &query, append_body, &text, NULL) >= 0);
-    assert_int_equal(buf_append(&text, "", 1), 0);
-    assert_string_equal(text.data, expected);
-    buf_free(&text);
-}
-
-static void assert_reads(unsigned account, unsigned group, const char *expected) {
-    assert_thread(account, group, 0, expected);
-}
-
-// Creates a group with ann and bob. The tests then call `split`.
-static int setup(void **state) {
-    (void)state;
-    now_us = clock_wall_us() - INT64_C(3600) * 1000000;
-    begin(&sides);
-    cluster = sides.now;
-    apply(cluster, change_creating("cat", CAT));
-    apply(cluster, change_creating("dan", DAN));
-    apply(cluster, change_creating("eve", EVE));
-    apply(cluster, group_change(CHANGE_GROUP_ADD, TEAM, 0, (struct room_options){0}));
-    apply(cluster, joining(TEAM, ANN));
-    apply(cluster, joining(TEAM, BOB));
-    return 0;
-}
-
-static int teardown(void **state) {
-    (void)state;
-    store_close(alone);
-    alone = NULL;
-    end(&sides);
-    return 0;
-}
-
-// Copies the cluster's database. The copy continues in a generation of its own.
-static void split(void) {
-    char path[140];
-    (void)snprintf(path, sizeof path, "%s/" STORE_FILE, sides.before);
-    assert_int_equal(unlink(path), 0);
-    assert_int_equal(store_image_make(sides.scratch.directory, path, NULL, NULL), 0);
-    assert_int_equal(store_clock(cluster, &shared, NULL), 0);
-    alone = store_open_writer(sides.before, NULL);
-    assert_non_null(alone);
-    found_next(alone);
-}
-
-// Runs one attempt at the merge, in which the cluster refuses every message after the first `accepted`. Returns
-// the result of the last step.
-static int attempt_merge(unsigned accepted, struct merger_sum *sum) {
-    struct merger *merger;
-    struct proposal *wanted;
-    struct err err = {0};
-    int more;
-    assert_int_equal(merger_open(&merger, sides.home, sides.scratch.directory, &err), 1);
-    for (unsigned steps = 0; (more = merger_step(merger, &wanted, &err)) > 0; steps++) {
-        assert_true(steps < 1000);
-        assert_int_equal(store_begin(cluster, NULL), 0);
-        for (; wanted; wanted = wanted->next) {
-            bool is_message = change_is_of_messages(wanted->change.kind);
-            if (is_message && accepted == 0) {
-                wanted->answer.outcome = OUTCOME_FAILED;
-                (void)err_set(&wanted->err, ERR_BUSY, "no quorum");
-            } else {
-                accepted -= is_message;
-                batch_choose_new_rules(&wanted->change, BATCH_LEVEL);
-                wanted->answer.outcome = store_apply(cluster, &wanted->change, &wanted->answer, NULL);
-            }
-            merger_take(merger, wanted);
-        }
-        assert_int_equal(store_commit(cluster, NULL), 0);
-    }
-    *sum = merger_sum(merger);
-    merger_close(merger);
-    return more;
-}
-
-static void rejoin(void) {
-    store_close(alone);
-    alone = NULL;
-    mark_for_merge(&sides, shared);
-}
-
-static struct merger_sum merge(void) {
-    struct merger_sum sum;
-    rejoin();
-    assert_int_equal(attempt_merge(UINT32_MAX, &sum), 0);
-    return sum;
-}
 
 static void the_messages_of_both_sides_are_ordered_by_time(void **state) {
     uint64_t count;
@@ -475,8 +318,6 @@ static void room_options_and_dismissals_are_merged_but_appointments_are_conflict
     assert_true(group.room.live_only);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
 static bool can_read(unsigned account, unsigned room) {
     struct uuid reader = uuid_of(account);
     struct room_ref ref = {.uuid = uuid_of(room)};
@@ -558,84 +399,11 @@ static void a_merged_message_keeps_the_groups_that_it_mentions(void **state) {
     assert_memory_equal(&merged, &mention, sizeof mention);
 }
 
-// A `thread` other than 0 sets the mark of that thread.
-static void act(struct store *store, enum change_kind kind, unsigned account, uint64_t id, uint64_t thread) {
-    struct change change = message_change(kind, account, kind == CHANGE_REACT ? "+" : "");
-    change.message.room.uuid = uuid_of(TEAM);
-    change.message.id = id;
-    change.extension.thread = thread;
-    apply(store, change);
-}
-
-static uint64_t number_in_cluster(const char *sql) {
-    sqlite3_stmt *query;
-    assert_int_equal(sqlite3_prepare_v2(cluster->db, sql, -1, &query, NULL), SQLITE_OK);
-    assert_int_equal(sqlite3_step(query), SQLITE_ROW);
-    uint64_t number = (uint64_t)sqlite3_column_int64(query, 0);
-    sqlite3_finalize(query);
-    return number;
-}
-
-static void saves_marks_and_reactions_follow_a_merged_message_to_its_id(void **state) {
-    const struct uuid bob = uuid_of(BOB);
-    (void)state;
-    uint64_t old = post(cluster, TEAM, ANN, "shared");
-    act(cluster, CHANGE_SAVE, BOB, old, 0);
-    act(cluster, CHANGE_MARK, ANN, old, 0);
-    split();
-    uint64_t taken = post(cluster, TEAM, BOB, "theirs");
-    now_us -= 1500;
-    assert_int_equal(post(alone, TEAM, ANN, "ours"), taken);
-    act(cluster, CHANGE_UNSAVE, BOB, old, 0);
-    act(cluster, CHANGE_MARK, ANN, 0, 0);
-    act(alone, CHANGE_SAVE, BOB, taken, 0);
-    act(alone, CHANGE_MARK, BOB, taken, 0);
-    act(alone, CHANGE_MARK, ANN, taken, taken);
-    act(alone, CHANGE_REACT, BOB, taken, 0);
-    assert_int_equal(merge().messages, 1);
-    assert_int_equal(store_is_saved(cluster, &bob, taken + 1, NULL), 1);
-    // The sums also show that the cluster's removals have stayed.
-    assert_int_equal(number_in_cluster("SELECT sum(message) FROM saved"), taken + 1);
-    assert_int_equal(number_in_cluster("SELECT sum(marked) FROM reads"), taken + 1);
-    assert_int_equal(number_in_cluster("SELECT sum(marked) FROM follows"), taken + 1);
-    assert_int_equal(number_in_cluster("SELECT sum(message) FROM reactions WHERE emoji = '+'"), taken + 1);
-}
-
-static void merged_reactions_keep_their_order(void **state) {
-    (void)state;
-    split();
-    uint64_t id = post(alone, TEAM, ANN, "ours");
-    for (const char *const *emoji = (const char *[]){"2", "3", "1", NULL}; *emoji != NULL; emoji++) {
-        struct change change = message_change(CHANGE_REACT, BOB, *emoji);
-        change.message.id = id;
-        apply(alone, change);
-    }
-    merge();
-    assert_int_equal(
-        number_in_cluster("SELECT group_concat(emoji, '') FROM (SELECT * FROM reactions ORDER BY serial)"),
-        231);
-}
-
-static void more_saved_messages_than_one_page_holds_are_merged(void **state) {
-    (void)state;
-    split();
-    for (unsigned i = 0; i < 150; i++) {
-        uint64_t id = post(alone, TEAM, ANN, "ours");
-        act(alone, CHANGE_SAVE, ANN, id, 0);
-        act(alone, CHANGE_SAVE, BOB, id, 0);
-    }
-    merge();
-    assert_int_equal(number_in_cluster("SELECT count(*) FROM saved"), 300);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(the_messages_of_both_sides_are_ordered_by_time),
         TEST(a_deletion_on_either_side_wins_and_so_does_the_later_edit),
         TEST(a_merged_message_keeps_the_groups_that_it_mentions),
-        TEST(saves_marks_and_reactions_follow_a_merged_message_to_its_id),
-        TEST(merged_reactions_keep_their_order),
-        TEST(more_saved_messages_than_one_page_holds_are_merged),
         TEST(replies_follow_their_root_to_its_id_in_the_cluster),
         TEST(replies_to_a_removed_root_never_join_another_message),
         TEST(bulk_deletions_of_both_sides_apply),

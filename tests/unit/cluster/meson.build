@@ -3,7 +3,7 @@ foreach name : ['merge', 'propose', 'watch']
     executable('cluster_' + name, name + '.c', fault_files, link_args: fault_link_args, dependencies: [cluster, cmocka]),
     suite: 'unit', timeout: 120)
 endforeach
-foreach name : ['batch', 'beacon', 'clocks', 'conflicts', 'coordinator', 'etcd_fitness', 'family', 'fitness', 'merge_signin', 'history', 'ids', 'lag', 'lost_tail', 'marker_queue', 'merge_files', 'merge_group_rooms', 'merge_keys', 'merge_messages', 'merge_preferences', 'merge_secrets', 'merge_sessions', 'merge_subjects', 'merge_user_rooms', 'outage', 'ports', 'queue', 'redundancy', 'remains', 'removal_pace', 'rolls', 'settle', 'standing', 'upload_space', 'webhooks', 'write_level']
+foreach name : ['batch', 'beacon', 'clocks', 'conflicts', 'coordinator', 'etcd_fitness', 'family', 'fitness', 'merge_signin', 'history', 'ids', 'lag', 'lost_tail', 'marker_queue', 'merge_files', 'merge_group_rooms', 'merge_habits', 'merge_keys', 'merge_messages', 'merge_preferences', 'merge_secrets', 'merge_sessions', 'merge_subjects', 'merge_user_rooms', 'outage', 'ports', 'queue', 'redundancy', 'remains', 'removal_pace', 'rolls', 'settle', 'standing', 'upload_space', 'webhooks', 'write_level']
   test('cluster ' + name, executable('cluster_' + name, name + '.c', dependencies: [cluster, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 saved = executable('cluster_saved', 'saved.c', dependencies: [cluster, cmocka])
