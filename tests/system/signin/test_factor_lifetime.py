@@ -1,12 +1,12 @@
 """What password resets do to second factors, and what the removal of a factor does to its sessions and grants."""
 
-import resource
 from contextlib import closing
 
 import pytest
 from herald_harness import Deadline, Server, eventually, new_secret
 from herald_harness.command import herald_run, url
 from herald_harness.factors import ADDRESS, Passkey, Site, cookie_of, credentials_of, refusal
+from herald_harness.lifetimes import full_disk
 from herald_harness.mail_requests import add_user, invite, reset
 from herald_harness.mail_server import MailServer
 from herald_harness.websocket import WebSocket
@@ -180,9 +180,8 @@ def test_a_reset_ends_all_sessions_grants_and_links_except_the_session_that_asks
 def test_a_reset_ends_a_session_that_began_on_a_full_disk(start):
     site = Site(start())
     user = site.add_user()
-    resource.prlimit(site.server.process.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
-    phone = site.sign_in(user)
-    resource.prlimit(site.server.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY, resource.RLIM_INFINITY))
+    with full_disk(site.server):
+        phone = site.sign_in(user)
     assert site.is_signed_in(phone)
     eventually(lambda: site.request("DELETE", credentials_of(user), token=site.admin).status == 204, "the reset is stored")
     assert not site.is_signed_in(phone)
