@@ -48,6 +48,18 @@ static int is_lost_for_lists(struct replay *replay, const struct account *accoun
     return found == 1 ? creator == CREATOR_ADMIN : found;
 }
 
+// The backup may be from the time after another restore, which had lost the account too. Its later state decides.
+static int review_lost_account(struct replay *replay, const struct uuid *uuid) {
+    struct account account;
+    int is_lost = store_find_uuid(replay->earlier, uuid, &account, NULL, replay->err);
+    if (is_lost == 1) is_lost = is_lost_for_lists(replay, &account);
+    if (is_lost < 0) return -1;
+    int rc = STORE_RUN(replay->restored, STATEMENT_LOST_ACCOUNT_KEEP_ONLY, replay->err, AS_ID(uuid),
+                       AS_TEXT(is_lost ? account.login : ""));
+    replay->is_broken |= rc != 0;
+    return rc;
+}
+
 // Reserves a login for its owner in the earlier database, and takes it from any other account.
 static int protect_login(struct replay *replay, const struct named *named, const char *text) {
     struct login login;
@@ -88,6 +100,7 @@ int replay_login(struct replay *replay, const struct named *named) {
     char login[LOGIN_MAX_BYTES + 1];
     int found = store_find_uuid(replay->restored, &named->key.subject, &account, NULL, replay->err);
     if (found < 0 || (found == 1 && protect_login(replay, named, account.login) != 0)) return -1;
+    if (found == 0 && review_lost_account(replay, &named->key.subject) != 0) return -1;
     struct row row = ROW_BEGIN(replay->earlier, STATEMENT_ACCOUNT_LOGINS, AS_ID(&named->key.subject));
     int more, rc = 0;
     while (rc == 0 && (more = row_next(&row, replay->err)) == 1)

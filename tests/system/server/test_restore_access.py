@@ -495,6 +495,23 @@ def test_lists_create_the_lost_users_again_with_their_uuids(site):
     assert "is reserved" in site.run("apply", file).stderr
 
 
+def test_lists_do_not_create_a_lost_user_whose_access_has_ended_after_an_earlier_restore(site):
+    logins = ("kept", "disabled", "deleted", "renamed")
+    (users := site.home / "users.csv").write_text("\n".join(("login", *logins, "")))
+    site.add_app()
+    before_users = site.back_up()
+    kept, disabled, deleted, renamed = map(site.add_user, logins)
+    site.restore(before_users)
+    before_import = site.back_up()
+    site.herald("user", "import", users)
+    site.change_user(disabled, disabled=True)
+    site.manage("DELETE", f"/v1/identities/{deleted.uuid}")
+    site.change_user(renamed, login="renamed2")
+    site.restore(before_import)
+    assert "refused 3" in site.run("user", "import", users).stdout
+    assert logins_of(site, kept) == ["kept"]
+
+
 def test_a_removed_member_stays_out_although_the_ban_was_lifted_and_a_lost_role_is_listed(site):
     ann, bob, cid = (site.add_user() for _ in range(3))
     members = f"/v1/rooms/{add_room(site, ann, bob, cid)['uuid']}/members"
