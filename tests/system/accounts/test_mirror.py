@@ -307,7 +307,8 @@ def test_a_list_that_is_somebody_else_s_is_read_once_until_it_changes(roll, star
 
     line.meanwhile = move_away
     other.do("create", "bob")
-    taken = [text.replace("127.0.0.1", "") for text in other.accounts()]  # A visitor does not see the addresses.
+    taken = [herald_run(home, "export", "--format", form, HERALD_SERVERS=url(other.server)).stdout for form in ("csv", "jsonl")]
+    assert all("bob" in text for text in taken)
     eventually(lambda: [read(directory / name) for name in ACCOUNTS] == taken, "nothing is lost by taking what the server has",
                90)  # it tries once a minute
     assert "alice" in read(tmp_path / "away")
