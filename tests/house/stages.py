@@ -45,6 +45,7 @@ WORKERS = 3 * min(max(2, len(os.sched_getaffinity(0))), 8)  # of pytest: its tes
 DEFAULT_TESTS = "not long and not sanitize"  # This selects tests by their markers.
 UNDER_LOAD = [sys.executable, "-B", cpu_load.__file__]  # This precedes a command.
 FUZZ_SECONDS = 4
+LONG_DEADLINE = "120"  # seconds. One wait of a long test can cover thousands of writes, with sanitizers on a busy machine.
 PYTEST_FOUND_NOTHING = 5  # an exit status
 NO_TESTS = "No test was selected. Check the name, or add --all if the tests have the marker long or sanitize.\n"
 SERVER = ["heraldd", "tests/cheap_hash.so"]  # The build targets for tests that need only a server.
@@ -299,7 +300,8 @@ def long_stage(folder):
     """Returns a stage that runs the long tests of one folder."""
     def stage():
         etcd.provide()
-        return build_both() or build_releases(folder) or pytest([folder], "build-asan", stage.__name__, marks="long")
+        return build_both() or build_releases(folder) or pytest(
+            [folder], "build-asan", stage.__name__, marks="long", HERALD_DEADLINE=LONG_DEADLINE)
     stage.__name__ = f"long_{folder.name}"
     return stage
 
