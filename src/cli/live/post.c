@@ -328,7 +328,7 @@ const struct cli_row post_command = {
         "The exit status is 0 only if the server accepted everything and closed the connection.\n"
         "Without -u, an access token in HERALD_TOKEN or --token-file posts as its user, over HTTP.\n"
         "--attach uploads files over HTTP, and resumes after interruptions. TEXT is then optional.\n"
-        "--thread replies to a message, whose ID herald history or herald post prints. It uses HTTP.\n"
+        "--thread replies to a message, whose ID herald history or post --key prints. It uses HTTP.\n"
         "To delete a message, type /undo in herald chat --since 1h, or use herald message for a room.",
     .manual = "An object can span several lines. Input that cannot be posted, such as malformed JSON, is "
               "reported with its line numbers and skipped; the rest is posted, and the exit status is 1. "
