@@ -440,13 +440,13 @@ class Server:
 
     def cpu(self):
         """Seconds of CPU used by the threads it has now."""
-        total = 0
+        return sum(int(text.split()[0]) for text in self._read_threads("schedstat")) / 1e9
+
+    def _read_threads(self, name):
+        """Yields this file of /proc for each thread. A thread can end after it was listed."""
         for task in Path(f"/proc/{self.process.pid}/task").iterdir():
-            try:
-                total += int((task / "schedstat").read_text().split()[0])
-            except OSError:
-                continue  # the thread has just ended
-        return total / 1e9
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                yield (task / name).read_text()
 
     def descriptors(self):
         """How many it has open."""
@@ -454,8 +454,7 @@ class Server:
 
     def children(self):
         """Returns the IDs of the server's child processes, such as its etcd."""
-        tasks = Path(f"/proc/{self.process.pid}/task").iterdir()
-        return [int(child) for task in tasks for child in (task / "children").read_text().split()]
+        return [int(child) for text in self._read_threads("children") for child in text.split()]
 
     def on_disk(self, name):
         """True when `name` stands in a file of the data directory: its account is durable."""

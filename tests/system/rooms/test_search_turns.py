@@ -11,6 +11,7 @@ import pytest
 from herald_harness import eventually
 from herald_harness.clock import patience
 from herald_harness.followers import Forum
+from herald_harness.freezer import threads
 from herald_harness.http import basic
 from herald_harness.search_clock import SearchClock
 from herald_harness.server import is_sanitized
@@ -102,9 +103,8 @@ def test_paused_searches_keep_little_memory(start, forum, clock, activity, count
 @pytest.mark.long
 def test_a_repeated_search_finds_its_pages_in_the_cache(start):
     def bytes_read():
-        tasks = Path(f"/proc/{forum.server.process.pid}/task").iterdir()
-        [task] = [each for each in tasks if (each / "comm").read_text() == "search\n"]
-        return int((task / "io").read_text().split()[1])
+        [task] = [task for task, name in threads(forum.server).items() if name == "search"]
+        return int(Path(f"/proc/{forum.server.process.pid}/task/{task}/io").read_text().split()[1])
 
     def reads_little():
         before, position = bytes_read(), 1 << 52

@@ -2,10 +2,10 @@
 
 import signal
 import time
-from pathlib import Path
 
 import pytest
 from herald_harness import Http, Server
+from herald_harness.freezer import threads
 from herald_harness.openid import SAME_ORIGIN, Provider, query_of
 from herald_harness.server import reserve_port
 from herald_harness.upstream import (CLIENT_ID, DISCOVERY, TOKEN, USERINFO, MockProvider, ask_proof, get_callback, get_proof,
@@ -151,10 +151,8 @@ def test_an_address_gets_429_after_60_failed_proofs(site):
 
 
 def test_a_server_without_a_provider_has_no_thread_for_it(site, start):
-    def threads(server):
-        return {(task / "comm").read_text().strip() for task in Path(f"/proc/{server.process.pid}/task").iterdir()}
     server = start()
-    assert "upstream" in threads(site[0]) - threads(server)
+    assert "upstream" in {*threads(site[0]).values()} - {*threads(server).values()}
     assert challenge(server).code == post(server, "/v1/proofs", get_callback(*site, "id-1")).code == "provider_off"
 
 
