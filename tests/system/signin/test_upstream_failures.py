@@ -151,8 +151,8 @@ def test_the_problem_clears_by_itself_without_any_visitor(start, provider, path)
 
 
 @pytest.mark.long
-@pytest.mark.skipif(is_sanitized(), reason="libfaketime needs a build without sanitizers")
-def test_the_discovery_document_is_fetched_again_after_an_hour(start, provider, tmp_path):
+def test_the_discovery_document_is_fetched_again_after_an_hour(start, provider, tmp_path, plain, monkeypatch):
+    monkeypatch.setenv("HERALDD", str(plain / "heraldd"))
     clock = FakeTime(tmp_path)
     server = start(**provider.options(), env=clock.env)
     eventually(lambda: checks(provider), "the first check")
