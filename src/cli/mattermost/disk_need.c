@@ -17,7 +17,7 @@
 
 // What the database grows by, with the indexes of each table. These are measured, and rounded up.
 #define MESSAGE_COLUMNS 100 // beside the body
-#define MESSAGE_INDEXES 130
+#define MESSAGE_INDEXES 150 // with the table's interior pages
 #define THREAD_BYTES    150 // more for a message in a thread
 #define REACTION_BYTES  130
 #define FILE_BYTES      400
