@@ -186,16 +186,17 @@ def test_everyone_user_rooms_long_texts_and_the_end_of_a_session(start, service)
 @pytest.mark.long
 def test_incoming_webhooks_notify_and_a_private_directory_hides_full_names(start, service):
     server = start("--directory", "admin", push_origins=service.origin)
-    school = School(server, {"team": ["ann", "bo"], "alerts": ["bo"]})
+    school = School(server, {"team": ["ann", "bo"], "alerts": ["bo"], "other": ["cy"]})
     school.change("ann", name="Ann Lee")
+    school.change("cy", name="Cy Roth")
     school.ask("POST", "/v1/identities", {"login": "monitor", "bot": True})
     webhook = school.ask("POST", "/v1/webhooks", {"name": "alerts", "to": "alerts", "as": "monitor"})
     [phone] = subscribe(school, service, "bo")
     assert request(school, None, "POST", urlsplit(webhook["url"]).path, {"text": "@bo The disk is full"}).status == 200
     say(school, "ann", "to=team", "@bo")
-    say(school, "ann", "to=@general", "@bo")
+    say(school, "cy", "to=@general", "@bo")  # Only Ann shares a group with Bo.
     assert sorted((push["title"], push["body"]) for push in phone.wait(3)) == [
-        ("Ann Lee in team", "@bo"), ("ann in General", "@bo"), ("monitor in alerts", "@bo The disk is full")]
+        ("Ann Lee in team", "@bo"), ("cy in General", "@bo"), ("monitor in alerts", "@bo The disk is full")]
 
 
 @pytest.mark.long
