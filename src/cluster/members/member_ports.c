@@ -145,7 +145,7 @@ static unsigned judge_node(struct member *member, size_t at) {
         bool fails = port < required && has_failed(probe) && !is_excused;
         if (!fails || node->failing_ms[port] == 0) node->failing_ms[port] = fails ? began_ms : 0;
         if (!fails) node->silent &= ~(1u << port);
-        if (fails && probe->began_handshake) node->silent |= 1u << port;
+        if (fails && probe->began_handshake && began_ms > node->failing_ms[port]) node->silent |= 1u << port;
         if (fails && began_ms >= node->failing_ms[port] + limit_ms) broken |= 1u << port;
         check->is_failing |= fails;
     }

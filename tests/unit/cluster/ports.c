@@ -137,14 +137,24 @@ static void a_dead_node_that_counts_as_online_because_of_a_slow_disk_is_not_repo
     assert_string_not_equal(probe_after(10), "");
 }
 
-// The kernel accepts the connections, and no process responds.
-static void a_port_that_has_accepted_a_connection_is_never_called_blocked(void **state) {
-    (void)state;
+// For some rounds, the kernel accepts the connections and no process responds. Then it accepts no more, as with a full
+// queue or a new firewall rule. Returns the problem after a further round.
+static const char *probe_after_silent_rounds(unsigned rounds) {
     for (unsigned i = 0; i < NODE_PORTS; i++) assert_int_equal(listen(sockets[i], 8), 0);
-    assert_string_equal(probe_after(0), "");
-    for (unsigned i = 0; i < NODE_PORTS; i++)
-        assert_int_equal(shutdown(sockets[i], SHUT_RD), 0); // as with a full queue
-    const char *problem = probe_after(10);
+    for (unsigned i = 0; i < rounds; i++) assert_string_equal(probe_after(3), "");
+    for (unsigned i = 0; i < NODE_PORTS; i++) assert_int_equal(shutdown(sockets[i], SHUT_RD), 0);
+    return probe_after(10);
+}
+
+static void a_port_whose_first_failed_probe_alone_had_a_connection_is_blocked(void **state) {
+    (void)state;
+    assert_non_null(strstr(probe_after_silent_rounds(1), "this node cannot reach s2 (127.0.0.1) on ports "));
+    assert_true(node.ports.is_peer_port_blocked && !node.ports.is_peer_port_silent);
+}
+
+static void a_failing_port_that_has_accepted_a_connection_is_never_called_blocked(void **state) {
+    (void)state;
+    const char *problem = probe_after_silent_rounds(2);
     assert_non_null(strstr(problem, "this node gets no response from s2 (127.0.0.1) on ports "));
     assert_true(strstr(problem, "overloaded") && strstr(problem, "MTU") && !strstr(problem, "allow"));
     assert_true(node.ports.is_peer_port_silent && !node.ports.is_peer_port_blocked);
@@ -157,7 +167,8 @@ int main(void) {
         TEST(a_node_without_a_running_etcd_needs_only_its_cluster_port),
         TEST(the_time_starts_again_after_a_node_was_offline_or_starting),
         TEST(a_dead_node_that_counts_as_online_because_of_a_slow_disk_is_not_reported),
-        TEST(a_port_that_has_accepted_a_connection_is_never_called_blocked),
+        TEST(a_port_whose_first_failed_probe_alone_had_a_connection_is_blocked),
+        TEST(a_failing_port_that_has_accepted_a_connection_is_never_called_blocked),
     };
     return cmocka_run_group_tests_name("ports", tests, NULL, NULL);
 }
