@@ -48,14 +48,22 @@ static int is_lost_for_lists(struct replay *replay, const struct account *accoun
     return found == 1 ? creator == CREATOR_ADMIN : found;
 }
 
+static bool has_newer_state(const struct replay *replay, const struct uuid *account) {
+    return replay_is_overruled(replay, ASPECT_LOGIN, account) ||
+           replay_is_overruled(replay, ASPECT_NEW_ACCOUNT, account);
+}
+
 // The backup may be from the time after another restore, which had lost the account too. Its later state decides.
 static int review_lost_account(struct replay *replay, const struct uuid *uuid) {
+    if (has_newer_state(replay, uuid)) return 0;
     struct account account;
     int is_lost = store_find_uuid(replay->earlier, uuid, &account, NULL, replay->err);
     if (is_lost == 1) is_lost = is_lost_for_lists(replay, &account);
     if (is_lost < 0) return -1;
+    struct login login;
+    bool keeps_login = is_lost && login_parse(str_of(account.login), &login, NULL) == 0;
     int rc = STORE_RUN(replay->restored, STATEMENT_LOST_ACCOUNT_KEEP_ONLY, replay->err, AS_ID(uuid),
-                       AS_TEXT(is_lost ? account.login : ""));
+                       AS_TEXT(keeps_login ? login.fold : ""));
     replay->is_broken |= rc != 0;
     return rc;
 }
@@ -73,7 +81,9 @@ static int protect_login(struct replay *replay, const struct named *named, const
     if (has_apps != 1) return has_apps;
     int restored = find_owner(replay->restored, &login, &holder, replay->err);
     if (restored < 0) return -1;
-    if (restored == LOGIN_IS_RESERVED) return 0;
+    if (restored == LOGIN_IS_RESERVED &&
+        (uuid_equal(&holder.uuid, &owner.uuid) || has_newer_state(replay, &holder.uuid)))
+        return 0;
     if (restored == LOGIN_IS_IN_USE) {
         if (uuid_equal(&holder.uuid, &owner.uuid) || replay_is_overruled(replay, ASPECT_LOGIN, &holder.uuid))
             return 0;
@@ -89,7 +99,7 @@ static int protect_login(struct replay *replay, const struct named *named, const
         return -1;
     }
     // A reservation that merely stays is not listed, because the login may be that of an erased user.
-    if (earlier == LOGIN_IS_RESERVED && restored == LOGIN_IS_FREE) return 0;
+    if (earlier == LOGIN_IS_RESERVED && restored != LOGIN_IS_IN_USE) return 0;
     return replay_list(replay, (struct undo){"app release", {text}},
                        "the login %s is reserved, because applications may have its latest user's data",
                        text);

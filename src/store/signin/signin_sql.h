@@ -154,7 +154,7 @@
       "AND NOT EXISTS (SELECT 1 FROM accounts WHERE uuid = f.uuid) "                                         \
       "AND NOT EXISTS (SELECT 1 FROM deleted_accounts WHERE uuid = f.uuid)")                                 \
     X(LOST_ACCOUNT_KEEP_ONLY, false,                                                                         \
-      "UPDATE former_logins SET reserved = 1 WHERE uuid = ?1 AND reserved = 2 AND login != ?2")              \
+      "UPDATE former_logins SET reserved = 1 WHERE uuid = ?1 AND reserved = 2 AND fold != ?2")               \
     X(ACCOUNT_LOGINS, true,                                                                                  \
       "SELECT login FROM accounts WHERE uuid = ?1 "                                                          \
       "UNION ALL SELECT login FROM former_logins WHERE uuid = ?1")                                           \

@@ -512,6 +512,35 @@ def test_lists_do_not_create_a_lost_user_whose_access_has_ended_after_an_earlier
     assert logins_of(site, kept) == ["kept"]
 
 
+def test_a_list_creates_the_latest_owner_of_a_login_after_a_second_restore(site):
+    (users := site.home / "users.csv").write_text("login\npassed\nrespelled\n")
+    site.add_app()
+    before_users = site.back_up()
+    _, respelled = map(site.add_user, ("passed", "respelled"))
+    site.restore(before_users)
+    before_import = site.back_up()
+    site.herald("app", "release", "passed")
+    successor = site.add_user("passed")
+    site.herald("user", "import", users)
+    site.change_user(respelled, login="Respelled")
+    for _ in range(2):
+        site.restore(before_import)
+        site.herald("user", "import", users)
+        assert logins_of(site, successor, respelled) == ["passed", "respelled"]
+
+
+def test_a_list_creates_a_lost_user_whose_deletion_an_admin_had_undone(site):
+    site.add_app()
+    backup = site.back_up()
+    ann = site.add_user("ann")
+    site.manage("DELETE", f"/v1/identities/{ann.uuid}")
+    for text in f"login,uuid\nann,{ann.uuid}\n", "login\nann\n":
+        site.restore(backup)
+        (users := site.home / "users.csv").write_text(text)
+        site.herald("user", "import", users)
+        assert logins_of(site, ann) == ["ann"]
+
+
 def test_a_removed_member_stays_out_although_the_ban_was_lifted_and_a_lost_role_is_listed(site):
     ann, bob, cid = (site.add_user() for _ in range(3))
     members = f"/v1/rooms/{add_room(site, ann, bob, cid)['uuid']}/members"
