@@ -6,8 +6,8 @@
 //  1. A probe succeeds only with a response, because the kernel also accepts connections for a stopped process.
 //  2. The cluster port must be open on every node that is online and ready. The two ports of etcd must be open on every
 //     working voter, and on every node that responds that its etcd runs, because presence is unknown without quorum.
-//  3. A port is broken once its probes have failed for longer than a dead node can count as online. It is silent if one of
-//     those probes had a TCP connection, and otherwise blocked. The first does not count: a new firewall rule can cut it.
+//  3. A port is broken once its probes have failed for longer than a dead node can count as online. It is silent if a probe
+//     after the first had a TCP connection, and otherwise blocked. A new firewall rule can cut the first after it has connected.
 //  4. The probe of the cluster port requests the node's status. A node that is offline but responds runs without
 //     quorum, and its response explains why.
 #pragma once
