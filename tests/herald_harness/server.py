@@ -440,9 +440,9 @@ class Server:
 
     def cpu(self):
         """Seconds of CPU used by the threads it has now."""
-        return sum(int(text.split()[0]) for text in self._read_threads("schedstat")) / 1e9
+        return sum(int(text.split()[0]) for text in self.read_threads("schedstat")) / 1e9
 
-    def _read_threads(self, name):
+    def read_threads(self, name):
         """Yields this file of /proc for each thread. A thread can end after it was listed."""
         for task in Path(f"/proc/{self.process.pid}/task").iterdir():
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
@@ -454,7 +454,7 @@ class Server:
 
     def children(self):
         """Returns the IDs of the server's child processes, such as its etcd."""
-        return [int(child) for text in self._read_threads("children") for child in text.split()]
+        return [int(child) for text in self.read_threads("children") for child in text.split()]
 
     def on_disk(self, name):
         """True when `name` stands in a file of the data directory: its account is durable."""

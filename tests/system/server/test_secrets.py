@@ -3,15 +3,14 @@ dumped. (Logs and files: test_crowds.py, test_command_line.py.)"""
 
 import base64
 import re
-from pathlib import Path
 
 import pytest
 from herald_harness import Http, admin, needs, new_name, new_secret, trusting
 
 
-def stacks(pid):
+def stacks(server):
     """Where the stack of each thread is just now. All of them wait for something."""
-    calls = [(task / "syscall").read_text().split() for task in Path(f"/proc/{pid}/task").iterdir()]
+    calls = [text.split() for text in server.read_threads("syscall")]
     return [int(call[-2], 16) for call in calls if len(call) > 2]
 
 
@@ -20,7 +19,7 @@ def in_memory(server, text):
     out: what a function has left there is not ours to wipe, and does not last."""
     places, pid = [], server.process.pid
     try:
-        pointers, memory = stacks(pid), open(f"/proc/{pid}/mem", "rb", 0)
+        pointers, memory = stacks(server), open(f"/proc/{pid}/mem", "rb", 0)
     except PermissionError:
         needs.capability("CAP_SYS_PTRACE")
         pytest.skip("this kernel forbids ptrace")
