@@ -6,6 +6,7 @@ Both systems stay up for all cases, and keep their data in the same file system.
 
 import contextlib
 import functools
+import glob
 import http.client
 import os
 import pathlib
@@ -37,9 +38,9 @@ CALM = 2.5                      # seconds before a kill; longer than MongoDB's h
 
 def children(pid: int) -> list[int]:
     found: list[int] = []
-    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+    for file in glob.glob(f"/proc/{pid}/task/*/children"):  # The list is empty if the process has exited.
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has exited.
-            found += map(int, (task / "children").read_text(encoding="ascii").split())
+            found += map(int, pathlib.Path(file).read_text(encoding="ascii").split())
     return found
 
 
