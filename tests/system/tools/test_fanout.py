@@ -126,6 +126,7 @@ def test_tls_to_a_server_without_it_is_a_failure(start):
     assert "only 0 of 1 clients are logged in" in said
 
 
+@pytest.mark.open
 def test_every_delivery_of_bun_is_counted_and_has_herald_s_size(start, tmp_path):
     try:
         package = peers.fetch(cases.BUN)
