@@ -49,8 +49,9 @@ struct message_merge {
     uint64_t import_end; // Both databases have the rows up to this ID from the same import of a history.
     uint64_t common;     // ID of the newest message that both databases have; 0 if none was found
     struct message_query query;
-    size_t erased;   // number of bulk deletions that have been emitted
-    uint64_t habits; // number of saved messages, marks and reactions that have been examined
+    size_t erased;      // number of bulk deletions that have been emitted
+    struct buf habits;  // an array of struct message_habit, which is read when MERGE_HABITS begins
+    size_t habits_done; // bytes of it that have been examined
     struct merged_group *groups;
     struct file_merge files;
 };
@@ -337,24 +338,31 @@ static bool find_copy(const struct stored_message *row, void *context) {
 }
 
 // Rule 6.
-static bool emit_habit(struct change *change, void *context) {
-    struct merge_step *step = context;
-    struct habit_search search = {.copy.step = step, .change = change};
-    step->merge->habits++;
-    if (store_message(step->merge->had, STR(""), change->message.id, find_copy, &search, step->err) < 0 ||
+static bool emit_habit(struct merge_step *step, const struct message_habit *habit) {
+    struct change change;
+    struct habit_search search = {.copy.step = step, .change = &change};
+    message_change_init(&change, habit->kind, step->merge->now_us);
+    change.message.author = habit->account;
+    if (store_message(step->merge->had, STR(""), habit->message, find_copy, &search, step->err) < 0 ||
         search.copy.found < 0)
         step->rc = -1;
     if (search.copy.found != 1) return step->rc == 0;
-    change->message.id = search.copy.id;
-    if (change->extension.thread != 0) change->extension.thread = search.copy.id;
-    return step->emit(change, step->context);
+    change.message.id = search.copy.id;
+    change.extension.thread = habit->in_thread ? search.copy.id : 0;
+    change.value = str_of(habit->emoji);
+    return step->emit(&change, step->context);
 }
 
 static int merge_habits(struct merge_step *step) {
-    const struct message_merge *merge = step->merge;
-    int count = store_message_habits(merge->had, merge->common, merge->habits, merge->now_us, emit_habit,
-                                     step, step->err);
-    return count < 0 || step->rc != 0 ? -1 : count > 0;
+    struct message_merge *merge = step->merge;
+    struct message_habit habit;
+    if (merge->habits_done == merge->habits.len) return 0;
+    for (unsigned i = 0; i < STEP_ROWS && merge->habits_done < merge->habits.len; i++) {
+        memcpy(&habit, merge->habits.data + merge->habits_done, sizeof habit);
+        merge->habits_done += sizeof habit;
+        if (!emit_habit(step, &habit)) break;
+    }
+    return step->rc != 0 ? -1 : 1;
 }
 
 int message_merge_step(struct message_merge *merge, merge_emit *emit, void *context, struct err *err) {
@@ -371,8 +379,9 @@ int message_merge_step(struct message_merge *merge, merge_emit *emit, void *cont
         return file_merge_step(&merge->files, emit, context, err) == 0 ? 1 : -1;
     step.applied = merge->query.position;
     if (store_messages_all(merge->had, &merge->query, emit_row, &step, err) < 0 || step.rc != 0) return -1;
-    if (merge->query.finished && !file_merge_is_busy(&merge->files)) merge->phase = MERGE_HABITS;
-    return 1;
+    if (!merge->query.finished || file_merge_is_busy(&merge->files)) return 1;
+    merge->phase = MERGE_HABITS;
+    return store_message_habits(merge->had, merge->common, &merge->habits, err) == 0 ? 1 : -1;
 }
 
 void message_merge_repeat_upload(struct message_merge *merge) {
@@ -403,6 +412,7 @@ void message_merge_close(struct message_merge *merge) {
         buf_free(&group->newcomers);
         free(group);
     }
+    buf_free(&merge->habits);
     file_merge_fini(&merge->files);
     free(merge);
 }

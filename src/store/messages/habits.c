@@ -113,22 +113,20 @@ int store_habits_after(struct store *store, uint64_t *serial,
     return more;
 }
 
-int store_message_habits(struct store *store, uint64_t after, uint64_t offset, int64_t now_us,
-                         bool (*each)(struct change *change, void *context), void *context, struct err *err) {
-    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGE_HABITS, AS_NATURAL(after), AS_NATURAL(offset),
-                               AS_NUMBER(CHANGES_SCAN), AS_NUMBER(CHANGE_SAVE), AS_NUMBER(CHANGE_MARK),
-                               AS_NUMBER(CHANGE_REACT));
-    struct change change;
-    int count = 0, more;
+int store_message_habits(struct store *store, uint64_t after, struct buf *habits, struct err *err) {
+    struct row row = ROW_BEGIN(store, STATEMENT_MESSAGE_HABITS, AS_NATURAL(after), AS_NUMBER(CHANGE_SAVE),
+                               AS_NUMBER(CHANGE_MARK), AS_NUMBER(CHANGE_REACT));
+    int more;
     while ((more = row_next(&row, err)) == 1) {
-        message_change_init(&change, (int)row_number(&row, 0), now_us);
-        change.message.id = row_natural(&row, 2);
-        change.extension.thread = row_number(&row, 3) != 0 ? change.message.id : 0;
-        if (!row_uuid(&row, 1, &change.message.author) || !row_str(&row, 4, &change.value))
+        struct message_habit habit = {.kind = (enum change_kind)row_number(&row, 0),
+                                      .message = row_natural(&row, 2),
+                                      .in_thread = row_number(&row, 3) != 0};
+        if (!row_uuid(&row, 1, &habit.account) || !row_text(&row, 4, habit.emoji, sizeof habit.emoji))
             more = row_damaged(&row, err);
-        count++;
-        if (more < 0 || !each(&change, context)) break;
+        else if (buf_append(habits, &habit, sizeof habit) != 0)
+            more = err_set(err, ERR_MEMORY, "out of memory");
+        if (more < 0) break;
     }
     row_end(&row);
-    return more < 0 ? -1 : count;
+    return more;
 }

@@ -8,6 +8,7 @@
 // Unless a comment says otherwise, the functions return 0, or -1 if the database fails.
 #pragma once
 
+#include "base/emoji.h"
 #include "store/messages/rooms.h"
 #include "wire/habit_change.h"
 #include "wire/json_writer.h"
@@ -59,8 +60,13 @@ int store_habits_after(struct store *store, uint64_t *serial,
                        int (*each)(const struct changed_habit *habit, void *context, struct err *err),
                        void *context, struct err *err);
 
-// Lists the saved messages, marks and reactions on the messages above the ID `after`, each as the change that creates it,
-// without its room. It skips the first `offset`, in an order that is fixed while the database does not change. Returns the
-// number of calls, or -1.
-int store_message_habits(struct store *store, uint64_t after, uint64_t offset, int64_t now_us,
-                         bool (*each)(struct change *change, void *context), void *context, struct err *err);
+// A user's save, unread mark or reaction.
+struct message_habit {
+    enum change_kind kind; // the change that creates it
+    struct uuid account;
+    uint64_t message;
+    bool in_thread; // The mark is that of a followed thread.
+    char emoji[EMOJI_MAX + 1];
+};
+// Appends those on the messages above the ID `after` to `habits`, an array of struct message_habit. Reactions keep their order.
+int store_message_habits(struct store *store, uint64_t after, struct buf *habits, struct err *err);

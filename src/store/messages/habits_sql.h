@@ -83,11 +83,11 @@
     X(USER_STATUS_PUT, false, "INSERT OR REPLACE INTO statuses VALUES (?1, ?2, ?3, ?4)")                     \
     X(USER_STATUS_DELETE, false, "DELETE FROM statuses WHERE account = ?1")                                  \
     X(MESSAGE_HABITS, true,                                                                                  \
-      "SELECT ?4, account, message, 0, '', 0 FROM saved WHERE message > ?1 UNION ALL "                       \
-      "SELECT ?5, uuid, marked, 0, '', 0 FROM reads JOIN accounts ON created = account WHERE marked > ?1 "   \
-      "UNION ALL SELECT ?5, uuid, marked, 1, '', 0 FROM follows JOIN accounts ON created = account "         \
-      "WHERE marked > ?1 UNION ALL SELECT ?6, uuid, message, 0, emoji, serial FROM reactions "               \
-      "JOIN accounts ON created = account WHERE message > ?1 ORDER BY 6, 1, 2, 3, 4 LIMIT ?3 OFFSET ?2")     \
+      "SELECT ?2, account, message, 0, '', 0 FROM saved WHERE message > ?1 UNION ALL "                       \
+      "SELECT ?3, uuid, marked, 0, '', 0 FROM reads JOIN accounts ON created = account WHERE marked > ?1 "   \
+      "UNION ALL SELECT ?3, uuid, marked, 1, '', 0 FROM follows JOIN accounts ON created = account "         \
+      "WHERE marked > ?1 UNION ALL SELECT ?4, uuid, message, 0, emoji, serial FROM reactions "               \
+      "JOIN accounts ON created = account WHERE message > ?1 ORDER BY 6")                                    \
     X(HABIT_CHANGES_AFTER, true,                                                                             \
       "SELECT serial, kind, account, room, direct, id FROM habit_changes WHERE serial > ?1 ORDER BY serial") \
     X(HABIT_CHANGE_ADD, false, "INSERT INTO habit_changes VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)")              \
