@@ -292,6 +292,15 @@ bool replay_is_overruled(const struct replay *replay, enum aspect aspect, const 
     return entry != NULL && entry->decided_by != 0 && entry->decided_by < replay->database;
 }
 
+int replay_decide(struct replay *replay, enum aspect aspect, const struct uuid *subject) {
+    const struct named_key key = {.aspect = aspect, .subject = *subject};
+    if (find_entry(replay, &key) != NULL) return 0;
+    struct named_entry *entry = add_entry(replay, &key);
+    if (entry == NULL) return replay_out_of_memory(replay);
+    entry->decided_by = replay->database;
+    return 0;
+}
+
 void replay_forget_seen(struct replay *replay) {
     struct named_entry *entry = replay->seen;
     HASH_CLEAR(hh, replay->seen);

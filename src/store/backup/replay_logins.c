@@ -48,14 +48,11 @@ static int is_lost_for_lists(struct replay *replay, const struct account *accoun
     return found == 1 ? creator == CREATOR_ADMIN : found;
 }
 
-static bool has_newer_state(const struct replay *replay, const struct uuid *account) {
-    return replay_is_overruled(replay, ASPECT_LOGIN, account) ||
-           replay_is_overruled(replay, ASPECT_NEW_ACCOUNT, account);
-}
-
 // The backup may be from the time after another restore, which had lost the account too. Its later state decides.
 static int review_lost_account(struct replay *replay, const struct uuid *uuid) {
-    if (has_newer_state(replay, uuid)) return 0;
+    if (replay_is_overruled(replay, ASPECT_LOGIN, uuid) ||
+        replay_is_overruled(replay, ASPECT_NEW_ACCOUNT, uuid))
+        return 0;
     struct account account;
     int is_lost = store_find_uuid(replay->earlier, uuid, &account, NULL, replay->err);
     if (is_lost == 1) is_lost = is_lost_for_lists(replay, &account);
@@ -66,6 +63,15 @@ static int review_lost_account(struct replay *replay, const struct uuid *uuid) {
                        AS_TEXT(keeps_login ? login.fold : ""));
     replay->is_broken |= rc != 0;
     return rc;
+}
+
+// Returns the subject under which the replay remembers that a database has named the owner of a login.
+static struct uuid subject_of(const struct login *login) {
+    struct secret_digest digest;
+    struct uuid subject;
+    secret_sha256(str_of(login->fold), &digest);
+    memcpy(subject.bytes, digest.bytes, sizeof subject.bytes);
+    return subject;
 }
 
 // Reserves a login for its owner in the earlier database, and takes it from any other account.
@@ -80,9 +86,10 @@ static int protect_login(struct replay *replay, const struct named *named, const
     if (has_apps == 0) has_apps = store_has_apps(replay->restored, replay->err);
     if (has_apps != 1) return has_apps;
     int restored = find_owner(replay->restored, &login, &holder, replay->err);
-    if (restored < 0) return -1;
+    const struct uuid subject = subject_of(&login);
+    if (restored < 0 || replay_decide(replay, ASPECT_LOGIN, &subject) != 0) return -1;
     if (restored == LOGIN_IS_RESERVED &&
-        (uuid_equal(&holder.uuid, &owner.uuid) || has_newer_state(replay, &holder.uuid)))
+        (uuid_equal(&holder.uuid, &owner.uuid) || replay_is_overruled(replay, ASPECT_LOGIN, &subject)))
         return 0;
     if (restored == LOGIN_IS_IN_USE) {
         if (uuid_equal(&holder.uuid, &owner.uuid) || replay_is_overruled(replay, ASPECT_LOGIN, &holder.uuid))

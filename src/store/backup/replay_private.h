@@ -88,6 +88,8 @@ ASPECTS(ASPECT_FUNCTION)
 int replay_database(struct replay *replay);
 // Returns true if a newer database than replay->earlier has decided this aspect.
 bool replay_is_overruled(const struct replay *replay, enum aspect aspect, const struct uuid *subject);
+// Records that replay->earlier has decided an aspect that no change log names, unless a newer database has. Returns 0 or -1.
+int replay_decide(struct replay *replay, enum aspect aspect, const struct uuid *subject);
 void replay_forget_seen(struct replay *replay);
 
 // --- replay_change.c -----------------------------------------------------------------------------------------
