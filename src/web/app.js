@@ -19,7 +19,7 @@ import {
   toast,
 } from "./dom.js";
 import { admitsAnonymous, gate, noAdminHint, signInAgain } from "./account/signin.js";
-import { keptStorage, SessionClient, tabStorage } from "./session.js";
+import { SessionClient } from "./session.js";
 import { ownStamp, reloadOnce, serverStamp } from "./version.js";
 import { known, t } from "./language.js";
 
@@ -81,18 +81,8 @@ async function finishSignOut() {
   if (message) toast(message);
 }
 
-// Reads the keys of chat_drafts.js, which a browser that is too old for the chat cannot import.
-const hasDrafts = () =>
-  tabStorage(herald, "JSON draft").get() ||
-  [sessionStorage, localStorage].flatMap(Object.entries).some(([key, json]) => {
-    const draft = key.includes(`${herald.me?.uuid} draft `) && JSON.parse(json);
-    return draft?.text?.trim() || draft?.edit;
-  });
-
 async function signOut() {
-  /** @type {PendingMessage[]} */
-  const ofAllTabs = keptStorage(herald, "outbox").get() ?? [];
-  if (!herald.hasUnsent && !hasDrafts() && ofAllTabs.every(({ state }) => state === "cancelled")) return herald.signOut();
+  if (!herald.hasUnsentInAnyTab) return herald.signOut();
   box(
     t("Sign out?"),
     make("p", {}, t("Some of your drafts, messages or changes have not been sent. Signing out discards them.")),

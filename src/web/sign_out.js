@@ -20,11 +20,31 @@ export function eraseKept(herald, spared) {
   }
 }
 
+// Returns the keys that markUnsent() has left for all tabs.
+/** @param {Herald} herald */
+export const unsentMarks = ({ address }) => Object.keys(localStorage).filter((key) => key.startsWith(`unsent ${address} `));
+
+// Tells the other tabs whether a sign-out would discard text of this tab, even while it is frozen or shows another site. The mark
+// names neither the user nor the text. That of a closed tab stays until the next sign-in.
+/** @param {Herald} herald @param {boolean} hasUnsent */
+export function markUnsent({ address }, hasUnsent) {
+  const own = `unsent ${address} `,
+    mark = sessionStorage.getItem(own) ?? own + Math.random();
+  if (hasUnsent) {
+    sessionStorage.setItem(own, mark);
+    localStorage.setItem(mark, "");
+  } else {
+    sessionStorage.removeItem(own);
+    localStorage.removeItem(mark);
+  }
+}
+
 // The new cookie has replaced the cookie of any session that was still to be ended.
 /** @param {Herald} herald @param {string | undefined} user */
 export function recordSignIn(herald, user) {
   localStorage.removeItem(leavingKey(herald));
   eraseKept(herald, user);
+  for (const mark of unsentMarks(herald)) localStorage.removeItem(mark);
 }
 
 /** @param {Herald} herald @param {string} [leaving] The user, if finishSignOut() has yet to end the session. */

@@ -404,6 +404,7 @@ def test_tabs_share_one_connection_on_plain_http_and_leave_nothing_to_the_next_u
     window.shows("before the others opened")
     window.click("#me button")
     window.press("Sign out")
+    window.press("Discard and sign out")
     window.find("[name=login]")
     window.switch(tabs[2])
     window.find("[name=login]")

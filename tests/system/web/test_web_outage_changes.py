@@ -126,6 +126,47 @@ def test_signing_out_asks_before_it_discards_a_draft_with_text(team, chat, keep)
     chat.find("[name=login]")
 
 
+def test_signing_out_asks_before_it_discards_the_draft_of_another_tab(team, chat):
+    def sign_out_in(tab):
+        chat.switch(tab)
+        chat.click("#me button")
+        chat.press("Sign out")
+    chat.connect()
+    first = chat.ask("GET", "/window")
+    chat.write("Dear parents")
+    chat.new_tab(team.address)
+    second = chat.ready().ask("GET", "/window")
+    sign_out_in(second)
+    chat.reads("Signing out discards them.")
+    chat.press("Cancel")
+    chat.switch(first)
+    chat.reload()
+    assert chat.ready().draft() == "Dear parents"
+    sign_out_in(second)
+    chat.reads("Signing out discards them.")
+    chat.press("Cancel")
+    chat.switch(first)
+    chat.send()
+    eventually(lambda: not chat.run("return JSON.stringify(sessionStorage).includes('Dear parents')"), "the message to be sent")
+    sign_out_in(second)
+    chat.find("[name=login]")
+
+
+def test_the_draft_of_a_closed_tab_causes_no_question_after_the_next_sign_in(team, chat):
+    chat.connect()
+    chat.write("Dear parents")
+    first = chat.ask("GET", "/window")
+    second = chat.new_tab(f"{team.address}v1/about")
+    chat.switch(first)
+    chat.ask("DELETE", "/window")
+    chat.switch(second)
+    chat.ask("DELETE", "/cookie")
+    chat.go(team.address)
+    chat.sign_in("ann").click("#me button")
+    chat.press("Sign out")
+    chat.find("[name=login]")
+
+
 def test_deleting_and_following_fail_visibly(team, chat):
     root = team.post("ann", "7b", "Mine")["id"]
     team.post("bob", "7b", "Reply", thread=root)

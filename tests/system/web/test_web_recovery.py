@@ -773,6 +773,7 @@ def test_a_tab_that_missed_the_sign_out_discards_its_text(team, chat, how):
         chat.run("window.getItem = Storage.prototype.getItem; Storage.prototype.getItem = () => null")
     chat.new_tab(team.address)
     sign_out(chat.ready())
+    chat.press("Discard and sign out")
     chat.sign_in("ann")
     chat.switch(first)
     if how == "away":
