@@ -48,11 +48,14 @@ static int is_lost_for_lists(struct replay *replay, const struct account *accoun
     return found == 1 ? creator == CREATOR_ADMIN : found;
 }
 
+static bool has_newer_state(const struct replay *replay, const struct uuid *account) {
+    return replay_is_overruled(replay, ASPECT_LOGIN, account) ||
+           replay_is_overruled(replay, ASPECT_NEW_ACCOUNT, account);
+}
+
 // The backup may be from the time after another restore, which had lost the account too. Its later state decides.
 static int review_lost_account(struct replay *replay, const struct uuid *uuid) {
-    if (replay_is_overruled(replay, ASPECT_LOGIN, uuid) ||
-        replay_is_overruled(replay, ASPECT_NEW_ACCOUNT, uuid))
-        return 0;
+    if (has_newer_state(replay, uuid)) return 0;
     struct account account;
     int is_lost = store_find_uuid(replay->earlier, uuid, &account, NULL, replay->err);
     if (is_lost == 1) is_lost = is_lost_for_lists(replay, &account);
@@ -96,7 +99,11 @@ static int protect_login(struct replay *replay, const struct named *named, const
             return 0;
         if (rename_user(replay, named, &holder) != 0) return -1;
     }
-    int is_lost = earlier == LOGIN_IS_IN_USE ? is_lost_for_lists(replay, &owner) : 0;
+    struct uuid lost_before = {0}; // by the restore that created the earlier database
+    store_recall_lost_uuid(replay->earlier, login.fold, &lost_before);
+    int is_lost = has_newer_state(replay, &owner.uuid) ? 0
+                  : earlier == LOGIN_IS_IN_USE         ? is_lost_for_lists(replay, &owner)
+                                                       : !uuid_is_nil(&lost_before);
     if (is_lost < 0) return -1;
     replay->restored->former_logins = FORMER_LOGINS_SOME;
     if (STORE_RUN(replay->restored, STATEMENT_FORMER_LOGIN_RESERVE, replay->err, AS_TEXT(login.fold),

@@ -529,19 +529,22 @@ def test_a_list_creates_the_latest_owner_of_a_login_after_a_second_restore(site)
         assert logins_of(site, successor, respelled) == ["passed", "respelled"]
 
 
-def test_a_second_restore_reserves_a_login_for_its_latest_owner_although_the_former_one_was_renamed_again(site):
+@pytest.mark.parametrize("restored", ["second", "restored-passed"])
+def test_a_second_restore_keeps_a_login_for_its_latest_owner_although_the_former_one_was_renamed_again(site, restored):
     (users := site.home / "users.csv").write_text("login\npassed\n")
     site.add_app()
     former = site.add_user("passed")
-    site.change_user(former, login="second")
+    if restored == "second":
+        site.change_user(former, login="second")
     backup = site.back_up()
+    site.change_user(former, login="third")
     site.herald("app", "release", "passed")
     successor = site.add_user("passed")
     site.restore(backup)
-    site.change_user(former, login="third")
+    site.change_user(former, login="fourth")
     site.restore(backup)
     site.herald("user", "import", users)
-    assert logins_of(site, former, successor) == ["second", "passed"]
+    assert logins_of(site, former, successor) == [restored, "passed"]
 
 
 def test_a_list_creates_a_lost_user_whose_deletion_an_admin_had_undone(site):
