@@ -24,8 +24,12 @@ export function eraseKept(herald, spared) {
 /** @param {Herald} herald */
 export const unsentMarks = ({ address }) => Object.keys(localStorage).filter((key) => key.startsWith(`unsent ${address} `));
 
+// Call this when the session is over, because a closed tab leaves its mark behind.
+/** @param {Herald} herald */
+export const eraseUnsentMarks = (herald) => unsentMarks(herald).forEach((mark) => localStorage.removeItem(mark));
+
 // Tells the other tabs whether a sign-out would discard text of this tab, even while it is frozen or shows another site. The mark
-// names neither the user nor the text. That of a closed tab stays until the next sign-in.
+// names neither the user nor the text.
 /** @param {Herald} herald @param {boolean} hasUnsent */
 export function markUnsent({ address }, hasUnsent) {
   const own = `unsent ${address} `,
@@ -44,13 +48,13 @@ export function markUnsent({ address }, hasUnsent) {
 export function recordSignIn(herald, user) {
   localStorage.removeItem(leavingKey(herald));
   eraseKept(herald, user);
-  for (const mark of unsentMarks(herald)) localStorage.removeItem(mark);
 }
 
 /** @param {Herald} herald @param {string} [leaving] The user, if finishSignOut() has yet to end the session. */
 export function recordSignOut(herald, leaving) {
   eraseKept(herald);
   localStorage.setItem(`signed out ${herald.address}`, `${Date.now()}`);
+  eraseUnsentMarks(herald);
   if (leaving) localStorage.setItem(leavingKey(herald), leaving);
 }
 

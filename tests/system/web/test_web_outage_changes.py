@@ -134,8 +134,8 @@ def test_signing_out_asks_before_it_discards_the_draft_of_another_tab(team, chat
     chat.connect()
     first = chat.ask("GET", "/window")
     chat.write("Dear parents")
-    chat.new_tab(team.address)
-    second = chat.ready().ask("GET", "/window")
+    second = chat.new_tab(team.address)
+    chat.ready()
     sign_out_in(second)
     chat.reads("Signing out discards them.")
     chat.press("Cancel")
@@ -150,6 +150,23 @@ def test_signing_out_asks_before_it_discards_the_draft_of_another_tab(team, chat
     eventually(lambda: not chat.run("return JSON.stringify(sessionStorage).includes('Dear parents')"), "the message to be sent")
     sign_out_in(second)
     chat.find("[name=login]")
+
+
+def test_signing_out_asks_about_a_draft_that_only_the_duplicate_of_its_tab_has_cleared(team, chat):
+    chat.connect()
+    chat.write("Dear parents")
+    first = chat.ask("GET", "/window")
+    chat.run("open(location.href)")  # The new tab gets a copy of sessionStorage.
+    chat.switch(eventually(lambda: set(chat.ask("GET", "/window/handles")) - {first}, "the second tab").pop())
+    assert chat.ready().draft() == "Dear parents"
+    marks = "return Object.keys(localStorage).filter((key) => key.startsWith('unsent '))"
+    chat.click(".composer textarea")
+    chat.keys("Control+a", " ")
+    assert "Dear" not in chat.run("return JSON.stringify(sessionStorage)")
+    eventually(lambda: chat.run(marks), "the first tab to renew its mark")
+    chat.click("#me button")
+    chat.press("Sign out")
+    chat.reads("Signing out discards them.")
 
 
 def test_the_draft_of_a_closed_tab_causes_no_question_after_the_next_sign_in(team, chat):
