@@ -341,7 +341,7 @@ static bool find_copy(const struct stored_message *row, void *context) {
 static bool emit_habit(struct merge_step *step, const struct message_habit *habit) {
     struct change change;
     struct habit_search search = {.copy.step = step, .change = &change};
-    message_change_init(&change, habit->kind, step->merge->now_us);
+    message_change_init(&change, (int)habit->kind, step->merge->now_us);
     change.message.author = habit->account;
     if (store_message(step->merge->had, STR(""), habit->message, find_copy, &search, step->err) < 0 ||
         search.copy.found < 0)
