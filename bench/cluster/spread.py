@@ -14,7 +14,7 @@ import socket
 import time
 
 from backup.backup import Writers, herald
-from cluster.members import PORT, Members
+from cluster.members import PATIENCE, PORT, Members
 from shared.common import Failed, say
 
 EVENT = re.compile(rb"^id: \d+\.(\d+)$", re.M)
@@ -87,8 +87,8 @@ def wipe(members: Members, rate: int) -> None:
     token, _ = herald(home, "admin", "token", "add", "bench", "--data", members.folder / "1" / "data")
     members.kill(3)
     shutil.rmtree(folder)
-    name = name_of(home, f"127.0.0.1:{PORT + 10 * 3 + 2}")
-    herald(home, "cluster", "remove", name, "--server", f"http://{address(1)}", token=token)
+    herald(home, "cluster", "remove", "s3", "--server", f"http://{address(1)}", token=token)
+    await_removal(home, "s3")
     with Writers(address(1), rate) as writers:
         taken = members.do("add")
     if writers.wrong:
@@ -98,13 +98,12 @@ def wipe(members: Members, rate: int) -> None:
         f"{taken:.1f} s; write latency p50 {waits[len(waits) // 2] * 1e3:.0f} ms, max {waits[-1] * 1e3:.0f} ms")
 
 
-def name_of(home: pathlib.Path, members_port: str) -> str:
-    """What the member at that port is called: machines that join at once are named as they come."""
-    said, _ = herald(home, "cluster", "status", "--json", "--server", f"http://{address(1)}")
-    found = re.search(r'"name":"([^"]+)"[^{}]*"address":"' + re.escape(members_port) + '"', said)
-    if not found:
-        raise Failed(f"no node found at {members_port}: {said}")
-    return found[1]
+def await_removal(home: pathlib.Path, name: str) -> None:
+    """The command returns before the node is gone, and a node that joins earlier would get another name and other ports."""
+    end = time.monotonic() + PATIENCE
+    while f'"name":"{name}"' in herald(home, "cluster", "status", "--json", "--server", f"http://{address(1)}")[0]:
+        if time.monotonic() > end:
+            raise Failed(f"the cluster still lists the removed node {name} after {PATIENCE:.0f} s")
 
 
 def count() -> int:
