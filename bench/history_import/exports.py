@@ -5,6 +5,7 @@ import itertools
 import json
 import pathlib
 import random
+import re
 import zipfile
 import zlib
 from collections.abc import Iterator
@@ -22,6 +23,7 @@ THREAD_SHARE, MEAN_REPLIES = 0.15, 4
 REACTIONS = (0,) * 19 + (1, 1, 1, 1, 2, 4)          # The mean is 0.4 for each message.
 EMOJI = ("+1", "+1", "+1", "heart", "tada", "smile", "eyes", "white_check_mark")
 FILE_SHARE, FILE_BYTES = 0.005, 40_000              # The sizes are spread evenly up to FILE_BYTES.
+CONVERTED = re.compile("[<>]")                      # The import rewrites Slack's links and quotes.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -56,7 +58,8 @@ def popularity(count: int) -> list[float]:
 
 class Generator:
     def __init__(self, team: Team) -> None:
-        self.dice, self.contents, self.sentences = random.Random(1), Contents(), texts.messages("en")
+        self.dice, self.contents = random.Random(1), Contents()
+        self.sentences = [text for text in texts.messages("en") if not CONVERTED.search(text)]
         self.files: dict[str, int] = {}  # the size of each path
         self.head = Export()             # the lines before the posts
         logins = [f"{''.join(self.dice.choices(SYLLABLES, k=3))}{number}" for number in range(team.users)]

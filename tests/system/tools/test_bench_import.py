@@ -14,7 +14,7 @@ TEAM = exports.Team(users=12, channels=5, joined=3, pairs=6, groups=2)
 
 @pytest.fixture(autouse=True)
 def invented_text(monkeypatch):
-    monkeypatch.setattr(texts, "messages", lambda _: ["Lunch is at noon.", "We do yoga today."])
+    monkeypatch.setattr(texts, "messages", lambda _: ["Lunch is at noon.", "We do yoga today.", ">See <https://example.org>."])
 
 
 def test_both_sizes_are_imported_and_every_figure_is_measured(tmp_path, monkeypatch):
