@@ -357,6 +357,20 @@ def test_a_sign_out_on_the_login_page_erases_waiting_messages(team, chat):
 
 
 @pytest.mark.long
+def test_the_draft_of_a_closed_browser_causes_no_question_after_a_sign_in_on_the_login_page(team, chat):
+    chat.visit("ann", "7b").write("a draft")
+    chat.go(f"{team.address}v1/about")
+    chat.run("sessionStorage.clear()")
+    chat.ask("DELETE", "/cookie")
+    open_login_page(team, chat, "oauth/authorize", response_type="code", scope="openid", prompt="consent")
+    chat.type("[name=login]", f"bob\ue004{team['bob'].secret}\ue007")
+    chat.reads("You are signed in as bob.")
+    chat.go(team.address)
+    sign_out(chat.ready())
+    chat.find("[name=login]")
+
+
+@pytest.mark.long
 def test_a_401_from_a_proxy_does_not_end_the_session(team, chat):
     connected(team, chat)
     fail(team, "401")
