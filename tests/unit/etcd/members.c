@@ -95,13 +95,19 @@ static void it_joins_and_votes(void **state) {
     assert_int_equal(err.code, ERR_EXISTS);
 }
 
+// On a busy machine, etcd can give up on a request whose result it does not know yet.
+static void move_to(const char *peer) {
+    for (struct soon moved = soon(); etcd_member_move(etcd, id, peer, &err) != 0; wait_for(moved, err.text))
+        assert_true(err.code == ERR_BUSY || err.code == ERR_UNKNOWN);
+}
+
 static void it_is_reached_elsewhere(void **state) {
     (void)state;
     const char *elsewhere = "https://127.0.0.2:1";
-    good(etcd_member_move(etcd, id, elsewhere, &err));
+    move_to(elsewhere);
     assert_string_equal(find(2).peer, elsewhere);
-    good(etcd_member_move(etcd, id, url, &err));
-    good(etcd_member_move(etcd, id, url, &err)); // it is there already
+    move_to(url);
+    move_to(url); // it is there already
     assert_string_equal(find(2).peer, url);
 }
 
