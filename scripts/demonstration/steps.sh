@@ -46,7 +46,7 @@ step_events() {
 step_clock() {
     local status
     status=$(herald cluster status)
-    grep -m 1 -o 'clock [0-9]*' <<<"$status"
+    grep -m 1 -o 'revision [0-9]*' <<<"$status"
 }
 
 # The client saves each server's URL and connection time. The third digit of a port is the node's rank.

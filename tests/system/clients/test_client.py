@@ -117,7 +117,7 @@ def test_register_prints_a_secret_once_and_it_is_good(run):
     name = new_name()
     done = run("register", name)
     assert done.returncode == DONE and not done.stderr
-    secret = re.search(r"(?m)^secret: ([a-z2-7]{26})$", done.stdout)[1]
+    secret = re.search(r"(?m)^password: ([a-z2-7]{26})$", done.stdout)[1]
     assert run("login", name, "-s", secret).returncode == DONE
 
 

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import socket
 import ssl
@@ -142,6 +143,7 @@ def test_without_a_majority_nothing_is_promised_and_nothing_is_lost(cluster, tmp
         assert (status, answer["code"]) == (503, "storage_unavailable") and why in answer["detail"], answer
     said = herald_run(tmp_path, "cluster", "status", "--server", f"http://{left.host}:{left.http_port}")
     assert why in said.stdout and "herald cluster recover" in said.stdout
+    assert re.search(r"(?m)^s2 +offline +voter +revision \d", said.stdout), said.stdout
     cluster.back(1)
     cluster.await_ready()
     assert ask(cluster.members[1], "POST", "/v1/identities", {"login": "bob"}, key, 20)[0] == 201

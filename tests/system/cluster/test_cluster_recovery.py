@@ -185,7 +185,7 @@ def test_a_returning_node_merges_its_writes_and_lists_the_conflicts(cluster):
     heading, row = terminal_lines(cluster.folder, "cluster", "conflicts", "--data", cluster.options[1]["data"])
     assert heading.split()[:3] == ["TIME", "CHANGE", "SUBJECT"] and row.split()[2:4] == ["create", "bob"]
     lines = terminal_lines(cluster.folder, "cluster", "status", "--server", f"http://127.0.0.1:{server.http_port}")
-    assert ", clock " in lines[0] and lines[1].split()[1:4] == ["coordinator", "voter", "clock"]
+    assert ", revision " in lines[0] and lines[1].split()[1:4] == ["coordinator", "voter", "revision"]
     assert (cluster.options[1]["data"] / "cluster" / "abandoned-1" / "state.db").stat().st_mode & 0o777 == 0o600
     [saved] = saved_databases(cluster, 1)
     assert saved["directory"].endswith("/cluster/abandoned-1") and saved["bytes"] > 100_000 and saved["reason"] == "rejoin"

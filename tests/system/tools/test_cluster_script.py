@@ -46,7 +46,7 @@ def test_a_member_is_killed_and_the_others_go_on(play, tmp_path):
     assert herald_run(tmp_path, "lookup", "alice", HERALD_TOKEN=token, HERALD_SERVERS=servers).returncode == DONE
     assert herald_run(tmp_path, "create", "bob", HERALD_TOKEN=token, HERALD_SERVERS=servers).returncode == DONE
     assert re.search("node 1: .* not running", play("status"))
-    eventually(lambda: re.search(r"s1 +away", play("status")), "the other nodes report s1 as offline")
+    eventually(lambda: re.search(r"s1 +offline", play("status")), "the other nodes report s1 as offline")
     assert "node 1 was restarted" in play("heal")
     first = servers.split(",")[0]
     assert herald_run(tmp_path, "lookup", "bob", HERALD_TOKEN=token, HERALD_SERVERS=first).returncode == DONE
