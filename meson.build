@@ -1,5 +1,5 @@
 project('herald', 'c',
-  version: '0.8.0',
+  version: '0.9.0-dev',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
   default_options: ['c_std=c17', 'warning_level=3', 'buildtype=debugoptimized', 'b_pie=true', 'b_ndebug=false'])

@@ -33,7 +33,7 @@ def test_each_release_begins_with_at_most_ten_lines_and_then_its_required_action
 
 def test_each_release_stays_within_its_limit_of_words():
     for name, release in RELEASES.items():
-        limit = 1200 if name == "0.8.0" else 500 if name in releases_since("0.5.0") else 700  # 0.8.0 has a long table of breaks.
+        limit = 500 if name in releases_since("0.5.0") else 700
         assert len(release.split()) <= limit, f"{name}: list a correction singly only if a program or an admin must react"
 
 
