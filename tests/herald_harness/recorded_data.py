@@ -1,7 +1,9 @@
 """Unpacks the data that a release wrote for one test, such as tests/released/567429ba/indexed.
 
-Such a folder has the data directory `data`, and `facts.json` with the passwords and IDs that the test needs."""
+Such a folder has the data directory `data`, and either a session of the same name that wrote it, or `facts.json` with the
+passwords and IDs that the test needs."""
 
+import functools
 import json
 import time
 from pathlib import Path
@@ -9,6 +11,7 @@ from typing import Any
 
 from .places import WallClock
 from .released import RELEASED, unpack
+from .rooms import Person
 
 
 class RecordedData:
@@ -19,4 +22,12 @@ class RecordedData:
         self.clock = WallClock(folder)
         self.clock.jump(int(unpack(RELEASED / name, self.folder) + 60 - time.time()))
         self.options = {"data": self.folder / "data", "env": self.clock.env}
-        self.facts: dict[str, Any] = json.loads((self.folder / "facts.json").read_text())
+
+    @functools.cached_property
+    def facts(self) -> Any:
+        return json.loads((self.folder / "facts.json").read_text())
+
+
+def recorded_person(login: str) -> Person:
+    """Returns a user whom a session has created, without the UUID."""
+    return Person(login, f"{login}-password", "")

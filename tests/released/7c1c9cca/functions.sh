@@ -21,3 +21,20 @@ events() {
 }
 # Prints the ID of the message that bob finds with a word.
 id_of() { as bob history --search $1 | cut -d' ' -f1; }
+
+# Starts a server on the folder `data` for one step, and stops it again.
+serve() { heraldd --data data --reel-segments 4 "$@" >log 2>&1 & server=$!; await herald admin health --data data; }
+stop() { kill $server; wait $server; }
+# Runs SQL on the database in `data`, and prints the rows.
+sql() { python3 -c 'import sqlite3, sys; [print(*row) for row in sqlite3.connect("data/state.db", autocommit=True).execute(sys.argv[1])]' "$1"; }
+# Makes the messages of LOGIN count as BYTES: charge LOGIN BYTES
+charge() {
+    sql "UPDATE usage SET bytes = $2 WHERE uuid = (SELECT uuid FROM accounts WHERE login = '$1')"
+    sql 'UPDATE history SET bytes = (SELECT sum(bytes) FROM usage)'
+}
+post_bytes() { status "$at/v1/activities?$2" -u $1:$1-password --json "{\"text\":\"$(head -c $3 /dev/zero | tr '\0' x)\"}"; }
+# Creates the users of a Mattermost export, with the usual passwords.
+import_users() {
+    add_token; herald user import - --format jsonl --email-verified yes <$1; shift
+    for login; do herald user modify $login --new-password $login-password --data data; done
+}

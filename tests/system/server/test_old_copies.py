@@ -6,8 +6,8 @@ import pytest
 from herald_harness import eventually
 from herald_harness.backups import age, restore, uploader
 from herald_harness.command import DONE, herald_run
-from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.places import WallClock
+from herald_harness.released import RELEASED, unpack
 from herald_harness.room_requests import publish
 
 MADE, KEEPING = "backup created", "keeping an old copy of the database for 30 days"
@@ -91,10 +91,8 @@ def test_erased_text_leaves_the_default_backups_after_7_days(start, home, tmp_pa
 
 @pytest.mark.long
 def test_erased_text_leaves_the_copies_of_an_upgrade_and_a_restore_after_30_days(start, home, tmp_path):
-    clock, server = WallClock(tmp_path), start(program=earlier(PREVIOUS))
-    data = server.directory
-    write_text(server)
-    server.stop()
+    unpack(RELEASED / "7c1c9cca/diagnosis", tmp_path / "recorded")
+    clock, data = WallClock(tmp_path), tmp_path / "recorded/data"
     server = start(data=data, backup_dir=None)
     backup = server.wait_log(msg=MADE).fields["file"]
     server.stop()

@@ -11,10 +11,9 @@ import subprocess
 import pytest
 from herald_harness import needs
 from herald_harness.command import DONE, REFUSED, herald_run
-from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.places import WallClock
 from herald_harness.prompts import at_a_terminal
-from herald_harness.released import previous_release, unpack
+from herald_harness.released import RELEASED, unpack
 from herald_harness.restoring import OPTIONS, Restorable
 from herald_harness.server import run
 
@@ -182,8 +181,8 @@ def test_root_leaves_the_earlier_database_to_the_owner_of_the_directory(site):
     assert {os.lstat(path).st_uid for path in site.data.rglob("*")} == {54321} and len(folders(site)) == 2
 
 
-def test_a_database_of_the_previous_release_is_replayed_and_stays_unchanged(home, tmp_path):
-    unpack(previous_release() / "stopped", place := tmp_path / "place")
+def test_a_database_with_an_older_schema_is_replayed_and_stays_unchanged(home, tmp_path):
+    unpack(RELEASED / "7c1c9cca/stopped", place := tmp_path / "place")
     database = place / "data/state.db"
     execute(database, "UPDATE accounts SET disabled = 1 WHERE login = 'bob'")
     execute(database, "INSERT INTO changes SELECT clock + 1, 2, 16, uuid, login, name, at_ms, NULL "
@@ -196,19 +195,8 @@ def test_a_database_of_the_previous_release_is_replayed_and_stays_unchanged(home
 
 
 @pytest.mark.long
-def test_revocations_on_the_previous_release_survive_a_restore_by_this_one(home, start):
-    old = start(program=earlier(PREVIOUS))
-
-    def herald(*words):
-        subprocess.run([earlier(PREVIOUS, "herald"), *words, "--data", old.directory], check=True, capture_output=True,
-                       input=b"tangerine-harbour\n")
-
-    for login in "leaver", "erased":
-        herald("user", "add", login, "--password", "-")
-    herald("backup", home / "old.backup")
-    herald("user", "disable", "leaver")
-    herald("user", "erase", "erased", "--yes")
-    old.kill()
-    done = herald_run(home, "restore", home / "old.backup", "--data", old.directory, "--yes")
+def test_revocations_on_0_7_0_survive_a_restore_by_this_release(home, start, tmp_path):
+    unpack(RELEASED / "7c1c9cca/revoked", place := tmp_path / "place")
+    done = herald_run(home, "restore", place / "herald.backup", "--data", place / "data", "--yes")
     assert "user enable leaver" in done.stdout and "is erased" in done.stdout
-    assert not start(data=old.directory).lets_in("leaver", "tangerine-harbour")
+    assert not start(data=place / "data").lets_in("leaver", "tangerine-harbour")
