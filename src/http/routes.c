@@ -377,8 +377,8 @@ static bool matches(const char *pattern, struct str path, struct str params[ROUT
     return false;
 }
 
-const struct route *route_find(enum http_method method, struct str path, struct str params[ROUTE_PARAMS],
-                               unsigned *allowed) {
+const struct route *route_match(enum http_method method, struct str path, struct str params[ROUTE_PARAMS],
+                                unsigned *allowed) {
     enum http_method asked = method == METHOD_HEAD ? METHOD_GET : method;
     struct str found[ROUTE_PARAMS];
     *allowed = 0;
@@ -505,7 +505,7 @@ static bool check_credentials(struct conn *conn, size_t body_max) {
 bool head_take(struct conn *conn, size_t *body_max) {
     const struct http_request *request = &conn->http.request;
     unsigned allowed = 0;
-    conn->route = route_find(request->method, request->path, conn->params, &allowed);
+    conn->route = route_match(request->method, request->path, conn->params, &allowed);
     if (conn->route != NULL && conn->route->relayed && http_has_body(&conn->http)) {
         // A proxy may pass on the visitor's Content-Length without the body. The response closes the connection.
         steps_begin(conn, conn->route->steps);

@@ -9,8 +9,8 @@ unsigned route_index(const struct route *route);
 
 // The route for a method (HEAD: that of GET). NULL: none; then *allowed has a bit (1u << method) for each
 // method that the path knows, 0: it is no path of ours. `params` get what stands for each {...}, still encoded.
-const struct route *route_find(enum http_method method, struct str path, struct str params[ROUTE_PARAMS],
-                               unsigned *allowed);
+const struct route *route_match(enum http_method method, struct str path, struct str params[ROUTE_PARAMS],
+                                unsigned *allowed);
 // The media types that a body may have; NULL: there are no more.
 const char *route_media(enum takes takes, unsigned index);
 // Returns whether `value`, from Content-Type, names one of these media types.

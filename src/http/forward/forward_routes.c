@@ -281,7 +281,7 @@ const struct api_section forward_api = {routes, sizeof routes / sizeof *routes, 
 static bool refuse_request(struct conn *conn, struct str path, unsigned status, const char *detail) {
     struct str params[ROUTE_PARAMS];
     unsigned allowed;
-    const struct route *route = path.len > 0 ? route_find(METHOD_GET, path, params, &allowed) : NULL;
+    const struct route *route = path.len > 0 ? route_match(METHOD_GET, path, params, &allowed) : NULL;
     if (route == NULL || !route->relayed) return false;
     struct call call = {.conn = conn, .worker = conn->worker, .route = route, .request = &conn->http.request};
     conn->route = route;

@@ -85,7 +85,7 @@ def test_its_figures_are_those_that_were_measured(row):
     """The README may round a figure by up to 1%."""
     (section, *cell), (own, release) = FIGURES[row], PERFORMANCE[row]
     assert number_in(own) == pytest.approx(number_in(figures(section)[tuple(cell)]), rel=0.01)
-    assert set(re.findall(r"heraldd ([\d.]+)(?:-dev)? at \w{8}", BENCHMARKS[section])) == {release}
+    assert set(re.findall(r"heraldd (\S+) at \w{8}", BENCHMARKS[section])) == {release}
 
 
 def test_its_failover_times_are_those_that_were_measured():

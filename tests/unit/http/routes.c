@@ -14,7 +14,7 @@
 static const char *operation(enum http_method method, const char *path, const char *param) {
     struct str found[ROUTE_PARAMS];
     unsigned allowed;
-    const struct route *route = route_find(method, str_of(path), found, &allowed);
+    const struct route *route = route_match(method, str_of(path), found, &allowed);
     if (route == NULL) return allowed != 0 ? "another method" : "nothing";
     assert_true(str_equal_text(found[0], param));
     return route->operation;
@@ -61,7 +61,7 @@ static void allow_lists_what_a_path_knows(void **state) {
     struct str params[ROUTE_PARAMS];
     unsigned allowed;
     struct buf out = {0};
-    assert_null(route_find(METHOD_OPTIONS, STR("/v1/identities/x"), params, &allowed));
+    assert_null(route_match(METHOD_OPTIONS, STR("/v1/identities/x"), params, &allowed));
     assert_int_equal(route_allow(allowed, &out), 0);
     assert_true(str_equal_text(buf_str(&out), "Allow: GET, HEAD, PATCH, DELETE, OPTIONS\r\n"));
     buf_free(&out);
