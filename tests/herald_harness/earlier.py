@@ -21,7 +21,7 @@ from . import needs
 from .released import RELEASED
 from .server import ROOT
 
-PREVIOUS = "7c1c9cca0213fd4d608781a2126f51a4541563b8"  # The previous release, 0.7.0.
+PREVIOUS = "c9740eac6c29b6c70324081e0fd8e7a8f2bc6bd4"  # The previous release, 0.8.0.
 
 
 def earlier(commit: str, name: str = "heraldd") -> Path:

@@ -473,19 +473,6 @@ def write_group_mentions(site: WritingSite) -> None:
     as_user(site, author, "PUT", f"/v1/activities/log.rooms/{root}", {"text": f"{text} please"})
     page = as_user(site, member, "GET", f"/v1/messages?to=@general&thread={root}")["messages"]
     assert ["mentioned_groups" in one for one in page] == [site.level >= 33] * 2
-    if site.level < 33 and "group_mentions" in as_user(site, author, "GET", "/v1/features")["features"]:
-        refusal = site.request("PUT", "/v1/read?to=@general", {"favorite": True}, user=author.basic)
-        assert (refusal.code, as_user(site, author, "GET", "/v1/group-names")["names"]) == ("upgrade_pending", [])
-
-
-def write_guest_links(site: WritingSite) -> None:
-    """Before level 34, a link for guests is refused, because an older node would create a full user."""
-    if site.level >= 34:
-        write_guest_signups(site)
-        return
-    is_new = "favorites" in site.manage("GET", "/v1/features")["features"]
-    refusal = site.request("POST", "/v1/signups", {"guest": True}, token=site.admin)
-    assert refusal.code == "upgrade_pending" if is_new else refusal.status == 422, refusal
 
 
 def write_follows(site: WritingSite) -> None:
@@ -549,10 +536,8 @@ def write_room_kinds(site: WritingSite) -> None:
 
 
 def write_guests(site: WritingSite) -> None:
-    """Guests need level 34. Below it, an application for everyone with a group must have the same effect on every node."""
+    """A user who becomes a guest is logged out of an application for everyone, unless a group admits the guest."""
     user, member = site.add_user(), site.add_user()
-    if site.request("GET", "/v1/identities?guest=true", token=site.admin).status != 200:
-        return  # This node runs the previous release.
     group = site.add_group(user, member)
     as_user(site, user, "POST", "/v1/rooms", {"name": new_name()})
     site.manage("PUT", f"/v1/groups/{group['uuid']}/members/{user.uuid}", {"moderator": True})
@@ -562,20 +547,13 @@ def write_guests(site: WritingSite) -> None:
         responses = [site.request("POST", "/v1/identities", {"login": new_name(), "guest": True}, token=site.admin,
                                   Idempotency_Key=new_name("a key ") * 2),
                      site.request("PATCH", f"/v1/identities/{user.uuid}", {"guest": True}, token=site.admin)]
-        assert all(one.status < 300 if site.level >= 34 else one.code == "upgrade_pending" for one in responses), responses
+        assert all(one.status < 300 for one in responses), responses
         for signing_in in user, member:
             site.tokens(receiver.app, site.sign_in(signing_in))
         site.manage("DELETE", f"/v1/groups/{group['uuid']}")
         site.change_app(receiver.app, groups=[])
-        assert list(receiver.await_sessions().values()) == [user.uuid] * (2 if site.level >= 34 else 0)
-    if site.level >= 34:
-        site.change_user(user, guest=False)
-
-
-def write_refused_factor(site: WritingSite) -> None:
-    """The previous release stores any key, but would not enforce this one. A newer node therefore waits for level 35."""
-    if site.level < 35 and site.request("GET", "/v1/identities?guest=true", token=site.admin).status == 200:
-        assert site.request("PUT", FACTOR_SETTING, b"on", user=site.add_admin().basic).code == "upgrade_pending"
+        assert list(receiver.await_sessions().values()) == [user.uuid] * 2
+    site.change_user(user, guest=False)
 
 
 def write_required_factor(site: WritingSite) -> None:
@@ -590,9 +568,7 @@ def write_required_factor(site: WritingSite) -> None:
 
 
 def write_connected_accounts(site: WritingSite) -> None:
-    """Connections need level 35. It leaves no connected account enabled, because that would lapse during a later check."""
-    if "provider" not in site.request("GET", "/v1/about").json:
-        return  # This node runs the previous release.
+    """It leaves no connected account enabled, because that would lapse during a later check."""
     owner, invited, assigned = (site.add_user() for _ in range(3))
     created, newcomer, waiting = (new_name() for _ in range(3))
 
@@ -603,10 +579,6 @@ def write_connected_accounts(site: WritingSite) -> None:
                  site.request("PATCH", f"/v1/identities/{assigned.uuid}", {"provider_subject": assigned.login}, token=site.admin),
                  site.request("POST", "/v1/identities", {"login": created, "provider_subject": created}, token=site.admin),
                  *(site.request("POST", "/v1/identities", {"proof": proof(one), "login": one}) for one in (newcomer, waiting))]
-    if site.level < 35:
-        assert all(one.code == "upgrade_pending" and "upgrade" in one.json["detail"] for one in responses), responses
-        assert [site.session(user).status for user in (owner, invited, assigned)] == [201] * 3
-        return
     assert [one.status for one in responses] == [201, 201, 200, 201, 202, 202], responses
     site.manage("POST", f"/v1/signup-requests/{responses[4].json['id']}")
     site.change_user(assigned, provider_subject=None)
@@ -636,11 +608,10 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     18: [write_site_passwords, write_signups, write_unix_accounts, write_session_ends],
     23: [write_logouts, write_ends_of_access, write_notification_choices, write_thread],
     27: [write_follows, write_program_rooms],
-    29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions, write_guest_links, write_guests,
-         write_refused_factor],
+    29: [write_habits, write_revoked_secrets, write_room_kinds, write_group_mentions],
     31: [write_job_title],
-    33: [write_group_rooms, write_favorites, write_connected_accounts],
-    35: [write_required_factor],
+    33: [write_group_rooms, write_favorites],
+    35: [write_guest_signups, write_guests, write_connected_accounts, write_required_factor],
 }
 
 

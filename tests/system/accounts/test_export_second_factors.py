@@ -2,18 +2,13 @@
 
 import pytest
 from herald_harness.command import DONE, herald_run
-from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.factors import ADDRESS, Site
 from herald_harness.importer import Importer
 
 
 @pytest.mark.parametrize("name", ["accounts.jsonl", "accounts.csv"])
-@pytest.mark.parametrize("previous", [False, pytest.param(True, marks=[pytest.mark.long, pytest.mark.open])])
-def test_a_user_with_a_second_factor_arrives_without_a_password(start, home, monkeypatch, name, previous):
-    with monkeypatch.context() as patch:
-        if previous:
-            patch.setenv("HERALDD", str(earlier(PREVIOUS)))
-        old = Site(start(address=ADDRESS), ADDRESS)
+def test_a_user_with_a_second_factor_arrives_without_a_password(start, home, name):
+    old = Site(start(address=ADDRESS), ADDRESS)
     new = Importer("command", start(), home, home)
     plain, with_app, with_passkey = users = [old.add_user() for _ in range(3)]
     old.enrol(with_app)

@@ -9,7 +9,6 @@ import subprocess
 import pytest
 from herald_harness import binary, eventually, needs
 from herald_harness.cluster import Cluster, ask, needs_etcd
-from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.power import boot, lose_power, move_to_disks
 from herald_harness.room_requests import publish, texts
 from herald_harness.rooms import School
@@ -172,26 +171,3 @@ def test_an_automatic_recovery_keeps_the_writes_of_the_intact_voter(start, tmp_p
     site.assert_complete(survivor)
     eventually(lambda: all(map(site.cluster.is_ready, nodes)), nodes[1 - survivor].log_text, 60)
     site.assert_complete(1 - survivor)
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("damaged", [0, 1], ids=["this release is damaged", "the previous release is damaged"])
-def test_beside_a_node_of_the_previous_release_the_damaged_node_refuses(start, tmp_path, monkeypatch, damaged):
-    def use(program):
-        monkeypatch.setenv("HERALDD", str(program))
-
-    current, previous = binary(), earlier(PREVIOUS)
-    use(previous)
-    site = Site(start, tmp_path, 2, 2)
-    site.write()
-    lose_power(site.cluster, site.disks)
-    remove_log(site.disks[damaged].inside() / "cluster/etcd/member/wal")
-    site.cluster.back(1)
-    use(current)
-    site.cluster.back(0)
-    assert f"{site.cluster.options[1]['cluster']} may have more changes, but runs an older Herald" in site.try_recovery(0).stderr
-    if damaged == 1:
-        eventually(lambda: "has more changes" in site.herald(1, "cluster", "recover").stderr, "the old node refuses", 30)
-    site.cluster.members[1].stop()
-    site.cluster.back(1)
-    site.assert_complete(site.recover(damaged))

@@ -9,7 +9,6 @@ import subprocess
 import pytest
 from herald_harness import Deadline, Parent, Server, eventually, new_name, new_secret, openssl, run
 from herald_harness.command import DONE, herald_run
-from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.network import HOME, Capture, network
 from herald_harness.peer import PATIENT, Peer
 from herald_harness.relay import Line
@@ -182,16 +181,21 @@ def test_a_third_party_parent_is_never_retried_in_plaintext(start, machines, res
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("tls", ["off", "auto"])
-def test_a_parent_of_the_previous_release_receives_no_secret_until_plaintext_is_chosen(start, machines, tls):
-    capture = start.keep(Capture(machines))
-    root = start_on(start, machines[0], program=earlier(PREVIOUS), tls=tls, plaintext=tls == "off")
-    child = start(connect=address_of(root), secret=root.secret)
-    why = failure_of(child)
-    assert "upgrade it to Herald 0.8.0" in why and f"plaintext://{address_of(root)}" in why
-    child.wait_log(msg="connect failed", count=3)
-    assert root.secret.encode() not in capture.take()
-    start(connect=f"plaintext://{address_of(root)}", secret=root.secret).wait_log("kind=herald", msg="link up")
+def test_a_parent_without_encryption_receives_no_secret_until_plaintext_is_chosen(start, machines):
+    foreign, secret = start.keep(Parent()), new_secret()
+    address = relay_to(start, foreign).address
+    child = start(connect=address, secret=secret)
+    for _ in range(3):
+        peer = foreign.accept_raw()
+        peer.sock.settimeout(Deadline().left())
+        peer.sock.sendall(b'{"command":"INVALID_MESSAGE","info":"not JSON"}\n')
+        received = peer.sock.makefile("rb").read()
+        assert received.startswith(b"\x16\x03") and secret.encode() not in received
+    assert f"plaintext://{address}" in failure_of(child)
+
+    trusted = start.keep(Parent())
+    start(connect=f"plaintext://{relay_to(start, trusted).address}", secret=secret)
+    trusted.accept(secret)
 
 
 def test_a_parent_accepts_a_remote_plaintext_link_only_with_the_option_plaintext(start, machines):

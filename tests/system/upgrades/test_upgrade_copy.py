@@ -11,6 +11,7 @@ import pytest
 from herald_harness import eventually
 from herald_harness.backups import restore, uploader
 from herald_harness.earlier import PREVIOUS, earlier
+from herald_harness.later import later
 from herald_harness.places import Volume
 from herald_harness.preload import preload
 from herald_harness.released import RELEASED
@@ -66,6 +67,17 @@ def contents(directory):
     return {path.name: path.read_bytes() for path in directory.iterdir() if path.is_file() and path.suffix != ".db-shm"}
 
 
+@pytest.fixture(scope="module")
+def later_program(tmp_path_factory):
+    return later(tmp_path_factory.mktemp("later"))
+
+
+@pytest.fixture
+def newer_schema(later_program, monkeypatch):
+    """The current program may still have the schema of the previous release, so an imitation of the next one migrates."""
+    monkeypatch.setenv("HERALDD", str(later_program))
+
+
 def old_server(start):
     """Returns a server of the previous release with one message, and its author."""
     server = start(program=earlier(PREVIOUS), reel_segments=4)
@@ -103,6 +115,7 @@ def test_the_check_refuses_the_database_of_a_newer_release(start):
 
 
 @pytest.mark.long
+@pytest.mark.usefixtures("newer_schema")
 def test_the_previous_release_opens_the_data_after_a_kill_at_each_step(start, tmp_path):
     old, ann = old_server(start)
     old.kill()  # The message is only in the write-ahead log.
@@ -133,6 +146,7 @@ def test_the_previous_release_opens_the_data_after_a_kill_at_each_step(start, tm
 
 
 @pytest.mark.long
+@pytest.mark.usefixtures("newer_schema")
 def test_a_database_that_the_previous_release_has_just_restored_is_copied(start, tmp_path):
     old, data = old_server(start)[0], tmp_path / "restored"
     old.stop()
@@ -143,6 +157,7 @@ def test_a_database_that_the_previous_release_has_just_restored_is_copied(start,
 
 
 @pytest.mark.long
+@pytest.mark.usefixtures("newer_schema")
 def test_without_space_for_the_copy_the_check_and_the_start_fail_and_the_previous_release_still_runs(start, tmp_path):
     volume = Volume(tmp_path / "disk", "64m")
     place, inside = {"data": volume.directory / "data", "under": volume.under}, volume.inside() / "data"

@@ -23,6 +23,7 @@ from herald_harness.demonstrations import STOP, Reader
 from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.failing_database import FailingDatabase, FailingNodes
 from herald_harness.pages import Shell
+from herald_harness.server import version
 
 CARD = "[...document.querySelectorAll('.tree a')].find((card) => card.querySelector('b').textContent === a[0])"
 EVENTS = "[...document.querySelectorAll('.events li span')].map((event) => event.textContent).reverse()"
@@ -352,10 +353,10 @@ def test_an_unfit_coordinator_is_replaced_and_cannot_get_its_role_back_at_once(s
 def test_an_upgraded_node_shows_a_failover_between_nodes_of_the_previous_release(start, tmp_path, open_page, monkeypatch):
     current = binary()
     monkeypatch.setenv("HERALDD", str(earlier(PREVIOUS)))
-    cluster = Cluster.of_three(start, tmp_path)
+    cluster, old = Cluster.of_three(start, tmp_path), version()
     monkeypatch.setenv("HERALDD", str(current))
     window = open_page(upgrade(cluster, cluster.number_of("s3")))
-    await_card(window, "s2", "version 0.7.0")
+    await_card(window, "s2", f"version {old}")
     cluster.kill(0)
     await_event(window, "s2 is now the coordinator: it has the lowest rank (2) among the available nodes")
 

@@ -1,11 +1,11 @@
 """The sidebar of a user with many rooms, in Chromium: favourites, folded sections, the markers at its edges, and the keyboard."""
 
 import pytest
-from herald_harness import binary, eventually
+from herald_harness import eventually
 from herald_harness.cluster import Cluster, needs_etcd
 from herald_harness.cluster_admin import upgrade
-from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.habits_page import chat, device, has_mark, post_read
+from herald_harness.later import later
 from herald_harness.page_traffic import observed, set_topic, traffic
 from herald_harness.user_room_page import RoomTeam, driver, team
 
@@ -105,10 +105,8 @@ def test_a_favourite_waits_for_the_server_also_across_a_reload(team, chat):
 @pytest.mark.long
 @needs_etcd
 def test_a_favourite_that_an_older_node_prevents_is_reported_and_holds_up_no_other_change(start, driver, tmp_path, monkeypatch):
-    current = binary()
-    monkeypatch.setenv("HERALDD", str(earlier(PREVIOUS)))
-    cluster = Cluster.of_three(start, tmp_path)
-    monkeypatch.setenv("HERALDD", str(current))
+    program, cluster = later(tmp_path / "later"), Cluster.of_three(start, tmp_path)
+    monkeypatch.setenv("HERALDD", str(program))
     upgrade(cluster, 0)
     team = RoomTeam(cluster.members[0])
     message, = post_read(team, "7b", "one")
