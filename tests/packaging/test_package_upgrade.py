@@ -1,5 +1,6 @@
 """Installing and upgrading the Debian package asks nothing, and never changes an existing herald.conf."""
 
+import re
 import shutil
 import subprocess
 
@@ -11,6 +12,12 @@ from herald_harness.server import ROOT
 CONF, DEFAULTS = "/etc/herald/herald.conf", "/usr/share/herald/herald.conf"
 RELEASES = ["0.4.0", "previous"]
 each_release = pytest.mark.parametrize("release", RELEASES)
+
+
+def has_new_schema():
+    """Returns whether an upgrade from the previous release migrates the database, according to the table of releases."""
+    current, previous, *_ = re.findall(r"(?m)^\| \d\S+ \| `\S+` \| (\d+) \|$", (ROOT / "docs/admin/upgrading.md").read_text())
+    return current != previous
 
 
 def write_next_package(current, result, folder):
@@ -74,7 +81,7 @@ def install(machine, name, *options):
 
 
 def edit(machine):
-    """Adds a name, and the lines of the previous release's production recipe."""
+    """Adds a name, and the lines of the production recipe of 0.7.0, which upgraded servers still have."""
     recipe = "private = yes\naddress = https://herald.example.org\nforwarded_from = 127.0.0.1\n"
     text = f"{machine.path(CONF).read_text()}name = edited\n{recipe}"
     machine.path(CONF).write_text(text)
@@ -157,13 +164,16 @@ def test_the_documented_rollback_keeps_the_file_and_restores_the_accounts(machin
     machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonderland")
     install(machine, "current")
     machine.path(CONF).write_text(text := f"{machine.path(CONF).read_text()}name = edited\n")
-    machine.run("cp", "/srv/previous.deb", "/srv/herald_0.7.0-1_any.deb")
     recipe = (ROOT / "docs/admin/upgrading.md").read_text().split("## Roll back")[1].split("```sh")[1].split("```")[0]
+    recipe = re.sub(r"herald_\S+\.deb", "previous.deb", recipe)
+    if not has_new_schema():  # The manual then ends with apt.
+        recipe = recipe.partition("systemctl stop")[0]
     machine.run("sh", "-ec", "cd /srv" + recipe.replace("apt install", "apt -y --no-install-recommends install"),
                 DEBIAN_FRONTEND="noninteractive")
     assert machine.path(CONF).read_text() == text + "private = yes\n"
     check_running(machine, edited=True)
-    assert machine.run("heraldd", "--version").stdout == "heraldd 0.7.0\n"
+    version = machine.run("dpkg-deb", "--field", "/srv/previous.deb", "Version").stdout.partition("-")[0]
+    assert machine.run("heraldd", "--version").stdout == f"heraldd {version}\n"
     assert "Alice Liddell" in machine.run("herald", "user", "show", "alice", "--data", "/var/lib/herald").stdout
 
 
@@ -187,6 +197,7 @@ def test_an_invalid_configuration_keeps_the_old_server_running_until_it_is_corre
     check_running(machine, edited=True)
 
 
+@pytest.mark.skipif(not has_new_schema(), reason="the schema is that of the previous release, so an upgrade takes no copy")
 def test_too_little_space_for_the_copy_keeps_the_old_server_running(machine):
     machine.run("sh", "-ec", "mkdir /var/lib/herald; mount -t tmpfs -o size=12m,mode=700 tmpfs /var/lib/herald")
     try:

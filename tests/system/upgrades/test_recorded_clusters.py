@@ -11,16 +11,17 @@ import pytest
 from herald_harness import eventually
 from herald_harness.apart import apart
 from herald_harness.cluster import needs_etcd
+from herald_harness.factors import ADDRESS, Site
 from herald_harness.places import WallClock
-from herald_harness.recorded_cluster import ANN, LAGGING, ROOM, TEXTS, RecordedCluster
+from herald_harness.recorded_cluster import ALONE, ANN, LAGGING, RECOVERED, ROOM, TEXTS, RecordedCluster
 from herald_harness.released import RELEASED
 from herald_harness.replicas import await_equal_digests, await_equal_tables, tables_of
-from herald_harness.room_requests import await_texts, publish
+from herald_harness.room_requests import await_texts, publish, texts
 
 pytestmark = needs_etcd
 
 RELEASES = sorted(path.parent.name for path in RELEASED.glob("*/cluster"))
-LONG = {"8e699fd5", "567429ba", "bbf802a2"}  # The other releases already cover most of their rules.
+LONG = {"8e699fd5", "567429ba", "bbf802a2", "c9740eac"}  # The other releases already cover most of their rules.
 # Time removes no rows from these tables while the test runs.
 LASTING = {"accounts", "attributes", "settings", "tokens", "groups", "membership", "apps", "messages", "webhooks"}
 
@@ -46,6 +47,8 @@ def has_converted_old_rows(node):
 
 
 def check_replay(cluster, recorded, files, position):
+    for node in [cluster.back(number) for number in range(3)]:
+        node.await_listening()
     lagging = cluster.members[LAGGING]
     cluster.await_ready()
     await_equal_tables(cluster)
@@ -67,20 +70,49 @@ def check_replay(cluster, recorded, files, position):
     assert not list(cluster.folder.glob("*/cluster/abandoned-*")) and not list(cluster.folder.glob("*/rooms*"))
 
 
+def unpacked(start, tmp_path, recording, count):
+    """The nodes run one minute after the recording."""
+    clock = WallClock(tmp_path)
+    cluster = RecordedCluster(lambda **options: start(env=clock.env, waits=False, **options), tmp_path, count)
+    clock.jump(int(cluster.unpack(RELEASED / recording) + 60 - time.time()))
+    return cluster
+
+
+def run_apart(cluster, check):
+    def run():
+        try:
+            check()
+        finally:
+            cluster.stop()
+    apart(cluster.folder, run)
+
+
 @pytest.mark.parametrize("release", [pytest.param(one, marks=[pytest.mark.long] * (one in LONG)) for one in RELEASES])
 def test_a_lagging_node_replays_the_batches_of_a_release_and_agrees_with_the_others(start, tmp_path, release):
-    clock = WallClock(tmp_path)
-    cluster = RecordedCluster(lambda **options: start(env=clock.env, waits=False, **options), tmp_path)
-    clock.jump(int(cluster.unpack(RELEASED / release / "cluster") + 60 - time.time()))  # one minute after the recording
+    cluster = unpacked(start, tmp_path, f"{release}/cluster", 3)
     current, lagging = (cluster.options[number]["data"] for number in (0, LAGGING))
     recorded, files, position = tables_of(SimpleNamespace(directory=current)), files_of(current), position_of(current)
     assert position_of(lagging) < position - 50
+    run_apart(cluster, lambda: check_replay(cluster, recorded, files, position))
 
-    def run():
-        try:
-            for node in [cluster.back(number) for number in range(3)]:
-                node.await_listening()
-            check_replay(cluster, recorded, files, position)
-        finally:
-            cluster.stop()
-    apart(tmp_path, run)
+
+def check_merge(cluster):
+    for number in 1, 0:  # The first node starts only if it can download the cluster's database.
+        cluster.back(number).await_listening()
+        cluster.await_ready()
+    eventually(lambda: not list(cluster.folder.glob("*/cluster/abandoned-*")), cluster.members[0].log_text, 60)
+    await_equal_tables(cluster)
+    for node in cluster.members:
+        guest, leaver = (Site(node, ADDRESS).manage("GET", f"/v1/identities?login={login}") for login in ("guest", "leaver"))
+        assert guest["guest"] and guest["job_title"] == "Auditor" and leaver["disabled"]
+        assert sorted(texts(node, ANN, ROOM)) == sorted([ALONE, RECOVERED])
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("release", sorted(path.parent.name for path in RELEASED.glob("*/merge")))
+def test_a_database_that_a_release_saved_for_a_merge_is_merged(start, tmp_path, release):
+    cluster = unpacked(start, tmp_path, f"{release}/merge", 2)
+    [saved] = (path.parent for path in tmp_path.glob("member0/cluster/abandoned-*/merging"))
+    logins = [tables_of(SimpleNamespace(directory=data))["accounts"]["login"] for data in (saved, tmp_path / "member1")]
+    assert ["guest" in one for one in logins] == [True, False]
+    run_apart(cluster, lambda: check_merge(cluster))

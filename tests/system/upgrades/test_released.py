@@ -97,8 +97,7 @@ def promised(api):
                 continue
             for one in operation.get("parameters", []):
                 one = resolved(api, one)
-                if one["name"] != "Prefer":  # A server may ignore any preference (RFC 7240).
-                    found[f"{place} takes {one['in']} {one['name']}"] = set()
+                found[f"{place} takes {one['in']} {one['name']}"] = set()
             for status, answer in operation["responses"].items():
                 answer = resolved(api, answer)
                 found[f"{place} {status}"] = set()

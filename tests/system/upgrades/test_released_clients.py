@@ -13,7 +13,6 @@ from herald_harness.server import ROOT
 
 EXAMPLES = ROOT / "examples"
 RELEASED = previous_release() / "examples"
-UNDOCUMENTED = {"say", "hear", "place"}  # The manual of that release does not show these aliases.
 
 JAVASCRIPT_NAMES = """
     const client = await import(process.argv[1]);
@@ -30,18 +29,16 @@ def test_the_programs_of_the_release_get_the_same_results_from_the_current_clien
 def test_the_javascript_client_keeps_its_exports_methods_and_fields():
     command = [needs.program("node"), "--input-type=module", "-e", JAVASCRIPT_NAMES]
     old, new = (set(json.loads(subprocess.check_output([*command, folder / "herald.js"]))) for folder in (RELEASED, EXAMPLES))
-    assert "publish" in old and old - new <= UNDOCUMENTED
+    assert "publish" in old and old <= new
 
 
 def parameters(method):
-    """An omitted room had the default None in 0.7.0."""
-    return [(one.name, one.kind, None if one.default is ... else one.default)
-            for one in inspect.signature(method).parameters.values()]
+    return [(one.name, one.kind, one.default) for one in inspect.signature(method).parameters.values()]
 
 
 def test_the_python_client_keeps_its_methods_their_parameters_and_its_fields():
     old, new = (runpy.run_path(str(folder / "herald.py"))["Herald"]() for folder in (RELEASED, EXAMPLES))
-    for name in ["__init__", *(name for name in dir(old) if not name.startswith("_") and name not in UNDOCUMENTED)]:
+    for name in ["__init__", *(name for name in dir(old) if not name.startswith("_"))]:
         assert hasattr(new, name), name
         if callable(getattr(old, name)):
             before, now = parameters(getattr(old, name)), parameters(getattr(new, name))
