@@ -43,7 +43,6 @@ void ask_fini(struct ask *ask) {
     buf_wipe(&ask->answer);
     buf_free(&ask->why);
     buf_wipe(&ask->request.answer);
-    buf_free(&ask->about.answer);
 }
 
 // --- one attempt ----------------------------------------------------------------------------------------
@@ -71,8 +70,23 @@ static void notice_rollback(struct ask *ask) {
     servers->options.rolled_back(servers->options.context, from, ask->request.clock);
 }
 
+// Rule 12. Returns true if the current response must not be used.
+static bool is_too_old(const struct ask *ask) {
+    const struct servers_options *options = &ask->servers->options;
+    struct server_known *server = &ask->servers->list[ask->server];
+    if (options->supports != NULL && !options->supports(server->url, &ask->request)) server->too_old = true;
+    return server->too_old && !(ask->changes && ask->request.status / 100 == 2);
+}
+
+static void skip_old_server(struct ask *ask) {
+    ask->too_old = true;
+    ask->move_until_ms = 0;
+    skip_server(ask, "the server is too old");
+}
+
 static bool pass_bytes(struct client_request *request, struct str bytes) {
     struct ask *ask = request->context;
+    if (request->taken == 0 && is_too_old(ask)) return false;
     notice_rollback(ask);
     ask->silent = false;
     return ask->on_bytes(ask, bytes);
@@ -112,6 +126,10 @@ static void attempt(struct ask *ask, size_t server, uint64_t now) {
     unsigned connect_ms = is_behind_floating_address(ask) ? DISCOVERED_CONNECT_MS : SERVERS_CONNECT_MS;
     if (!ask->tried) buf_truncate(&ask->why, 0); // report only the errors of the last pass
     ask->tried |= bit_of(server);
+    if (servers->list[server].too_old) {
+        skip_old_server(ask);
+        return;
+    }
     if (servers->options.prepare &&
         !servers->options.prepare(servers->options.context, &servers->list[server], &err)) {
         skip_server(ask, err.text);
@@ -214,14 +232,12 @@ static void ask_next(struct ask *ask) {
     bool in_time = !ask->due_ms || now < ask->due_ms;
     bool may_verify = ask->servers->options.rolled_back && ask->behind && !ask->verifies;
     ask->verifies = false;
-    if (ask->servers->unsupported) {
-        settle(ask, ask->doubt ? ASK_UNKNOWN : ASK_DISTRUSTED);
-    } else if (in_time && choose(ask, now, &server)) {
+    if (in_time && choose(ask, now, &server)) {
         attempt(ask, server, now);
     } else if (in_time && may_verify) {
         ask->verifies = true;
         attempt(ask, (size_t)__builtin_ctzll(ask->behind), now);
-    } else if (in_time && ask->patient && ask->tried) {
+    } else if (in_time && ask->patient && ask->tried && !ask->too_old) {
         ask->tried = 0;
         rest(ask, now + REST_MS);
     } else if (ask->tried && !ask->behind && awaits_move(ask, now)) {
@@ -232,7 +248,7 @@ static void ask_next(struct ask *ask) {
     } else if (ask->status) {
         settle(ask, ASK_ANSWERED);
     } else {
-        settle(ask, ask->strange || ask->misnamed ? ASK_DISTRUSTED : ASK_UNREACHED);
+        settle(ask, ask->strange || ask->misnamed || ask->too_old ? ASK_DISTRUSTED : ASK_UNREACHED);
     }
 }
 
@@ -288,59 +304,13 @@ static void skip_server(struct ask *ask, const char *why) {
     ask_next(ask);
 }
 
-// Each server is asked only once, because a proxy may refuse or drop the route for good.
-static void judge_version(struct ask *ask, unsigned status, struct str about) {
-    struct servers *servers = ask->servers;
-    struct server_known *server = &servers->list[ask->server];
-    bool refused = status == 200 && !servers->options.supports(servers->options.context, server->url, about);
-    servers->unsupported |= refused;
-    server->checked = !refused;
-    ask->awaits_version = false;
-    settle(ask, refused && !(ask->changes && ask->status / 100 == 2) ? ASK_DISTRUSTED : ASK_ANSWERED);
-}
-
-// Rule 12. The request for the version uses the connection of the response, if that is still open.
-static void check_version(struct ask *ask) {
-    struct servers *servers = ask->servers;
-    struct server_known *server = &servers->list[ask->server];
-    struct err err;
-    if (servers->options.supports == NULL || server->checked) {
-        settle(ask, ASK_ANSWERED);
-        return;
-    }
-    if (ask->status == 200 && str_starts_with(str_of(ask->path), SERVERS_ABOUT)) {
-        judge_version(ask, ask->status, buf_str(&ask->answer));
-        return;
-    }
-    // A stream also ends when its server stops, and another program may then have the port.
-    if (ask->on_bytes && servers->options.prepare &&
-        !servers->options.prepare(servers->options.context, server, &err)) {
-        settle(ask, ASK_ANSWERED);
-        return;
-    }
-    uint64_t now = clock_monotonic_ms(), left = ask->due_ms > now ? ask->due_ms - now : 1;
-    unsigned limit_ms = ask->due_ms && left < SERVERS_CONNECT_MS ? (unsigned)left : SERVERS_CONNECT_MS;
-    (void)snprintf(ask->url, sizeof ask->url, "%s" SERVERS_ABOUT, server->url);
-    ask->about = (struct client_request){.method = "GET",
-                                         .url = ask->url,
-                                         .ca = ask->request.ca,
-                                         .key = ask->request.key,
-                                         .proxy_header = ask->request.proxy_header,
-                                         .connect_ms = limit_ms,
-                                         .answer_ms = limit_ms,
-                                         .context = ask};
-    ask->awaits_version = http_client_send(servers->client, &ask->about, &err) == 0;
-    if (!ask->awaits_version) settle(ask, ASK_ANSWERED);
-}
-
-static void take_version(struct ask *ask) {
-    judge_version(ask, ask->about.end == HTTP_ANSWERED ? ask->about.status : 0, buf_str(&ask->about.answer));
-    buf_free(&ask->about.answer);
-}
-
 static void take_answer(struct ask *ask) {
     struct client_request *request = &ask->request;
     struct buf before = ask->answer;
+    if (is_too_old(ask)) {
+        skip_old_server(ask);
+        return;
+    }
     if (request->status / 100 == 2) notice_rollback(ask);
     learn(ask, false);
     ask->status = request->status;
@@ -350,7 +320,7 @@ static void take_answer(struct ask *ask) {
     ask->answer = request->answer;
     request->answer = before; // reuse the previous response buffer
     if (!ask->servers->list[ask->server].busy) {
-        check_version(ask);
+        settle(ask, ASK_ANSWERED);
         return;
     }
     if (is_doubtful(ask)) {
@@ -427,7 +397,8 @@ void servers_start(struct servers *servers, struct ask *ask, unsigned delay_ms) 
     uint64_t now = clock_monotonic_ms();
     ask->servers = servers;
     ask->tried = ask->behind = 0;
-    ask->doubt = ask->strange = ask->misnamed = ask->silent = ask->held = ask->replayed = false;
+    ask->doubt = ask->strange = ask->misnamed = ask->too_old = false;
+    ask->silent = ask->held = ask->replayed = false;
     ask->status = ask->retry_after_s = 0;
     ask->etag[0] = '\0';
     buf_truncate(&ask->why, 0);
@@ -444,8 +415,6 @@ static void take_out(struct ask **list, const struct ask *ask) {
 
 void servers_drop(struct servers *servers, struct ask *ask) {
     http_client_drop(servers->client, &ask->request);
-    http_client_drop(servers->client, &ask->about);
-    if (ask->awaits_version) judge_version(ask, 0, STR(""));
     take_out(&servers->resting, ask);
     take_out(&servers->over, ask);
     servers->asks--;
@@ -488,11 +457,7 @@ struct ask *servers_wait(struct servers *servers, int timeout_ms, int also) {
         if (pause >= 0 && (left < 0 || pause < left)) left = pause;
         // Without a deadline, wait one second at a time.
         struct client_request *request = http_client_wait(servers->client, left < 0 ? 1000 : left, also);
-        struct ask *ask = request ? request->context : NULL;
-        if (ask && request == &ask->about)
-            take_version(ask);
-        else if (ask)
-            take(ask);
+        if (request) take(request->context);
         if (servers->over) return take_over(servers);
         if (request) continue;
         if (also >= 0 || (timeout_ms >= 0 && clock_monotonic_ms() >= until)) {

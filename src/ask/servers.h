@@ -29,10 +29,8 @@
 // 11. With `floating`, the first server's address can move to another machine, which takes a few seconds. A request
 //     without `fails_fast` then starts new rounds for a limited time, unless that server has failed in a way that no
 //     move corrects. Discovered servers are often unusable from outside, so they neither delay nor end a request.
-// 12. With `supports`, a server's first final response is held back until GET /v1/about has returned its version, and a
-//     streaming response is checked at its end. If the version is not supported, this request and all later ones end
-//     as ASK_DISTRUSTED. Only a write that the server has accepted keeps its response. The check comes second, so
-//     that it never changes the outcome at a server that does not respond.
+// 12. A server whose response fails `supports` is treated as in rule 3, and gets no further request. Only a write that
+//     the server has accepted keeps its response, so that nobody repeats that write.
 #pragma once
 
 #include "ask/ranking.h"
@@ -43,7 +41,6 @@
 #define SERVERS_ANSWER_MS  6000u // timeout before failover; a server may take 5 s to catch up
 #define SERVERS_PATH_MAX   2048
 
-#define SERVERS_ABOUT        "/v1/about"                        // See rule 12.
 #define SERVERS_LINEARIZABLE "Herald-Consistency: linearizable" // A node first catches up with its cluster.
 
 enum ask_end { ASK_ANSWERED, ASK_UNREACHED, ASK_DISTRUSTED, ASK_UNKNOWN };
@@ -74,18 +71,18 @@ struct ask {
     bool was_cut;   // The first server in `why` had begun to respond.
     bool strange;   // a server's certificate is untrusted, or its key has changed
     bool misnamed;  // a server's certificate is trusted but is for another name
+    bool too_old;   // a server has failed the check of rule 12
     bool silent;    // a silent stream was retried and has sent nothing since (rule 9)
     bool held;      // a server's database was out of date, or may have been catching up at the timeout
 
     // Private to servers.c.
     struct servers *servers;
-    struct client_request request, about;
+    struct client_request request;
     char url[RANKING_URL_MAX + SERVERS_PATH_MAX], clock[64];
     struct stamp sent;         // the database revision that the request required, or 0.0 for none
     uint64_t tried, behind;    // server bitmasks: tried in this pass; database was out of date
     bool verifies;             // the attempt is linearizable instead of requiring `sent` (rule 10)
     bool doubt;                // a request was sent and got no response
-    bool awaits_version;       // Rule 12 holds the response; servers_drop keeps it, unchecked.
     uint64_t begin_ms, due_ms; // due_ms is 0 if there is no deadline
     uint64_t move_until_ms;    // Rule 11 starts no round after this time.
     struct ask *next;
@@ -100,7 +97,7 @@ struct server_known {
     bool reached, failed;
     bool busy;           // its last response was 502, 503 or 504 (rule 2)
     bool behind;         // the server refused because its database was out of date
-    bool checked;        // See rule 12.
+    bool too_old;        // See rule 12.
     uint32_t connect_us; // 0 if not measured
     struct stamp clock;
 };
@@ -119,8 +116,8 @@ struct servers_options {
     bool (*prepare)(void *context, struct server_known *server, struct err *err);
     // Called after a rollback (rule 10). If it is NULL, the requests fail instead.
     void (*rolled_back)(void *context, const char *from, const char *to);
-    // Judges the body of GET /v1/about (rule 12). If it is NULL, no version is checked.
-    bool (*supports)(void *context, const char *url, struct str about);
+    // Judges the version in a response (rule 12), and reports a refusal. If it is NULL, no version is checked.
+    bool (*supports)(const char *url, const struct client_request *response);
     void *context;
 };
 
@@ -131,7 +128,6 @@ struct servers {
     struct ask *resting; // requests that wait for their first attempt or for a retry
     struct ask *over;
     struct stamp clock; // the latest database revision seen in a response
-    bool unsupported;   // A server has failed the check of rule 12.
     unsigned asks;      // requests started and not yet returned
 };
 

@@ -124,6 +124,8 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *context)
         request->clock[0] = '\0';
     if (is_header(line, "ETag", &value) && !str_copy(value, request->etag, sizeof request->etag))
         request->etag[0] = '\0';
+    if (is_header(line, "Herald-Version", &value) && !str_copy(value, request->version, sizeof request->version))
+        request->version[0] = '\0';
     if (is_header(line, "Retry-After", &value) && text_parse_u64(value, &seconds))
         request->retry_after_s = seconds > 3600 ? 3600 : (unsigned)seconds;
     if (is_header(line, "Set-Cookie", &value)) take_cookie(request, value);
@@ -253,7 +255,7 @@ static int set_up(CURL *handle, struct client_request *request) {
 int http_client_send(struct http_client *client, struct client_request *request, struct err *err) {
     request->end = HTTP_UNREACHED;
     request->status = request->retry_after_s = request->connect_us = 0;
-    request->clock[0] = request->etag[0] = request->session[0] = '\0';
+    request->clock[0] = request->etag[0] = request->version[0] = request->session[0] = '\0';
     request->replayed = request->began_handshake = false;
     request->crc = -1;
     request->fault = HTTP_NONE;

@@ -75,6 +75,7 @@ struct client_request {
     unsigned status;
     struct buf answer; // response body; the caller must wipe it
     char clock[HTTP_CLOCK_SIZE], etag[32];
+    char version[32]; // from Herald-Version, or ""
     char session[80]; // the value of Herald's session cookie, if the response sets it
     unsigned retry_after_s;
     bool replayed; // the server replayed the response to an earlier request with the same idempotency key

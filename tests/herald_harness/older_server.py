@@ -11,16 +11,15 @@ USER = {"uuid": "6f1c2a4e-8b3d-4c5e-9f70-123456789abc", "login": "ann"}
 
 
 class OlderServer:
-    """Reports `version`, and otherwise answers like a server that ignores every filter and has the user ann.
+    """Has `version`, and otherwise answers like a server that ignores every filter and has the user ann.
 
-    Its control socket is in `directory`, and knows only the command `status`, or none if `has_status` is false."""
+    Unless `states_version` is set, the version is only in /v1/about and in the status, as in release 0.8.0 and before.
+    The control socket is in `directory`, and knows only the commands `status` and `admin_remove`."""
 
-    def __init__(self, version: str, directory: Path, has_status: bool = True) -> None:
+    def __init__(self, version: str, directory: Path, states_version: bool = True) -> None:
         requests: list[str] = []
         self.requests = requests  # "METHOD PATH" without the query, or the name of a control command
         self.status = 200  # of every response but that of /v1/about
-        self.answers_about = threading.Event()  # Clear it to make that route hang.
-        self.answers_about.set()
 
         stand_in = self
 
@@ -29,11 +28,11 @@ class OlderServer:
                 self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 path = self.path.partition("?")[0]
                 requests.append(f"{self.command} {path}")
-                is_about = path == "/v1/about"
-                if is_about:
-                    stand_in.answers_about.wait()
-                body = {"version": version} if is_about else USER | {"identities": [USER], "title": "Unknown parameter"}
-                self.send_response(200 if is_about else stand_in.status)
+                has_version = path in ("/v1/about", "/v1/status")
+                body = {"version": version} if has_version else USER | {"identities": [USER], "title": "Unknown parameter"}
+                self.send_response(200 if path == "/v1/about" else stand_in.status)
+                if states_version:
+                    self.send_header("Herald-Version", version)
                 self.end_headers()
                 self.wfile.write(json.dumps(body).encode())
 
@@ -44,11 +43,12 @@ class OlderServer:
 
         class Control(socketserver.StreamRequestHandler):
             def handle(self) -> None:
+                known: dict[str, dict[str, Any]] = {"status": {"ok": True, "status": {"version": version}},
+                                                    "admin_remove": {"ok": True, "login": "ann"}}
                 for line in self.rfile:
                     requests.append(json.loads(line)["command"])
-                    known = has_status and requests[-1] == "status"
-                    response = {"ok": True, "status": {"version": version}} if known else {"error": "unknown control command"}
-                    self.wfile.write(json.dumps(response).encode() + b"\n")
+                    response = known.get(requests[-1], {"error": "unknown control command"})
+                    self.wfile.write(json.dumps(response | ({"version": version} if states_version else {})).encode() + b"\n")
 
         web = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Http)
         self.address = f"http://127.0.0.1:{web.server_port}"
@@ -57,7 +57,6 @@ class OlderServer:
             threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
 
     def close(self) -> None:
-        self.answers_about.set()
         for server in self._servers:
             server.shutdown()
             server.server_close()

@@ -92,12 +92,14 @@ static bool refresh_local(void *context, struct server_known *server, struct err
 }
 
 // The command may still use a value of api->parser, so this function has its own parser.
-static bool supports(void *context, const char *url, struct str about) {
+static bool supports(const char *url, const struct client_request *response) {
     struct err err;
-    struct parser *parser = parser_open(about.len + 1, DEPTH);
-    (void)context;
-    bool accepted = parser == NULL ||
-                    server_version_accept(url, value_member_text(value_read(parser, about, &err), "version"));
+    if (response->version[0] != '\0') return server_version_accept(url, str_of(response->version));
+    if (response->status / 100 != 2) return true; // A reverse proxy may have sent this error.
+    if (strcmp(response->url + strlen(url), API_ABOUT) != 0) return server_version_accept(url, STR(""));
+    struct parser *parser = parser_open(response->answer.len + 1, DEPTH);
+    const struct value *about = parser != NULL ? value_read(parser, buf_str(&response->answer), &err) : NULL;
+    bool accepted = server_version_accept(url, value_member_text(about, "version"));
     if (parser != NULL) parser_close(parser);
     return accepted;
 }
@@ -267,9 +269,8 @@ bool api_wait(struct api *api, struct ask *ask) {
         if (servers_wait(&api->servers, -1, api->signals)) return true;
         if (signals_take(api->signals) == 0) continue;
         api->interrupted = true;
-        bool is_answered = ask->awaits_version && ask->changes; // After a read, the command must not go on.
         servers_drop(&api->servers, ask);
-        if (!is_answered) ask->end = ask->changes ? ASK_UNKNOWN : ASK_UNREACHED;
+        ask->end = ask->changes ? ASK_UNKNOWN : ASK_UNREACHED;
         return false;
     }
 }

@@ -22,6 +22,8 @@
 
 #include <stdbool.h>
 
+#define API_ABOUT "/v1/about"
+
 #define API_TIMEOUT_MS 15000u
 
 struct api {

@@ -203,18 +203,8 @@ int control_try(const struct args *args, const char *line, struct control_respon
     return err_set(err, ERR_BUSY, "%s does not respond; check the server's log", path);
 }
 
-bool control_check_version(const struct args *args, int fd) {
-    static bool checked;
-    struct control_response response = {0};
-    if (checked) return !server_version_was_refused();
-    control_exchange(args, fd, STR("{\"command\":\"status\"}\n"), &response);
-    checked = response.value != NULL;
-    bool has_status = !str_equal_text(value_member_text(response.value, "error"), CONTROL_UNKNOWN_COMMAND);
-    bool accepted = server_version_accept(
-        "the server",
-        has_status ? value_member_text(value_member(response.value, "status"), "version") : STR("0"));
-    control_response_fini(&response);
-    return accepted;
+bool control_accept_version(const struct value *response) {
+    return server_version_accept("the server", value_member_text(response, "version"));
 }
 
 // Fills response->text.
@@ -226,14 +216,12 @@ static enum exits exchange_line(const struct args *args, struct buf *line,
             CONTROL_LINE_MOST);
         return EXIT_USAGE;
     }
-    if (server_version_was_refused()) return EXIT_REFUSED;
     enum exits outcome = dial(args, &fd);
     if (outcome != EXIT_DONE) return outcome;
     if (buf_append_text(line, "}\n") == 0) (void)send(fd, line->data, line->len, MSG_NOSIGNAL);
     bool answered = await(fd, deadline(args), &response->text);
-    bool is_useless = answered && !control_check_version(args, fd) && response->is_read;
     close(fd);
-    if (answered) return is_useless ? EXIT_REFUSED : EXIT_DONE;
+    if (answered) return EXIT_DONE;
     say("%sthe server did not respond", response->is_read ? "" : "outcome unknown: ");
     return response->is_read ? EXIT_UNREACHABLE : EXIT_UNKNOWN;
 }
@@ -246,7 +234,10 @@ enum exits control_request(const struct args *args, struct buf *line, struct con
     response->value = response->parser ? value_read(response->parser, buf_str(&response->text), &err) : NULL;
     struct str why = value_member_text(response->value, "error");
     if (!response->value) say("cannot parse the response: %s", response->parser ? err.text : "out of memory");
-    if (why.len > 0 && !server_version_was_refused()) say("refused: %.*s", (int)why.len, why.ptr);
+    // A write that the server has accepted keeps its response, so that nobody repeats that write.
+    if (response->value && !control_accept_version(response->value) && (response->is_read || why.len > 0))
+        return EXIT_REFUSED;
+    if (why.len > 0) say("refused: %.*s", (int)why.len, why.ptr);
     return response->value && why.len == 0 ? EXIT_DONE : EXIT_REFUSED;
 }
 

@@ -11,8 +11,6 @@
 
 #define CONTROL_ANSWER_MOST (20u << 20) // bytes
 
-#define CONTROL_UNKNOWN_COMMAND "unknown control command"
-
 // Returns true if this machine has the installed service, whose socket this user cannot open.
 bool control_needs_sudo(void);
 bool control_is_stopped(
@@ -44,9 +42,8 @@ int control_try(const struct args *args, const char *line, struct control_respon
                 int *unreachable, struct err *err);
 void control_response_fini(struct control_response *response);
 
-// Asks the server on this connection for its version, once in a process. Returns false after it has printed that the
-// server is too old.
-bool control_check_version(const struct args *args, int fd);
+// Returns false after it has printed that the server of this response is too old.
+bool control_accept_version(const struct value *response);
 
 // These two are for several commands on one connection, and print nothing. control_connect returns the socket, or -1
 // and sets errno. control_exchange sends a complete line, and leaves response->value NULL if no valid response arrives.

@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "cli/connect/control.h"
 #include "cli/connect/route.h"
-#include "cli/connect/server_version.h"
 #include "net/sock.h"
 
 #include <poll.h>
@@ -40,10 +39,8 @@ static int take_offer(const struct args *args, const struct value *response, str
     const struct value *result = value_member(response, "result"),
                        *anonymous = value_member(result, "anonymous");
     struct str why = value_member_text(response, "error"), token = value_member_text(result, "token");
-    if (why.len > 0 && !str_equal_text(why, CONTROL_UNKNOWN_COMMAND))
-        return err_set(err, ERR_INVALID, "%.*s", (int)why.len, why.ptr);
-    if (value_member(result, "stream") == NULL)
-        return err_set(err, ERR_INVALID, "the server" SERVER_VERSION_REFUSAL);
+    if (!control_accept_version(response)) return err_set(err, ERR_VERSION, "the server is too old");
+    if (why.len > 0) return err_set(err, ERR_INVALID, "%.*s", (int)why.len, why.ptr);
     if (is_in_other_network(result))
         return err_set(err, ERR_INVALID,
                        "the server runs in another network namespace; run the command in its container, or "
@@ -51,7 +48,8 @@ static int take_offer(const struct args *args, const struct value *response, str
     if (route->uses_http && token.len == 0)
         return err_set(err, ERR_INVALID, "this server has no HTTP API; set the option http in herald.conf");
     // The socket's URL has http for a loopback address, although the server may offer TLS there too.
-    if (!take_address(result, "address", chosen->tls ? "https" : NULL, &route->servers.urls) ||
+    if (value_member(result, "stream") == NULL ||
+        !take_address(result, "address", chosen->tls ? "https" : NULL, &route->servers.urls) ||
         !take_address(result, "stream", NULL, &route->servers.streams) ||
         !str_copy(value_member_text(result, "fingerprint"), local->key, sizeof local->key))
         return err_set(err, ERR_INVALID, "its response is invalid; use the herald of the server's version");
@@ -85,7 +83,7 @@ enum exits local_admin_open(const struct args *args) {
     int unreachable;
     for (bool is_first = true; fetch(args, &unreachable, &err) != 0; is_first = false) {
         if (unreachable == 0) {
-            say("cannot use the control socket: %s", err.text);
+            if (err.code != ERR_VERSION) say("cannot use the control socket: %s", err.text);
             return err.code == ERR_BUSY ? EXIT_UNREACHABLE : EXIT_REFUSED;
         }
         if (!control_is_stopped(unreachable) || (!local->waits_forever && clock_monotonic_ms() >= until_ms))

@@ -211,7 +211,7 @@ enum exits refusal_say(const struct api *api, const struct ask *ask) {
         say_next(api, ask);
         return EXIT_REFUSED;
     case ASK_DISTRUSTED:
-        if (api->servers.unsupported) return EXIT_REFUSED; // server_version_accept has printed the cause.
+        if (ask->too_old) return EXIT_REFUSED; // server_version_accept has printed the cause.
         say("%s", why);
         say_strangers(api, ask);
         return EXIT_REFUSED;

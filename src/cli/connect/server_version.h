@@ -1,21 +1,19 @@
 // Recognizes a server that is too old for this command. No other code of the command considers such a server.
 //
-// Neither an HTTP response nor the control socket states the version unasked. The command therefore asks for it once,
-// after the server's first response, and before it uses that response (rule 12 in ask/servers.h, and control.c).
+// Each response states the server's version, in the header Herald-Version or in the control socket's field `version`.
+// Release 0.8.0 and all earlier ones state none, and are all taken for 0.8.0. They have their true version in the bodies of
+// /v1/about and of the status, so a command that an older server could mislead or harm reads one of these first.
 #pragma once
 
 #include "base/text.h"
 
 #include <stdbool.h>
 
-#define SERVER_VERSION_OLDEST "0.7.0" // The previous release. Each release raises it.
+#define SERVER_VERSION_OLDEST   "0.8.0" // The previous release. Each release raises it.
+#define SERVER_VERSION_UNSTATED "0.8.0"
 
-#define SERVER_VERSION_REFUSAL                                                                               \
-    " is older than Herald " SERVER_VERSION_OLDEST                                                           \
-    "; upgrade and restart heraldd, or use the herald of the server's release"
-
-// Returns true if the version is supported, or is empty. Otherwise it prints `server` and SERVER_VERSION_REFUSAL, once in a
-// process.
+// Returns true if the version is supported. Otherwise it prints the cause and the remedy, once in a process. An empty
+// version counts as SERVER_VERSION_UNSTATED.
 bool server_version_accept(const char *server, struct str version);
-// Returns true if a version was refused. The command must then send no further request.
-bool server_version_was_refused(void);
+// Returns true if an accepted version was of a later release than this command.
+bool server_version_was_newer(void);

@@ -146,12 +146,12 @@ static enum exits import_file(struct import *import) {
 static enum exits check_server(struct import *import) {
     struct api *api = &import->api;
     struct ask ask;
-    api_fill(api, &ask, "GET", SERVERS_ABOUT, STR(""));
+    api_fill(api, &ask, "GET", API_ABOUT, STR(""));
     ask.timeout_ms = SERVERS_CONNECT_MS;
     ask.patient = false;
     ask.fails_fast = true;
     enum exits outcome =
-        api_wait(api, &ask) && !api->servers.unsupported ? EXIT_DONE : refusal_say(api, &ask);
+        api_wait(api, &ask) && !ask.too_old ? EXIT_DONE : refusal_say(api, &ask);
     struct err err;
     const struct value *about = outcome == EXIT_DONE && ask.end == ASK_ANSWERED && ask.status == 200
                                     ? value_read(api->parser, buf_str(&ask.answer), &err)

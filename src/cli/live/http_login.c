@@ -20,7 +20,7 @@ static bool open_api(struct api *api, struct args *args, enum exits *outcome) {
 
 static enum exits check_anonymous(struct api *api) {
     const struct value *about;
-    enum exits outcome = exchange_get(api, SERVERS_ABOUT, "", &about);
+    enum exits outcome = exchange_get(api, API_ABOUT, "", &about);
     if (outcome != EXIT_DONE || str_equal_text(value_member_text(about, "anonymous"), "accept"))
         return outcome;
     say("refused: this server accepts no anonymous users; name a user");

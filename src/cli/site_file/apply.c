@@ -159,7 +159,7 @@ static enum exits begin_plan(struct run *run) {
                    run->args->allow_self_registered ? "true" : "false");
     buf_truncate(&run->steps, 0);
     control_exchange(run->args, run->fd, str_of(line), &run->response);
-    if (run->response.value != NULL && !control_check_version(run->args, run->fd)) return EXIT_REFUSED;
+    if (run->response.value != NULL && !control_accept_version(run->response.value)) return EXIT_REFUSED;
     return judge_response(run);
 }
 

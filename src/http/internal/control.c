@@ -78,8 +78,15 @@ void talk_flush(struct talk *talk) {
               (talk->over || talk->busy ? 0 : SOCK_WANT_READ) | (talk->out.len > 0 ? SOCK_WANT_WRITE : 0));
 }
 
+struct json_writer talk_begin(struct talk *talk, bool ok) {
+    struct json_writer json = json_begin(&talk->out);
+    json_put_bool(&json, "ok", ok);
+    json_put_text(&json, "version", HERALD_VERSION);
+    return json;
+}
+
 void talk_refuse(struct talk *talk, const char *code, const char *why) {
-    int rc = buf_printf(&talk->out, "{\"ok\":false,\"code\":\"%s\",\"error\":", code);
+    int rc = buf_printf(&talk->out, TALK_START("false") ",\"code\":\"%s\",\"error\":", code);
     rc |= value_write_text(&talk->out, str_of(why)) | buf_append_text(&talk->out, "}\n");
     if (rc != 0) talk->over = true;
 }
@@ -104,7 +111,7 @@ static void answer_done(struct talk *talk, const struct wish *wish) {
     char home[HTTP_HOME_SIZE];
     if (wish->login[0]) http_server_home(talk->control->server, home);
     const char *login = wish->login[0] ? wish->login : wish->proposal.answer.account.login;
-    int rc = buf_append_text(&talk->out, "{\"ok\":true");
+    int rc = buf_append_text(&talk->out, TALK_OK);
     if (change->kind == CHANGE_MODIFY || wish->login[0])
         rc |= buf_append_text(&talk->out, ",\"login\":") | value_write_text(&talk->out, str_of(login));
     if (wish->login[0])
@@ -326,7 +333,7 @@ static void token_list(struct talk *talk, const struct value *line) {
     struct err err;
     size_t start = talk->out.len;
     int count;
-    list.rc = buf_append_text(&talk->out, "{\"ok\":true,\"tokens\":[");
+    list.rc = buf_append_text(&talk->out, TALK_OK ",\"tokens\":[");
     do {
         count = store_tokens(talk->control->store, list.last, PAGE, add_token, &list, &err);
     } while (count == (int)PAGE && list.rc == 0);

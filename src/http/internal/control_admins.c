@@ -30,7 +30,7 @@ void control_admin_list(struct talk *talk, const struct value *line) {
     struct err err;
     size_t start = talk->out.len;
     (void)line;
-    list.rc = buf_append_text(&talk->out, "{\"ok\":true,\"admins\":[");
+    list.rc = buf_append_text(&talk->out, TALK_OK ",\"admins\":[");
     int count = store_admins(talk->control->store, ADMINS_MAX + 1, add_admin, &list, &err);
     if (count >= 0 && count <= (int)ADMINS_MAX && list.rc == 0 && buf_append_text(&talk->out, "]}\n") == 0)
         return;
@@ -58,7 +58,7 @@ void control_admin_link_effect(struct talk *talk, const struct value *line) {
     int count = store_admins(talk->control->store, 1, skip_admin, NULL, &err);
     if (count < 0)
         talk_refuse(talk, "storage", UNREADABLE);
-    else if (buf_printf(&talk->out, "{\"ok\":true,\"effect\":\"%s\",\"has_admin\":%s}\n", names[effect],
+    else if (buf_printf(&talk->out, TALK_OK ",\"effect\":\"%s\",\"has_admin\":%s}\n", names[effect],
                         count > 0 ? "true" : "false") != 0)
         talk->over = true;
 }

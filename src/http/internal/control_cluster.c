@@ -29,7 +29,7 @@ static bool is_member(struct talk *talk) {
 // Writes the revision that each other node last reported.
 static int write_losses(struct buf *out, const struct member_view *view, uint64_t clock) {
     const char *before = "";
-    int rc = buf_printf(out, "{\"ok\":true,\"clock\":%" PRIu64 ",\"others\":[", clock);
+    int rc = buf_printf(out, TALK_OK ",\"clock\":%" PRIu64 ",\"others\":[", clock);
     for (size_t i = 0; i < view->roster.count; i++) {
         const struct roster_member *member = &view->roster.members[i];
         if (strcmp(member->id, view->self) == 0) continue;
@@ -64,11 +64,11 @@ void control_cluster_recover(struct talk *talk, const struct value *line) {
         return;
     }
     audit(AUDIT_recovery_started, &(struct audit){.via = AUDIT_CONTROL_SOCKET});
-    if (buf_append_text(&talk->out, "{\"ok\":true}\n") != 0) talk->over = true;
+    if (buf_append_text(&talk->out, TALK_OK "}\n") != 0) talk->over = true;
 }
 
 static int write_standing(struct buf *out, const struct member_view *view) {
-    int rc = buf_printf(out, "{\"ok\":true,\"generation\":%" PRIu64 ",\"majority\":%s", view->generation,
+    int rc = buf_printf(out, TALK_OK ",\"generation\":%" PRIu64 ",\"majority\":%s", view->generation,
                         view->reached ? "true" : "false");
     if (!view->reached && view->recovery.code == ERR_BUSY)
         rc |= buf_append_text(out, ",\"why\":") | value_write_text(out, str_of(view->recovery.text));
@@ -137,7 +137,7 @@ void control_cluster_conflicts(struct talk *talk, const struct value *line) {
     if (!is_member(talk)) return;
     if (member_conflicts(talk->control->member, add_change, &listing, &listing.epoch, &err) != 0)
         talk_refuse(talk, "storage", err.text);
-    else if ((listing.rc | buf_append_text(&talk->out, "{\"ok\":true,\"changes\":[") |
+    else if ((listing.rc | buf_append_text(&talk->out, TALK_OK ",\"changes\":[") |
               buf_append_str(&talk->out, buf_str(&listing.changes)) | buf_append_text(&talk->out, "]}\n")) !=
              0)
         talk->over = true;

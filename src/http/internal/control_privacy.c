@@ -25,7 +25,7 @@ static void report(struct talk *talk) {
     struct buf federation = {0};
     size_t start = talk->out.len;
     if (stream_list_federation(server->stream, &federation) != 0 ||
-        buf_append_text(&talk->out, "{\"ok\":true,\"privacy\":") != 0 ||
+        buf_append_text(&talk->out, TALK_OK ",\"privacy\":") != 0 ||
         privacy_write(&server->settings, talk->control->store, buf_str(&federation), &talk->out, NULL) != 0 ||
         buf_append_text(&talk->out, "}\n") != 0) {
         buf_truncate(&talk->out, start);

@@ -8,7 +8,7 @@
 void control_status(struct talk *talk, const struct value *line) {
     const struct http_server *server = talk->control->server;
     (void)line;
-    if (buf_append_text(&talk->out, "{\"ok\":true,\"status\":") != 0 ||
+    if (buf_append_text(&talk->out, TALK_OK ",\"status\":") != 0 ||
         status_write(server, &server->settings, talk->control->store, true, &talk->out) != 0 ||
         buf_append_text(&talk->out, "}\n") != 0)
         talk->over = true;
@@ -18,6 +18,6 @@ void control_health(struct talk *talk, const struct value *line) {
     (void)line;
     if (problem_list_has(LISTED_WORKER))
         talk_refuse(talk, "hung", "a worker thread does not respond; herald status has the remedy");
-    else if (buf_append_text(&talk->out, "{\"ok\":true,\"status\":\"live\"}\n") != 0)
+    else if (buf_append_text(&talk->out, TALK_OK ",\"status\":\"live\"}\n") != 0)
         talk->over = true;
 }

@@ -357,7 +357,7 @@ static int write_head(struct buf *out, const struct http_request *request, const
                       const char *date) {
     int rc = buf_append_text(out, "HTTP/1.1 ") | buf_append_u64(out, reply->status);
     rc |= buf_append_text(out, " ") | buf_append_text(out, http_reason(reply->status));
-    rc |= put_line(out, "\r\nDate: ", date);
+    rc |= put_line(out, "\r\nHerald-Version: " HERALD_VERSION "\r\nDate: ", date);
     if (reply->type != NULL) rc |= put_line(out, "Content-Type: ", reply->type);
     if (reply->stream)
         rc |= buf_append_text(out, request->minor > 0 ? "Transfer-Encoding: chunked\r\n" : "");
@@ -432,8 +432,8 @@ void http_date(int64_t wall_ms, char date[HTTP_DATE_SIZE]) {
     "Authorization, Content-Type, Herald-Clock, Herald-Consistency, Herald-Write-Concern, Idempotency-Key, " \
     "If-Match, If-None-Match, Last-Event-ID, Cache-Control, *" // The wildcard covers what libraries add.
 #define SEEN                                                                                                 \
-    "Date, ETag, Herald-Account, Herald-Away, Herald-Clock, Herald-Copies, Idempotency-Replayed, Location, " \
-    "Retry-After"
+    "Date, ETag, Herald-Account, Herald-Away, Herald-Clock, Herald-Copies, Herald-Version, " \
+    "Idempotency-Replayed, Location, Retry-After"
 
 // The next of a list with commas; blanks around it do not count. False: there are no more.
 static bool next_origin(struct str *list, struct str *origin) {

@@ -1,6 +1,8 @@
 """People over HTTP: e-mail, who is disabled, who is an admin, groups; and who is told of it."""
 
 
+from unittest.mock import ANY
+
 import pytest
 from herald_harness import Http, Server, admin, control, new_name, new_secret
 from herald_harness.http import basic
@@ -147,7 +149,7 @@ def test_the_server_s_machine_makes_the_first_admin_who_makes_others(http, roll)
     first, login = make(http)
     second, _ = make(http)
     assert patch(http, second, token=http.token, admin=True).code == "forbidden"  # a token is no person
-    assert control(roll, command="admin_add", login=login[0].upper()) == {"ok": True, "login": login[0]}
+    assert control(roll, command="admin_add", login=login[0].upper()) == {"ok": True, "version": ANY, "login": login[0]}
     assert http.get(path(first), user=login).json["admin"] is True
     assert patch(http, second, user=login, admin=True).json["admin"] is True
     # May what a token may.

@@ -7,6 +7,7 @@ import sqlite3
 import subprocess
 import sys
 import uuid
+from unittest.mock import ANY
 
 import pytest
 
@@ -773,7 +774,7 @@ def test_tokens_are_made_listed_and_revoked_on_the_servers_machine(start):
     assert made["token"] not in json.dumps(listed)
     with Http(server) as http:
         assert http.request("PUT", "/v1/settings/x", b"x", token=made["token"]).status == 201
-        assert control(server, command="token_revoke", id=made["id"]) == {"ok": True}
+        assert control(server, command="token_revoke", id=made["id"]) == {"ok": True, "version": ANY}
         assert http.request("PUT", "/v1/settings/x", b"x", token=made["token"]).code == "credentials_wrong"
     assert control(server, command="token_revoke", id=made["id"])["code"] == "absent"
     for wrong in ({}, {"command": "x"}, {"command": "token_add"}, {"command": "token_add", "label": "x" * 129},

@@ -1,17 +1,20 @@
-"""The command refuses a server that is older than the previous release, with one general message."""
+"""Every response states the server's version, and the command refuses a server that is older than the previous release."""
 
+import pty
 import re
-import signal
+import socket
 
 import pytest
-from herald_harness import eventually
-from herald_harness.command import DONE, REFUSED, Command, herald_run
+from herald_harness import admin, control
+from herald_harness.command import DONE, REFUSED, Command, herald_run, url
 from herald_harness.older_server import OlderServer
 from herald_harness.server import ROOT
 
-OLDEST = re.findall(r'SERVER_VERSION_OLDEST "(.*?)"', (ROOT / "src/cli/connect/server_version.h").read_text())[0]
+VERSION = re.findall(r"\bversion ?: '(.*?)'", (ROOT / "meson.build").read_text())[0]
+OLDEST = re.findall(r'SERVER_VERSION_OLDEST +"(.*?)"', (ROOT / "src/cli/connect/server_version.h").read_text())[0]
 REFUSAL = f" is older than Herald {OLDEST}; upgrade and restart heraldd, or use the herald of the server's release\n"
 MESSAGE = f"herald: the server{REFUSAL}"
+UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
 
 
 def naming(server):
@@ -22,77 +25,117 @@ def run(home, server, line):
     return herald_run(home, *line.split(), HERALD_SERVERS=server.address, HERALD_TOKEN="herald_" + "a" * 43)
 
 
+@pytest.mark.open
+def test_every_kind_of_http_response_states_the_version(start):
+    server = start()
+    for status, line, headers in [(200, "GET /v1/about", ""), (200, "HEAD /", ""), (204, "OPTIONS /v1/about", ""),
+                                  (401, "GET /v1/status", ""), (404, "GET /v1/absent", ""), (400, "GET /", "no header\r\n"),
+                                  (200, "GET /v1/changes", "Accept: text/event-stream\r\n"), (101, "GET /v1/stream", UPGRADE)]:
+        with socket.create_connection(("127.0.0.1", server.http_port), timeout=30) as sock, sock.makefile("rb") as response:
+            sock.sendall(f"{line} HTTP/1.1\r\nHost: 127.0.0.1\r\n{headers}\r\n".encode())
+            head = list(iter(lambda: response.readline().decode().strip(), ""))
+        assert head[0].split()[1] == str(status) and head.count(f"Herald-Version: {VERSION}") == 1, (line, head)
+
+
+def test_every_control_response_states_the_version(start):
+    server = start()
+    source = "".join(path.read_text() for path in (ROOT / "src/http/internal").glob("control*.c"))
+    commands = set(re.findall(r'\{"([a-z_]+)", [a-z_]+[,}]', source))
+    assert {"token_add", "status", "app_list", "cluster_losses"} <= commands
+    for command in [*sorted(commands), "unix_list", "apply_begin", "unknown"]:
+        assert control(server, command=command, label="ci", login="ann")["version"] == VERSION, command
+
+
 @pytest.mark.parametrize("status", [200, 400, 404])
 @pytest.mark.parametrize("line", ["user list --status disabled", "user show ann", "settings list", "cluster status", "status",
-                                  "history --to team", "register ann"])
+                                  "history --to team", "register ann", "top", "cluster events", "user list --timeout 5m"])
 def test_no_response_of_an_older_server_is_used(start, home, line, status):
     server = start.keep(OlderServer("0.6.0", home))
     server.status = status
     done = run(home, server, line)
     assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", naming(server))
-    assert len(server.requests) <= 2 and server.requests[-1] == "GET /v1/about"
+    assert len(server.requests) == 1
+
+
+def test_no_byte_of_a_download_from_an_older_server_is_used(start, home):
+    server = start.keep(OlderServer("0.6.0", home))
+    done = run(home, server, "backup -")
+    assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", naming(server))
 
 
 @pytest.mark.parametrize("version, is_supported", [("0.1.0", False), (f"{OLDEST}-dev", False), (OLDEST, True),
                                                    ("0.100.0-dev", True), ("10.0.0", True)])
-def test_the_version_is_requested_once_and_compared_by_its_numbers(start, home, version, is_supported):
+def test_the_version_needs_no_request_and_is_compared_by_its_numbers(start, home, version, is_supported):
     server = start.keep(OlderServer(version, home))
     done = run(home, server, "user list --status disabled")
     assert (done.returncode, done.stderr) == ((DONE, "") if is_supported else (REFUSED, naming(server)))
-    assert server.requests.count("GET /v1/about") == 1 and ("ann" in done.stdout) == is_supported
+    assert "GET /v1/about" not in server.requests and ("ann" in done.stdout) == is_supported
+
+
+def test_a_server_that_states_no_version_is_taken_for_release_0_8_0(start, home):
+    server = start.keep(OlderServer("0.8.0", home, states_version=False))
+    done = run(home, server, "user list --status disabled")
+    assert (done.returncode, done.stderr) == (DONE, "") and "GET /v1/about" not in server.requests
+    server.requests.clear()
+    done = herald_run(home, "admin", "remove", "ann", "--data", home)
+    assert (done.returncode, done.stderr, server.requests) == (DONE, "", ["admin_remove"])
+
+
+def test_a_read_moves_on_from_an_older_server(start, home):
+    old, new = start.keep(OlderServer("0.6.0", home)), start()
+    done = herald_run(home, "user", "list", "--json", HERALD_SERVERS=f"{old.address},{url(new)}", HERALD_TOKEN=admin(new))
+    assert (done.returncode, done.stdout, done.stderr) == (DONE, "", naming(old))
 
 
 def test_a_first_write_that_the_server_has_accepted_succeeds_so_that_no_script_repeats_it(start, home):
     server = start.keep(OlderServer("0.6.0", home))
     done = run(home, server, "user add ann --new-password a-long-password")
     assert (done.returncode, done.stderr) == (DONE, naming(server)) and done.stdout.startswith("created ann")
+    done = herald_run(home, "admin", "remove", "ann", "--data", home)
+    assert (done.returncode, done.stdout, done.stderr) == (DONE, "ann is no longer an admin\n", MESSAGE)
     server.status = 422
     done = run(home, server, "user add ann --expires 30d")
     assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", naming(server))
 
 
-@pytest.mark.parametrize("flags", ["", "--dry-run"])
-def test_an_import_sends_no_record(start, home, flags):
-    server = start.keep(OlderServer("0.6.0", home))
+@pytest.mark.parametrize("states_version", [True, False])
+@pytest.mark.parametrize("line", ["user import FILE", "user import FILE --dry-run", "user export --with-secrets"])
+def test_no_user_moves_to_or_from_an_older_server(start, home, line, states_version):
+    server = start.keep(OlderServer("0.7.0", home, states_version))
     (home / "users.csv").write_text("login,account_expires_at\nann,2097-07-31\nbob,\n")
-    done = run(home, server, f"user import {home / 'users.csv'} {flags}")
+    done = run(home, server, line.replace("FILE", str(home / "users.csv")))
     assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", naming(server))
     assert server.requests == ["GET /v1/about"]
 
 
-@pytest.mark.parametrize("has_status", [True, False])
+def test_the_status_and_the_defaults_of_an_older_server_are_refused_although_it_states_no_version(start, home):
+    server = start.keep(OlderServer("0.7.0", home, states_version=False))
+    for done in run(home, server, "status"), herald_run(home, "status", "--data", home):
+        assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", MESSAGE)
+    ours, theirs = pty.openpty()
+    with open(ours, "rb"), open(theirs, "wb") as terminal:
+        command = start.keep(Command(home, "settings", "list", stdout=terminal, HERALD_SERVERS=server.address))
+        command.wait_err("does not report the defaults in force")
+        command.expect_exit(REFUSED)
+
+
+@pytest.mark.parametrize("version, warns", [(OLDEST, False), (VERSION.removesuffix("-dev"), False), ("0.100.0-dev", True)])
+def test_an_export_from_a_later_release_warns_that_it_may_lack_fields(start, home, version, warns):
+    done = run(home, start.keep(OlderServer(version, home)), "user export")
+    assert done.returncode == DONE and ("the server is newer than this herald" in done.stderr) == warns
+
+
 @pytest.mark.parametrize("line", ["status", "admin list", "admin link ann", "admin token add ci --scope backup",
-                                  "apply site.yaml"])
-def test_the_control_socket_of_an_older_server_gets_the_same_message(start, home, line, has_status):
-    server = start.keep(OlderServer("0.6.0", home, has_status))
+                                  "apply site.yaml", "group list"])
+def test_the_control_socket_of_an_older_server_gets_the_same_message(start, home, line):
+    server = start.keep(OlderServer("0.6.0", home))
     (home / "site.yaml").write_text("groups:\n  team:\n")
     done = herald_run(home, *line.replace("site.yaml", str(home / "site.yaml")).split(), "--data", home)
     assert (done.returncode, done.stdout, done.stderr.removesuffix("herald: nothing was changed\n")) == (REFUSED, "", MESSAGE)
-    assert server.requests[1:] == ["status"]
+    assert len(server.requests) == 1
 
 
 def test_an_older_server_in_the_data_variable_does_not_lead_to_the_default_address(start, home):
     start.keep(OlderServer("0.6.0", home))
     done = herald_run(home, "post", "--user", "ann", "--password", "a-long-password", "hello", HERALD_DATA=str(home))
-    assert done.returncode == REFUSED and MESSAGE.removeprefix("herald: ") in done.stderr
-
-
-def test_an_interrupt_during_the_request_for_the_version_keeps_the_result_of_a_write(start, home):
-    server = start.keep(OlderServer(OLDEST, home))
-    server.answers_about.clear()
-    command = start.keep(Command(home, "user", "add", "ann", "--new-password", "a-long-password",
-                                 HERALD_SERVERS=server.address, HERALD_TOKEN="herald_" + "a" * 43))
-    eventually(lambda: "GET /v1/about" in server.requests, "the command has the response to its write")
-    command.signal(signal.SIGINT)
-    command.expect_exit(DONE)
-
-
-def test_an_interrupt_during_the_request_for_the_version_stops_a_command_that_has_only_read(start, home):
-    server = start.keep(OlderServer(OLDEST, home))
-    server.answers_about.clear()
-    command = start.keep(Command(home, "credential", "reset", "ann", "--yes",
-                                 HERALD_SERVERS=server.address, HERALD_TOKEN="herald_" + "a" * 43))
-    eventually(lambda: "GET /v1/about" in server.requests, "the command has the response to its read")
-    command.signal(signal.SIGINT)
-    command.expect_exit(REFUSED)
-    assert all(request.startswith("GET ") for request in server.requests)
+    assert (done.returncode, done.stderr) == (REFUSED, MESSAGE)

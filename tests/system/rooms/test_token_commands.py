@@ -62,11 +62,9 @@ class Proxy(http.server.ThreadingHTTPServer):
 
 class Forwarder(http.server.BaseHTTPRequestHandler):
     def forward(self):
-        counts = not self.path.endswith("/v1/about")
-        fault = self.server.faults.pop(0) if self.server.faults and counts else None
+        fault = self.server.faults.pop(0) if self.server.faults else None
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        if counts:
-            self.server.keys.append(self.headers.get("Idempotency-Key"))
+        self.server.keys.append(self.headers.get("Idempotency-Key"))
         if isinstance(fault, int):
             self.send_error(fault)
             return
