@@ -167,18 +167,10 @@ bool row_is_shut(const struct value *identity) {
            !value_is_true(value_member(identity, "lapsed"));
 }
 
-// Second factors cannot move, and the password alone must not open the account on another server. Herald 0.7.0 sends the
-// hash all the same.
-static bool is_withheld(const struct value *identity, struct str field) {
-    return str_equal_text(field, "password_hash") &&
-           value_count(value_member(identity, "second_factors")) > 0;
-}
-
 static int write_cell(struct buf *out, const struct value *identity, const char *column, bool first) {
     const struct value *value = field_of(identity, column);
     char text[ROW_LAST_ACTIVE_SIZE], date[EXPIRY_TEXT_SIZE];
     int64_t expires_ms;
-    if (is_withheld(identity, str_of(column))) return csv_write(out, STR(""), first);
     if (strcmp(column, EXPIRY_COLUMN) == 0 && clock_parse(value_text(value), &expires_ms))
         return csv_write(out, str_of(expiry_format(expires_ms, date)), first);
     if (strcmp(column, "last_active") == 0) return write_text(out, row_last_active(identity, text), first);
@@ -202,16 +194,15 @@ int row_write(struct buf *out, const struct value *identity, const struct row_co
 }
 
 int row_write_json(struct buf *out, struct parser *parser, const struct value *identity, bool hides_status) {
-    if (!hides_status && !value_member(identity, "expires_at") && !value_member(identity, "second_factors") &&
-        !value_member(identity, "lapses_at"))
+    if (!hides_status && !value_member(identity, "expires_at") && !value_member(identity, "lapses_at"))
         return value_write(parser, identity, out);
     struct value_walk walk = value_walk(identity);
     const struct value *value;
     for (const char *before = "{"; (value = value_next(&walk)); before = ",") {
         struct str name = str_equal_text(walk.name, "expires_at") ? STR(EXPIRY_COLUMN) : walk.name;
-        if (text_has("last_active not_active_since second_factors lapses_at other_provider", name)) continue;
+        if (text_has("lapses_at other_provider", name)) continue;
         if (buf_append_text(out, before) || value_write_text(out, name) || buf_append_text(out, ":") ||
-            (is_withheld(identity, name) ? buf_append_text(out, "null") : value_write(parser, value, out)))
+            value_write(parser, value, out))
             return -1;
     }
     return buf_append_text(out, hides_status ? ",\"status\":\"" ACCOUNT_STATUS_HIDDEN "\"}" : "}");

@@ -40,7 +40,7 @@ int row_heading(struct buf *out, const struct row_columns *columns);
 // Writes a row. A value that a spreadsheet would treat as a formula (= + - @) gets a leading apostrophe.
 int row_write(struct buf *out, const struct value *identity, const struct row_columns *columns);
 // Writes the account for JSON Lines, without a line ending. "expires_at" gets the name that an import reads, and
-// "lapses_at", "other_provider" and the fields of `activity=true` are left out. `hides_status` adds the
+// "lapses_at" and "other_provider" are left out. `hides_status` adds the
 // field "status" with ACCOUNT_STATUS_HIDDEN.
 // Neither function writes the hash of an account that lists a second factor.
 int row_write_json(struct buf *out, struct parser *parser, const struct value *identity, bool hides_status);

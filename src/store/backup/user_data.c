@@ -5,7 +5,7 @@
 #include "store/directory/account_history.h"
 #include "store/internal.h"
 
-#define OLDEST_SCHEMA 34 // that of the previous release; the queries must work from this schema on
+#define OLDEST_SCHEMA 40 // that of the previous release; the queries must work from this schema on
 
 // --- the queries, in which ?1 is the user's UUID -------------------------------------------------------------
 
@@ -102,20 +102,12 @@ static const char *const queries[] = {
      RECORD("status") "'text', text, 'text_until', " TIME("text_until_ms") ", "
      "'paused_until', " TIME("paused_until_ms") ") FROM statuses WHERE account = ?1"),
     (RECORD("last_use") "'day', date(day * 86400, 'unixepoch')) FROM last_active WHERE account = " OWNER),
+    (RECORD("favorite") "iif(direct, 'with', 'room'), iif(direct, " LOGIN("room") ", " ROOM("room") ")) "
+     "FROM favorites WHERE account = ?1"),
+    (RECORD("role") "'name', 'guest') FROM accounts WHERE uuid = ?1 AND guest"),
+    (RECORD("provider") "'issuer', issuer, 'subject', subject, 'confirmed_at', " TIME("confirmed_ms") ", "
+     "'lapsed', " FLAG("lapsed") ") FROM subjects JOIN accounts ON created = account WHERE uuid = ?1"),
 };
-
-#define FAVORITES_SCHEMA 38
-static const char favorites[] =
-    RECORD("favorite") "iif(direct, 'with', 'room'), iif(direct, " LOGIN("room") ", " ROOM("room") ")) "
-    "FROM favorites WHERE account = ?1";
-
-#define GUESTS_SCHEMA 39
-static const char guest[] = RECORD("role") "'name', 'guest') FROM accounts WHERE uuid = ?1 AND guest";
-
-#define SUBJECTS_SCHEMA 40
-static const char connection[] =
-    RECORD("provider") "'issuer', issuer, 'subject', subject, 'confirmed_at', " TIME("confirmed_ms") ", "
-    "'lapsed', " FLAG("lapsed") ") FROM subjects JOIN accounts ON created = account WHERE uuid = ?1";
 
 // ?1 is a UUID or NULL, and ?2 is a folded login.
 static const char find_user[] =
@@ -137,7 +129,6 @@ static void uuid_text(sqlite3_context *context, int count, sqlite3_value **value
 struct reading {
     struct store store;
     struct str backup;
-    int64_t schema;
     struct uuid user;
     const struct user_data_ops *ops;
     void *context;
@@ -152,6 +143,7 @@ static struct row prepare(struct reading *reading, const char *sql) {
 
 static int open_database(struct reading *reading, uint64_t size, struct err *err) {
     struct store *store = &reading->store;
+    int64_t schema;
     int rc = sqlite3_open(":memory:", &store->db);
     if (rc == SQLITE_OK)
         rc = sqlite3_deserialize(store->db, "main", (unsigned char *)reading->backup.ptr, (int64_t)size,
@@ -159,10 +151,10 @@ static int open_database(struct reading *reading, uint64_t size, struct err *err
     if (rc == SQLITE_OK)
         rc = sqlite3_create_function(store->db, "uuid_text", 1, SQLITE_UTF8, NULL, uuid_text, NULL, NULL);
     if (rc != SQLITE_OK) return store_refused(store, rc, err);
-    if (store_ask(store, "PRAGMA user_version", &reading->schema, err) != 0) return -1;
-    if (reading->schema < OLDEST_SCHEMA)
+    if (store_ask(store, "PRAGMA user_version", &schema, err) != 0) return -1;
+    if (schema < OLDEST_SCHEMA)
         return err_set(err, ERR_VERSION, "the server is too old for this herald; upgrade the server");
-    if (reading->schema > STORE_SCHEMA_VERSION)
+    if (schema > STORE_SCHEMA_VERSION)
         return err_set(err, ERR_VERSION,
                        "the server is newer than this herald; use the herald of its release");
     return store_exec(
@@ -283,9 +275,6 @@ int user_data_read(struct str backup, const char *user, const struct user_data_o
     if (rc == 0) rc = index_contents(&reading, size, err);
     for (size_t i = 0; rc == 0 && i < sizeof queries / sizeof *queries; i++)
         rc = run_query(&reading, queries[i], err);
-    if (rc == 0 && reading.schema >= FAVORITES_SCHEMA) rc = run_query(&reading, favorites, err);
-    if (rc == 0 && reading.schema >= GUESTS_SCHEMA) rc = run_query(&reading, guest, err);
-    if (rc == 0 && reading.schema >= SUBJECTS_SCHEMA) rc = run_query(&reading, connection, err);
     if (rc == 0) rc = export_history(&reading, err);
     (void)sqlite3_close(reading.store.db);
     return rc;

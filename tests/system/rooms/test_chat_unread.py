@@ -3,6 +3,7 @@
 import socket
 
 import pytest
+from herald_harness import Http
 from herald_harness.command import DONE, herald, herald_run
 from herald_harness.room_commands import School, both_transports
 from herald_harness.window import Window
@@ -26,6 +27,21 @@ def test_the_status_line_counts_what_is_unread_outside_the_current_room(school, 
     tina.wait(r"\| tina \(public stream\) \| unread: 2 mentions, 1 direct, 3 in rooms \| \d+ ms")
     tina.line("/to 8a")
     tina.wait(r"\| tina in 8a \| unread: 1 mention, 1 direct, 1 in rooms \| \d+ ms")
+
+
+def test_a_mention_in_a_reply_counts_once_and_only_until_the_room_is_read(school):
+    def api(user, path, text):
+        with Http(school.server) as http:
+            return http.request("POST", f"/v1/activities?to=8a{path}", {"content": text}, user=(user, school.secret)).json
+
+    root = api("otto", "", "homework")["name"][1]
+    api("otto", f"&thread={root}", "@tina read")
+    read = herald_run(school.home, "history", "--to", "8a", "--mark-read", "-u", "tina", "--password", school.secret,
+                      HERALD_SERVERS=school.servers())
+    assert read.returncode == DONE, read.stderr
+    api("otto", f"&thread={root}", "@tina in the thread")
+    api("otto", f"&thread={root}&in_room=true", "@tina in both")
+    school.chat("tina", "--to", "7b").wait("unread: 2 mentions, 2 in rooms ")
 
 
 @pytest.mark.long
