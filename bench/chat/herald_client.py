@@ -79,11 +79,11 @@ class Client:
         if self.stream:
             self.stream.close()
 
-    def get(self, path: str, headers: str = "") -> Any:
-        return json.loads(accepted(self.api.request("GET", path, self.cookie + headers)).body)
+    def get(self, path: str) -> Any:
+        return json.loads(accepted(self.api.request("GET", path, self.cookie)).body)
 
     def rooms(self) -> list[Any]:
-        rooms: list[Any] = self.get("/v1/read?replies=false", "Prefer: participants\r\n")["rooms"]
+        rooms: list[Any] = self.get("/v1/read?replies=false")["rooms"]
         self.addresses = {room.get("to") or room["with"]: f"to={room['group']}" if "to" in room else f"with={room['peer']}"
                           for room in rooms}
         return rooms

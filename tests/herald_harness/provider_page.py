@@ -97,7 +97,7 @@ class Visitor(Chat):
                   self.team.address, f"{login}: your account")
 
     def session(self) -> Any:
-        return self.run("return fetch('v1/sessions/self', { headers: { Prefer: 'session-details' } }).then((one) => one.json())")
+        return self.run("return fetch('v1/sessions/self').then((one) => one.json())")
 
     def sign_out(self) -> None:
         open_account_menu(self)

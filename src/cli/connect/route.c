@@ -73,8 +73,7 @@ static enum exits ask_server(struct lookup *lookup, const char *url, bool may_pa
     enum exits outcome;
     if (!api_open_beside(&api, args, url, &outcome)) return outcome;
     api.servers.clock = (struct stamp){0}; // The port does not depend on the database revision.
-    api_fill(&api, &ask, "GET",
-             str_starts_with(str_of(url), "https://") ? "/v1/about?stream_key=true" : "/v1/about", STR(""));
+    api_fill(&api, &ask, "GET", API_ABOUT, STR(""));
     ask.timeout_ms = args->timeout_ms > 0 && args->timeout_ms < ASK_MS ? (unsigned)args->timeout_ms : ASK_MS;
     ask.patient = false;
     bool usable = api_wait(&api, &ask) && ask.end != ASK_DISTRUSTED;

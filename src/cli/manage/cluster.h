@@ -8,8 +8,8 @@
 struct api;
 struct buf;
 struct value;
-// Requests /v1/cluster like exchange_get. `with_details` asks for the election and the redundancy.
-enum exits cluster_read(struct api *api, bool with_details, const struct value **cluster);
+// Requests /v1/cluster like exchange_get.
+enum exits cluster_read(struct api *api, const struct value **cluster);
 // Formats the response of /v1/cluster as readable lines. Returns -1 if out of memory.
 int cluster_write(const struct value *cluster, struct buf *out);
 // If that response lists two nodes with quorum, says on standard error which failure would stop them.

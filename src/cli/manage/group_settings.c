@@ -255,7 +255,7 @@ static enum exits set_flag(struct applying *applying, const struct group_entry *
 static enum exits check_moderator(struct applying *applying, struct str line) {
     struct ask *ask = &applying->ask;
     struct api *api = applying->api;
-    api_fill(api, ask, "POST", "/v1/import?preview=true&codes=true&file=line.jsonl", (struct str){0});
+    api_fill(api, ask, "POST", "/v1/import?preview=true&file=line.jsonl", (struct str){0});
     ask->patient = true;
     ask->type = "Content-Type: application/octet-stream";
     ask->body = line;

@@ -48,7 +48,7 @@ static const char *find_obstacle(const struct value *member) {
 
 static enum exits look(struct transfer *transfer) {
     const struct value *cluster;
-    enum exits outcome = cluster_read(transfer->api, true, &cluster);
+    enum exits outcome = cluster_read(transfer->api, &cluster);
     const struct value *member = find_member(cluster, transfer->name);
     bool led = transfer->leads;
     transfer->absent = cluster && !member;

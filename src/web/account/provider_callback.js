@@ -186,7 +186,7 @@ class Callback {
     await enrol(herald.address, about, () => herald.signOut().then(() => recordSignOut(herald)));
     /** @type {Me | null} */
     const me = await herald
-      .request("GET", "/v1/sessions/self", undefined, { Prefer: "session-details" })
+      .request("GET", "/v1/sessions/self")
       .catch((why) => (why.status === 401 ? null : Promise.reject(why)));
     if (!me) return this.#askForPassword(this.trip.login);
     // Another tab can replace the session, so the request names the account that was shown.

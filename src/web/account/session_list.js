@@ -49,7 +49,7 @@ export async function signedIn(herald, uuid) {
   const draw = async () => {
     /** @type {[{sessions: Session[]}, {grants: Grant[]}]} */
     const [{ sessions }, { grants }] = await Promise.all([
-      herald.request("GET", path, undefined, { Prefer: "session-details" }),
+      herald.request("GET", path),
       herald.request("GET", grantsPath),
     ]);
     list.replaceChildren(

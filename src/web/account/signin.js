@@ -65,7 +65,7 @@ let options;
 // Returns the options that decide what the page offers. If they cannot be read, it offers everything, and the server decides.
 /** @param {Herald} herald */
 export const serverOptions = (herald) =>
-  (options ??= herald.request("GET", "/v1/about?options=true").then(
+  (options ??= herald.request("GET", "/v1/about").then(
     (all) => (setPasswordMin(all.password_min), all),
     () => ((options = undefined), {}),
   ));

@@ -190,7 +190,7 @@ class Visit {
     this.#keys.set(values, key);
     record({ unanswered: account.login });
     try {
-      const headers = { "Idempotency-Key": key, Prefer: "signup-details" };
+      const headers = { "Idempotency-Key": key };
       return await this.herald.attempt("POST", "/v1/identities", { ...account, signup: this.secret }, headers);
     } catch (why) {
       if (!(why instanceof Refused)) throw new Error(t("The server did not respond. Check your connection, and try again."));

@@ -193,7 +193,7 @@ export const open = (root, { herald, about }) => {
         if (provider && differs(upstream, [provider, isFailing]))
           fill(upstream, ...providerFacts(provider, isFailing, about.provider));
         const path = `/v1/load?since=${steps[steps.length - 1]?.at || 0}`;
-        const { cores, numbers, steps: more } = await herald.request("GET", path, undefined, { Prefer: "room-messages" });
+        const { cores, numbers, steps: more } = await herald.request("GET", path);
         steps.push(
           ...more.map((/** @type {number[]} */ one) =>
             Object.fromEntries([["cores", cores], ...one.map((value, i) => [numbers[i], value])]),

@@ -192,7 +192,7 @@ export const open = (root, page) => {
       .map((pair) => pair.join("="))
       .join(",");
     const flags = Object.fromEntries(options.map(({ input: { name: key, checked } }) => [key, checked ? "true" : ""]));
-    const query = Object.entries({ file: file.name, columns, encoding: encoding.value, codes: "true", ...flags, ...more }).filter(
+    const query = Object.entries({ file: file.name, columns, encoding: encoding.value, ...flags, ...more }).filter(
       ([, value]) => value,
     );
     return herald.request(

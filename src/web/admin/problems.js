@@ -75,7 +75,7 @@ export class Banner {
 
   async #loadRequests() {
     this.#requests = (
-      await this.#client.request("GET", "/v1/sessions/self", undefined, { Prefer: "session-details" })
+      await this.#client.request("GET", "/v1/sessions/self")
     ).signup_requests;
   }
 

@@ -75,7 +75,7 @@ export function removeNode(herald, who, close) {
           "Remove node",
           async () => {
             const path = `/v1/cluster/members/${encodeURIComponent(who)}`,
-              response = await herald.ask("DELETE", path, undefined, { Prefer: "warnings" }),
+              response = await herald.ask("DELETE", path),
               { warning } = await response.json().catch(() => ({}));
             dialog.close();
             close();

@@ -1,7 +1,6 @@
 // Loads the descriptions of the user's rooms into the model, and then searches the history for what the page may have missed.
 import { roomKey, roomQuery, UNREAD_MAX } from "./chat_room.js";
 import { pause } from "../dom.js";
-import { PARTICIPANTS } from "../session.js";
 
 // The least interval between two reloads of the room list.
 const REFRESH_MS = 300;
@@ -143,7 +142,7 @@ export class RoomList {
     room.isOutdated = false;
     return this.#state.persist(async () => {
       const requestedAt = performance.now();
-      const { rooms } = await this.#state.herald.attemptWithoutReplies("GET", `/v1/read?${room.query}`, undefined, PARTICIPANTS);
+      const { rooms } = await this.#state.herald.attemptWithoutReplies("GET", `/v1/read?${room.query}`);
       for (const info of rooms) this.#describe(info, requestedAt);
       this.#changed();
     });

@@ -238,7 +238,7 @@ def test_a_waiting_request_opens_nothing_and_only_admins_see_it(start, home, tmp
             "link": site.request("POST", f"/v1/identities/{request['id']}/links", token=site.admin).status == 201}
 
     def count_for(viewer):
-        session = site.request("GET", "/v1/sessions/self", Cookie=site.sign_in(viewer), Prefer="session-details")
+        session = site.request("GET", "/v1/sessions/self", Cookie=site.sign_in(viewer))
         return session.json.get("signup_requests")
 
     assert link.check().json["needs_approval"]

@@ -60,8 +60,7 @@ def test_a_merge_ends_all_links_and_keeps_the_accounts_of_both_sides_on_a_privat
         assert (link.refusal(), lost.refusal()) == ("ended", "unknown")
         assert (members(site, group), waiting(site)) == (["approved", "direct"], ["undecided"])
         for login in "approved", "direct":
-            assert site.request("POST", "/v1/sessions", {"login": login, "password": PASSWORD},
-                                headers={"Prefer": "session-details, signup-details"}).json["from_signup"]
+            assert site.request("POST", "/v1/sessions", {"login": login, "password": PASSWORD}).json["from_signup"]
 
 
 def test_a_merge_keeps_the_guests_of_a_link_and_their_rooms_unless_a_room_has_become_private(start, tmp_path):

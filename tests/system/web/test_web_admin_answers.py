@@ -151,9 +151,9 @@ def test_the_chart_counts_room_direct_and_public_messages_since_the_start(driver
             for place in places:
                 assert http.request("POST", f"/v1/activities{place}", {"type": "Note", "content": "Hi"}, user=ADMIN).status == 202
 
-    def totals(**headers):
+    def totals():
         with Http(server) as http:
-            history = http.get("/v1/load", token=server.token, **headers).json
+            history = http.get("/v1/load", token=server.token).json
         assert all(len(step) == len(history["numbers"]) for step in history["steps"])
         return {name: sum(step[i] for step in history["steps"]) for i, name in enumerate(history["numbers"])}
 
@@ -165,10 +165,9 @@ def test_the_chart_counts_room_direct_and_public_messages_since_the_start(driver
     token, server = server.token, start(data=tmp_path / "data", backup_dir=tmp_path / "backups")
     server.token = token
     post("?to=@general", "?to=@general", "?with=bob", "")
-    eventually(lambda: totals(Prefer="room-messages")["room_messages"] >= 3, "the samples have the messages", 30)
-    counted = totals(Prefer="room-messages")
+    eventually(lambda: totals()["room_messages"] >= 3, "the samples have the messages", 30)
+    counted = totals()
     assert (counted["room_messages"], counted["activities"]) == (3, 1)
-    assert list(totals()) == list(counted)
     window = signed_in(driver, server)
     show(window, "health")
     label = window.wait("document.querySelector('.chart input').ariaLabel")

@@ -65,14 +65,3 @@ def test_the_requests_of_a_page_load_a_gap_and_a_reconnect_do_not_grow_with_the_
         counts.append([count_requests(team, chat, action, mentions) for action in (reload, cause_gap, reconnect)])
     for few, many in zip(*counts):
         assert len(many) <= len(few) + 3, many
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("place", ["rooms", "threads"])
-def test_the_mentions_appear_although_an_older_node_has_refused_their_request(team, chat, place):
-    mentions = add_rooms(team, range(1))
-    team.proxy.rule = lambda request: "400" if f"unread={place}" in request else "pass"
-    chat.visit("ann", "7b")
-    eventually(lambda: sum(fault == "400" for _, fault in team.proxy.log) >= 3, "the page repeats the request")
-    team.proxy.come_back()
-    chat.wait(f"{MENTIONS} === a[0]", f"{mentions} unread")
