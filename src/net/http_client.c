@@ -124,7 +124,8 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *context)
         request->clock[0] = '\0';
     if (is_header(line, "ETag", &value) && !str_copy(value, request->etag, sizeof request->etag))
         request->etag[0] = '\0';
-    if (is_header(line, "Herald-Version", &value) && !str_copy(value, request->version, sizeof request->version))
+    if (is_header(line, "Herald-Version", &value) &&
+        !str_copy(value, request->version, sizeof request->version))
         request->version[0] = '\0';
     if (is_header(line, "Retry-After", &value) && text_parse_u64(value, &seconds))
         request->retry_after_s = seconds > 3600 ? 3600 : (unsigned)seconds;

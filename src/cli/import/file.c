@@ -150,8 +150,7 @@ static enum exits check_server(struct import *import) {
     ask.timeout_ms = SERVERS_CONNECT_MS;
     ask.patient = false;
     ask.fails_fast = true;
-    enum exits outcome =
-        api_wait(api, &ask) && !ask.too_old ? EXIT_DONE : refusal_say(api, &ask);
+    enum exits outcome = api_wait(api, &ask) && !ask.too_old ? EXIT_DONE : refusal_say(api, &ask);
     struct err err;
     const struct value *about = outcome == EXIT_DONE && ask.end == ASK_ANSWERED && ask.status == 200
                                     ? value_read(api->parser, buf_str(&ask.answer), &err)

@@ -432,7 +432,7 @@ void http_date(int64_t wall_ms, char date[HTTP_DATE_SIZE]) {
     "Authorization, Content-Type, Herald-Clock, Herald-Consistency, Herald-Write-Concern, Idempotency-Key, " \
     "If-Match, If-None-Match, Last-Event-ID, Cache-Control, *" // The wildcard covers what libraries add.
 #define SEEN                                                                                                 \
-    "Date, ETag, Herald-Account, Herald-Away, Herald-Clock, Herald-Copies, Herald-Version, " \
+    "Date, ETag, Herald-Account, Herald-Away, Herald-Clock, Herald-Copies, Herald-Version, "                 \
     "Idempotency-Replayed, Location, Retry-After"
 
 // The next of a list with commas; blanks around it do not count. False: there are no more.

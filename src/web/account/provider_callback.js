@@ -185,9 +185,7 @@ class Callback {
       { enrol } = await import("./enrolment.js").catch(explainImport);
     await enrol(herald.address, about, () => herald.signOut().then(() => recordSignOut(herald)));
     /** @type {Me | null} */
-    const me = await herald
-      .request("GET", "/v1/sessions/self")
-      .catch((why) => (why.status === 401 ? null : Promise.reject(why)));
+    const me = await herald.request("GET", "/v1/sessions/self").catch((why) => (why.status === 401 ? null : Promise.reject(why)));
     if (!me) return this.#askForPassword(this.trip.login);
     // Another tab can replace the session, so the request names the account that was shown.
     const shown = { "Herald-Account": me.uuid };

@@ -48,10 +48,7 @@ export async function signedIn(herald, uuid) {
   };
   const draw = async () => {
     /** @type {[{sessions: Session[]}, {grants: Grant[]}]} */
-    const [{ sessions }, { grants }] = await Promise.all([
-      herald.request("GET", path),
-      herald.request("GET", grantsPath),
-    ]);
+    const [{ sessions }, { grants }] = await Promise.all([herald.request("GET", path), herald.request("GET", grantsPath)]);
     list.replaceChildren(
       ...sessions.map((one) => row(one.client || t("API client"), one, path)),
       ...grants.map((one) => row(t("Application {name}", { name: one.display_name ?? one.app }), one, grantsPath)),

@@ -74,9 +74,7 @@ export class Banner {
   }
 
   async #loadRequests() {
-    this.#requests = (
-      await this.#client.request("GET", "/v1/sessions/self")
-    ).signup_requests;
+    this.#requests = (await this.#client.request("GET", "/v1/sessions/self")).signup_requests;
   }
 
   async #loadUsers() {

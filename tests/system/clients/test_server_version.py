@@ -14,7 +14,8 @@ VERSION = re.findall(r"\bversion ?: '(.*?)'", (ROOT / "meson.build").read_text()
 OLDEST = re.findall(r'SERVER_VERSION_OLDEST +"(.*?)"', (ROOT / "src/cli/connect/server_version.h").read_text())[0]
 REFUSAL = f" is older than Herald {OLDEST}; upgrade and restart heraldd, or use the herald of the server's release\n"
 MESSAGE = f"herald: the server{REFUSAL}"
-UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
+UPGRADE = ("Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+           "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n")
 
 
 def naming(server):

@@ -360,8 +360,8 @@ static void answers_are_framed(void **state) {
     struct http_request old = {.method = METHOD_GET, .minor = 0, .keep_alive = true};
     struct http_reply reply = {
         .status = 200, .type = "text/plain", .headers = STR("A: b\r\n"), .body = STR("hi")};
-    const char *shared =
-        "HTTP/1.1 200 OK\r\nHerald-Version: " HERALD_VERSION "\r\nDate: D\r\nContent-Type: text/plain\r\nContent-Length: 2\r\nA: b\r\n";
+    const char *shared = "HTTP/1.1 200 OK\r\nHerald-Version: " HERALD_VERSION
+                         "\r\nDate: D\r\nContent-Type: text/plain\r\nContent-Length: 2\r\nA: b\r\n";
     http_write(&out, &get, &reply, "D");
     assert_memory_equal(out.data, shared, strlen(shared));
     assert_true(str_equal_text((struct str){out.data + strlen(shared), out.len - strlen(shared)}, "\r\nhi"));
@@ -374,8 +374,8 @@ static void answers_are_framed(void **state) {
                                "Connection: keep-alive\r\n\r\nhi"));
     buf_truncate(&out, 0);
     http_write(&out, &get, &(struct http_reply){.status = 204, .close = true}, "D");
-    assert_true(
-        str_equal_text(buf_str(&out), "HTTP/1.1 204 No Content\r\nHerald-Version: " HERALD_VERSION "\r\nDate: D\r\nConnection: close\r\n\r\n"));
+    assert_true(str_equal_text(buf_str(&out), "HTTP/1.1 204 No Content\r\nHerald-Version: " HERALD_VERSION
+                                              "\r\nDate: D\r\nConnection: close\r\n\r\n"));
     buf_truncate(&out, 0);
     http_write_chunk(&out, &get, STR("0123456789abcdef"));
     http_write_chunk(&out, &get, STR(""));
