@@ -43,12 +43,9 @@ static bool read_standing(struct member *member, const char *address, struct str
                 text_parse_u64(value_member_text(object, "generation"), &standing->generation);
     holdings_read(value_member(object, "holdings"), &standing->holdings);
     (void)text_parse_u64(value_member_text(object, "root"), &standing->root);
-    // Release 0.7.0 has another name for this field, and therefore leaves no tie to a node that would wait for it.
-    standing->survives = str_equal_text(value_member_text(object, "automatic"), "1") ||
-                         str_equal_text(value_member_text(object, "survives"), "1");
+    standing->survives = str_equal_text(value_member_text(object, "automatic"), "1");
     standing->there = str_equal_text(value_member_text(object, "there"), "1");
     standing->twin = str_equal_text(value_member_text(object, "twin"), "1");
-    (void)text_parse_u64(value_member_text(object, "revision"), &standing->revision);
     (void)text_parse_u64(value_member_text(object, "synced"), &standing->synced);
     (void)text_parse_u64(value_member_text(object, "time"), &standing->wall_ms);
     (void)str_copy(value_member_text(object, "name"), standing->name, sizeof standing->name);
@@ -139,11 +136,7 @@ static int write_health(const struct member_view *view, struct buf *out) {
 int member_host_standing(struct member *member, const char *who, uint64_t run, struct str at,
                          struct buf *out) {
     pthread_mutex_lock(&member->mutex);
-    uint64_t clock = member->proposer ? proposer_clock(member->proposer) : 0;
     const struct member_view *view = &member->view;
-    uint64_t revision = member->proposer && !view->moves ? proposer_revision(member->proposer, NULL) : 0;
-    // Nodes of release 0.7.0 compare only this number, and must not recover without the rest of this node's log.
-    if (!view->reached && holdings_may_exceed_database(&member->holdings)) revision = INT64_MAX;
     if (is_twin(member, who, run)) {
         const char *end = at.len > 0 ? memchr(at.ptr, ',', at.len) : NULL;
         if (end) at.len = (size_t)(end - at.ptr);
@@ -154,8 +147,8 @@ int member_host_standing(struct member *member, const char *who, uint64_t run, s
     }
     int rc = buf_printf(out,
                         "{\"journal\":\"%s\",\"generation\":%" PRIu64 ",\"root\":%" PRIu64
-                        ",\"clock\":%" PRIu64 ",\"revision\":%" PRIu64 ",\"reached\":%d,\"automatic\":%d",
-                        view->journal, view->generation, view->root, clock, revision, view->reached,
+                        ",\"reached\":%d,\"automatic\":%d",
+                        view->journal, view->generation, view->root, view->reached,
                         member->settings.survive_ms > 0) |
              write_known(member, who, run, out) | write_health(view, out) |
              holdings_write(&member->holdings, out) |

@@ -43,7 +43,8 @@ enum fitness {
 
 const char *fitness_name(enum fitness fitness);
 const char *fitness_sentence(enum fitness fitness);
-// A report from before 0.5.0 has no name, and counts as fit. A fault that only a newer node knows is FITNESS_FAILING.
+// etcd can hold a report from before 0.5.0, which has no name and counts as fit.
+// A fault that only a newer node knows is FITNESS_FAILING.
 enum fitness fitness_parse(struct str name);
 
 struct member;

@@ -110,9 +110,8 @@ static bool has_other_url(const struct roster_member *own, const struct roster_m
     return own->wall_ms != 0 && other->wall_ms != 0 && strcmp(other->url, own->url) != 0;
 }
 
-// An older release does not report the option.
 static bool has_other_openness(const struct roster_member *own, const struct roster_member *other) {
-    return own->wall_ms != 0 && strcmp(other->version, own->version) == 0 && other->is_open != own->is_open;
+    return own->wall_ms != 0 && other->report != 0 && other->is_open != own->is_open;
 }
 
 // The reports say only whether mail is configured, so no credential leaves its machine.

@@ -33,7 +33,6 @@ void member_read_holdings(struct member *member, struct proposer *proposer);
 // These convert the field "holdings" of a status response, and any thread may call them. `object` may be NULL.
 int holdings_write(const struct holdings *holdings, struct buf *out);
 void holdings_read(const struct value *object, struct holdings *holdings);
-bool holdings_may_exceed_database(const struct holdings *holdings);
 // Publishes the responses of the other nodes and their verdict: as the remedy in the status, and as member->refusal.
 void member_advise(struct member *member, const struct standing *others, size_t count,
                    const struct outlook *outlook, uint64_t now_ms);

@@ -63,14 +63,10 @@ void holdings_read(const struct value *object, struct holdings *holdings) {
                    text_parse_u64(value_member_text(object, "batches"), &end->batches) &&
                    text_parse_u64(value_member_text(object, "term"), &end->term) &&
                    text_parse_u64(value_member_text(object, "mark"), &end->mark);
-    holdings->state = object == NULL ? HOLDINGS_UNREPORTED : is_read ? HOLDINGS_READ : HOLDINGS_UNREAD;
+    holdings->state = is_read ? HOLDINGS_READ : HOLDINGS_UNREAD;
     holdings->has_log = str_equal_text(value_member_text(object, "has_log"), "1");
     holdings->votes = str_equal_text(value_member_text(object, "votes"), "1");
     (void)str_copy(value_member_text(object, "name"), holdings->name, sizeof holdings->name);
-}
-
-bool holdings_may_exceed_database(const struct holdings *holdings) {
-    return holdings->state != HOLDINGS_READ || holdings->end.batches > holdings->end.applied;
 }
 
 // --- advice -----------------------------------------------------------------------------------------------
@@ -94,11 +90,6 @@ static struct err refusal_of(const struct outlook *outlook) {
     if (better && better->reached)
         (void)err_set(&err, ERR_INVALID, "%s has quorum: this server is partitioned from the other nodes",
                       label_of(better).text);
-    else if (unknown && unknown->holdings.state == HOLDINGS_UNREPORTED)
-        (void)err_set(&err, ERR_INVALID,
-                      "%s may have more changes, but runs an older Herald that does not report them: "
-                      "upgrade that server, and try again",
-                      label_of(unknown).text);
     else if (unknown)
         (void)err_set(&err, ERR_BUSY,
                       "%s has not read its log yet: try again in a few seconds, or stop that server if it "
@@ -167,9 +158,7 @@ static void tell_lost_logs(struct member *member, const struct standing *others,
 static const char *find_newer(const struct member *member, const struct standing *others, size_t count) {
     for (size_t i = 0; i < count; i++) {
         const struct standing *other = &others[i];
-        bool is_newer = other->holdings.state == HOLDINGS_UNREPORTED
-                            ? other->revision > proposer_revision(member->proposer, NULL)
-                            : other->holdings.end.applied > member->holdings.end.applied;
+        bool is_newer = other->holdings.end.applied > member->holdings.end.applied;
         if (other->reached || (is_newer && strcmp(other->journal, member->state.journal) == 0))
             return other->address;
     }

@@ -67,10 +67,7 @@ struct outlook standing_judge(const struct standing *own, const struct standing 
         // Rule 3: this node must not recover the cluster if another node has, or may have, more.
         if (is_ahead(other, outlook.better ? outlook.better : own, term)) outlook.better = other;
         if (same && other->holdings.state != HOLDINGS_READ) outlook.unknown = other;
-        if (same && other->holdings.state == HOLDINGS_UNREPORTED && other->survives)
-            first &= alone_ms >= survive_ms + STANDING_PATIENCE_MS; // It may be waiting for this node.
-        else
-            first &= !survives_first(own, other, term) && outlook.unknown != other;
+        first &= !survives_first(own, other, term) && outlook.unknown != other;
         own_runs |= other->reached && same;
     }
     if (own->abstains && own_runs && (!outlook.other || goes_before(own, outlook.other)))

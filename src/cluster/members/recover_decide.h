@@ -14,9 +14,7 @@
 //     committed. Nor does it count if it contradicts another node's database. While the end of a responding node's
 //     log is unknown, no recovery is allowed.
 //  4. With --survive, the node bootstraps the next generation automatically after that long without quorum,
-//     if rule 3 would allow it. Among nodes with equal ends, the one with the lowest address does so. A node with
-//     --survive whose release does not report its end goes first, but only for STANDING_PATIENCE_MS. It merges its
-//     writes when it rejoins.
+//     if rule 3 would allow it. Among nodes with equal ends, the one with the lowest address does so.
 // With quorum, in a generation that was bootstrapped by rule 4:
 //  5. The node yields to a generation that has quorum and takes precedence. Precedence goes to the later
 //     root, then the earlier generation, then the lower log ID. So an automatic generation never displaces
@@ -45,7 +43,6 @@ struct holdings {
     enum holdings_state {
         HOLDINGS_UNREAD, // The node has quorum, or has only just lost it.
         HOLDINGS_READ,
-        HOLDINGS_UNREPORTED, // The node runs a release that does not report them.
     } state;
     struct log_end end;
     bool has_log;           // Its etcd has a log that it can use.
@@ -57,16 +54,15 @@ struct standing {
     const char *address;
     uint64_t generation, root;
     struct holdings holdings;
-    uint64_t revision; // applied log revision; valid only with HOLDINGS_UNREPORTED
-    uint64_t synced;   // log revision that the requester had synced, as far as the responder knows
-    uint64_t wall_ms;  // the responder's system time
-    bool reached;      // the responder has quorum
-    bool member;       // the requester is in the responder's roster
-    bool survives;     // the responder would recover the cluster automatically (--survive)
-    bool there;        // the responder sees the requester as online
-    bool twin;         // the responder is the same node as the requester, in another process
-    bool abstains;     // only for this node itself: rule 6
-    bool anew;         // no status: the peer is in a new cluster bootstrapped from this cluster's database
+    uint64_t synced;  // log revision that the requester had synced, as far as the responder knows
+    uint64_t wall_ms; // the responder's system time
+    bool reached;     // the responder has quorum
+    bool member;      // the requester is in the responder's roster
+    bool survives;    // the responder would recover the cluster automatically (--survive)
+    bool there;       // the responder sees the requester as online
+    bool twin;        // the responder is the same node as the requester, in another process
+    bool abstains;    // only for this node itself: rule 6
+    bool anew;        // no status: the peer is in a new cluster bootstrapped from this cluster's database
     char journal[STORE_JOURNAL_ID_SIZE];
     // The name and address that the responder's cluster has on record for the requester, or empty. They
     // reveal a duplicate of the requester that runs elsewhere (recover_rejoin.c).

@@ -5,6 +5,7 @@ import re
 import pytest
 from herald_harness import control, eventually, needs, new_name, new_secret
 from herald_harness.cluster import Cluster, ask, needs_etcd
+from herald_harness.later import VERSION, later
 
 pytestmark = [needs_etcd, pytest.mark.long]
 
@@ -44,3 +45,12 @@ def test_the_cluster_reports_nodes_that_differ_until_they_agree(cluster):
     cluster.members[2].stop()
     cluster.back(2)
     eventually(lambda: not any(map(cluster_problems, cluster.members)), "the problem has ended")
+
+
+def test_a_node_of_another_version_that_differs_is_reported(cluster, tmp_path):
+    program = later(tmp_path / "later", {}, ["daemon/main", "daemon/membership"])
+    cluster.members[2].stop()
+    cluster.back(2, open="no", program=program)
+    for node in cluster.members:
+        eventually(lambda node=node: re.search(r"s\d is open and s\d is private", cluster_problems(node)), "each node reports it")
+    assert cluster.told(2)["version"] == VERSION

@@ -1,6 +1,8 @@
 // The rules of recover_standing.h, by their numbers.
 #include "cluster/members/recover_decide.h"
 
+#include "cluster/members/recover.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -94,25 +96,15 @@ static void rule_3_nodes_are_compared_by_the_ends_of_their_logs(void **state) {
 static void rule_3_a_node_with_an_unknown_end_prevents_a_recovery(void **state) {
     struct standing other = {.address = "c:1", .journal = OLD, .generation = 1, .root = 1};
     (void)state;
-    for (int i = 0; i < 2; i++) {
-        other.holdings.state = i == 0 ? HOLDINGS_UNREAD : HOLDINGS_UNREPORTED;
-        struct outlook outlook = standing_judge(&own, &other, 1, 5000, 5000);
+    other.holdings.state = HOLDINGS_READ;
+    holdings_read(NULL, &other.holdings); // The response has no holdings.
+    assert_int_equal(other.holdings.state, HOLDINGS_UNREAD);
+    for (int survives = 0; survives < 2; survives++) {
+        other.survives = survives;
+        struct outlook outlook = standing_judge(&own, &other, 1, 5000 + STANDING_PATIENCE_MS, 5000);
         assert_int_equal(outlook.move, MOVE_STAY);
         assert_ptr_equal(outlook.unknown, &other);
     }
-}
-
-static void rule_4_an_older_release_delays_an_automatic_recovery_only_briefly(void **state) {
-    struct standing other = {.address = "c:1", .journal = OLD, .holdings.state = HOLDINGS_UNREPORTED};
-    const uint64_t late_ms = 5000 + STANDING_PATIENCE_MS;
-    (void)state;
-    assert_int_equal(standing_judge(&own, &other, 1, late_ms, 5000).move, MOVE_STAY);
-    other.survives = true; // Only then does it merge its writes.
-    assert_int_equal(standing_judge(&own, &other, 1, late_ms - 1, 5000).move, MOVE_STAY);
-    assert_int_equal(standing_judge(&own, &other, 1, late_ms, 5000).move, MOVE_FOUND);
-    assert_int_equal(standing_judge(&own, &other, 1, late_ms, 0).move, MOVE_STAY);
-    other.holdings.state = HOLDINGS_UNREAD;
-    assert_int_equal(standing_judge(&own, &other, 1, late_ms, 5000).move, MOVE_STAY);
 }
 
 static void rule_4_who_shall_survive_founds_when_a_person_might(void **state) {
@@ -185,7 +177,6 @@ int main(void) {
         cmocka_unit_test(rule_3_a_later_generation_has_more_unless_its_node_lacks_the_database),
         cmocka_unit_test(rule_3_nodes_are_compared_by_the_ends_of_their_logs),
         cmocka_unit_test(rule_3_a_node_with_an_unknown_end_prevents_a_recovery),
-        cmocka_unit_test(rule_4_an_older_release_delays_an_automatic_recovery_only_briefly),
         cmocka_unit_test(rule_4_who_shall_survive_founds_when_a_person_might),
         cmocka_unit_test(rule_5_what_went_on_by_itself_gives_way),
         cmocka_unit_test(rule_6_a_node_that_abstains_joins_at_once_unless_its_own_generation_prevails),
