@@ -14,23 +14,12 @@ void batch_choose_rules(struct change *change, bool in_cluster) {
     extension->spans_days = change_can_sign_in(change);
     extension->adds_followers = extension->in_thread;
     extension->remembers_login = change_can_free_login(change);
-    // An older node would not enforce the setting, so the write must wait for every node.
-    extension->requires_factor |= change_turns_factor_on(change);
+    extension->tracks_secrets = change_can_track_secrets(change);
+    extension->ignores_private = change->kind == CHANGE_CREATE && change->creator == CREATOR_SELF;
+    extension->sets_room_kind = extension->room_kind != ROOM_KIND_UNKNOWN;
+    extension->mentions_groups = extension->groups.len > 0;
+    extension->requires_factor |= change_turns_factor_on(change) || change_can_remove_factor(change);
+    extension->ends_sessions = change->kind == CHANGE_CREDENTIAL_RESET;
     // A single server cannot split.
     extension->remembers_ends = in_cluster && change_can_end_sessions(change);
-}
-
-void batch_choose_new_rules(struct change *change, uint8_t level) {
-    uint8_t needed = change_extension_level(&(struct change_extension){.tracks_secrets = true});
-    change->extension.tracks_secrets = level >= needed && change_can_track_secrets(change);
-    change->extension.ignores_private =
-        level >= needed && change->kind == CHANGE_CREATE && change->creator == CREATOR_SELF;
-    needed = change_extension_level(&(struct change_extension){.sets_room_kind = true});
-    change->extension.sets_room_kind = level >= needed && change->extension.room_kind != ROOM_KIND_UNKNOWN;
-    needed = change_extension_level(&(struct change_extension){.mentions_groups = true});
-    change->extension.mentions_groups = level >= needed && change->extension.groups.len > 0;
-    needed = change_extension_level(&(struct change_extension){.requires_factor = true});
-    if (change_can_remove_factor(change)) change->extension.requires_factor = level >= needed;
-    needed = change_extension_level(&(struct change_extension){.ends_sessions = true});
-    change->extension.ends_sessions = level >= needed && change->kind == CHANGE_CREDENTIAL_RESET;
 }

@@ -6,7 +6,7 @@
 
 // A node applies batches of every level up to its own, because the log of a stopped cluster can hold any of them.
 // It writes none below the floor, and therefore writes nothing beside an older node (member_presence.h).
-#define BATCH_FLOOR 29 // the level of the previous release
+#define BATCH_FLOOR 35 // the level of the previous release
 #define BATCH_LEVEL 35 // the level of this version
 
 // From each of these levels on, a batch has effects besides those of its changes (ticks_apply_removal).
@@ -16,9 +16,5 @@
 #define BATCH_FOLLOWING     26 // The authors in existing threads follow them.
 #define BATCH_KEEPS_HISTORY 31 // The history has no size limit unless an admin sets one.
 
-#define BATCH_JOB_TITLE 31 // From this level on, a change can have the user attribute job_title.
-
 // Sets the flags that select today's rules. A change from an old log lacks them, and keeps its earlier effect.
 void batch_choose_rules(struct change *change, bool in_cluster);
-// Sets the flags of the rules above BATCH_FLOOR, as far as `level` has them, so that the change works during an upgrade.
-void batch_choose_new_rules(struct change *change, uint8_t level);

@@ -44,9 +44,8 @@
 //             (store/signin/revoked_secrets.h). Its field is `keeps_secret`.
 //   ignores_private  A visitor's CREATE succeeds although herald.private is on, because the option `open` has decided.
 //   sets_room_kind  A USER_ROOM_ADD, or a USER_ROOM_MODIFY that changes the name, stores `room_kind`. The flag is set for
-//             any change with a known kind, unless the cluster has an older node.
-//   mentions_groups  A MESSAGE, WEBHOOK_POST, EDIT or IMPORT stores `groups`. The flag is set for any change that has
-//             them, unless the cluster has an older node.
+//             any change with a known kind.
+//   mentions_groups  A MESSAGE, WEBHOOK_POST, EDIT or IMPORT stores `groups`. The flag is set for any change that has them.
 //   sets_rooms  A GROUP_ADD or GROUP_MODIFY gives the group the user rooms in `rooms` (store/messages/group_rooms.h).
 //             Such a GROUP_MODIFY needs no bit in `sets`.
 //   stays_out  A ROOM_MEMBER_LEAVE keeps groups from adding the user to the room, even if the user is no member now.

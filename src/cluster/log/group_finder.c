@@ -59,18 +59,11 @@ static int search_message(struct finder *finder, struct change *change, struct e
     return searched ? 0 : fail(finder, err);
 }
 
-bool group_finder_is_available(struct proposer *proposer) {
-    char why[PROPOSER_WHY];
-    return proposer_supports(
-        proposer, change_extension_level(&(struct change_extension){.mentions_groups = true}), why);
-}
-
 // In HTML, an entity can stand for the sign.
-bool group_finder_applies(struct proposer *proposer, const struct change *change) {
+bool group_finder_applies(const struct change *change) {
     struct str json = change->value;
     return !change->message.room.direct && json.len <= MENTIONS_RENDERED_MAX &&
-           (mentions_have_sign(json) || memchr(json.ptr, '&', json.len) != NULL) &&
-           group_finder_is_available(proposer);
+           (mentions_have_sign(json) || memchr(json.ptr, '&', json.len) != NULL);
 }
 
 struct edited {

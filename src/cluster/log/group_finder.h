@@ -4,17 +4,14 @@
 // users, so a name mentions both the group and the user, and nobody can capture `@ops` by registering it.
 #pragma once
 
-#include "cluster/log/propose.h"
 #include "store/messages/mentioned_groups.h"
 
 // Only the tags of a larger message are searched for users, and nothing for groups. A worker renders the message, and 1 MiB of
 // HTML would delay all of its other clients.
 #define MENTIONS_RENDERED_MAX ((size_t)64 * 1024)
 
-// Returns false while the cluster has a node that cannot store the groups of a message.
-bool group_finder_is_available(struct proposer *proposer);
 // Returns false if a quick look shows that the change mentions no group. Otherwise call one of the next two functions.
-bool group_finder_applies(struct proposer *proposer, const struct change *change);
+bool group_finder_applies(const struct change *change);
 
 // Both functions set extension.groups of a change that has its value. The list is kept in `storage`, which must be empty and
 // which the caller frees. They return 0 or -1.

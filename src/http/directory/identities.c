@@ -128,7 +128,7 @@ static bool take_own(struct call *call, const struct field fields[FIELDS_OF_CHAN
     if (fields[FIELD_DISABLED].value) *sets |= CHANGE_SETS_DISABLED;
     if (fields[FIELD_ADMIN].value) *sets |= CHANGE_SETS_ADMIN;
     change->extension.guest = value_is_true(fields[FIELD_GUEST].value);
-    // A new full user needs no flag, and can therefore be created during an upgrade.
+    // A new full user needs no flag.
     change->extension.sets_guest =
         change->kind == CHANGE_MODIFY ? fields[FIELD_GUEST].value != NULL : change->extension.guest;
     for (size_t i = FIELD_VERIFIED; i <= FIELD_GUEST; i++)

@@ -12,8 +12,6 @@
 
 #include <stdlib.h>
 
-#define PRIVATE_KEY_IGNORED 30 // the batch level from which no node obeys herald.private
-
 struct switching {
     struct proposal proposal; // must be the first field
     struct talk *talk;
@@ -79,9 +77,7 @@ void control_private(struct talk *talk, const struct value *line) {
                             .machine = true};
     struct err err;
     privacy_check_review(&talk->control->server->settings, talk->control->store);
-    // The key would also close the nodes of an older release, so a listing does not write it during an upgrade.
-    if (only_shows &&
-        (!problem_list_has(LISTED_CLOSED) || proposer_level(talk->control->proposer) < PRIVATE_KEY_IGNORED)) {
+    if (only_shows && !problem_list_has(LISTED_CLOSED)) {
         report(talk);
         return;
     }

@@ -1,10 +1,10 @@
 // GET /v1/group-names, which completes the mention of a group.
-#include "cluster/log/group_finder.h"
 #include "http/call_answer.h"
 #include "http/call_read.h"
 #include "http/messaging/history.h"
 #include "http/server_private.h"
 #include "http/signin/credentials.h"
+#include "store/messages/mentioned_groups.h"
 
 #define LISTED_MAX 100
 
@@ -20,8 +20,7 @@ static void list_names(struct call *call) {
     struct err err;
     bool given;
     if (!call_parameter(call, "begins", &given, &text)) return;
-    bool may_match = group_finder_is_available(call->worker->server->on.proposer) &&
-                     (!given || text.len == 0 || login_parse(text, &begins, NULL) == 0);
+    bool may_match = !given || text.len == 0 || login_parse(text, &begins, NULL) == 0;
     struct json_writer json = call_begin_json(call);
     json_begin_array(&json, "names");
     if (may_match && store_mentionable_groups(worker_store(call->worker), &user, begins.fold, LISTED_MAX,

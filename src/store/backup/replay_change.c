@@ -18,7 +18,6 @@ int replay_apply(struct replay *replay, const struct named *named, struct change
     change->at_ms = named->at_ms;
     change->machine = true;
     batch_choose_rules(change, false);
-    batch_choose_new_rules(change, BATCH_LEVEL);
     // The earlier database knows which secrets are revoked for good, and a site file may have reused this one.
     change->extension.keeps_secret = change->extension.tracks_secrets;
     enum outcome outcome = store_apply(replay->restored, change, &answer, replay->err);

@@ -390,7 +390,7 @@ static void a_merged_message_keeps_the_groups_that_it_mentions(void **state) {
     assert_int_equal(group_mention_append(&groups, &mention), 0);
     change.message.room.uuid = uuid_of(TEAM);
     change.extension.groups = buf_str(&groups);
-    batch_choose_new_rules(&change, BATCH_LEVEL);
+    batch_choose_rules(&change, true);
     apply(alone, change);
     buf_free(&groups);
     assert_int_equal(merge().messages, 1);

@@ -1,6 +1,7 @@
 // A session or grant that either side of a split has ended stays ended after the merge.
 #include "cluster/merge/merge.h"
 
+#include "../store/earlier_levels.h"
 #include "../store/earlier_schemas.h"
 #include "../store/signin_fixture.h"
 #include "cluster/log/order.h"
@@ -261,7 +262,9 @@ static void a_reset_of_second_factors_ends_the_session_of_a_passkey(void **state
     write_to(cluster, change_credential(CREDENTIAL_PASSKEY, PASSKEY, ANN));
     write_to(cluster, with_passkey);
     begin_split();
-    write_to(alone, reset);
+    choose_rules_of_level(&reset, 34); // A later level ends all sessions.
+    reset.at_ms = ++now_ms;
+    expect(alone, reset, DONE);
     write_to(cluster, grant(DERIVED_OFFLINE, TABLET, SCOPE_OFFLINE));
     (void)save_alone();
     assert_int_equal(run_merge(false), 0);
@@ -269,19 +272,20 @@ static void a_reset_of_second_factors_ends_the_session_of_a_passkey(void **state
     assert_string_equal(credentials_of(cluster, ANN), "");
 }
 
-static struct change resetting(uint8_t level, unsigned spared) {
+static struct change resetting(unsigned spared) {
     struct change reset = from_machine(change_of(CHANGE_CREDENTIAL_RESET, 0));
     reset.member = id_of(ANN);
     reset.signin.session = id_of(spared);
-    batch_choose_new_rules(&reset, level);
     return reset;
 }
 
 static void a_reset_of_second_factors_ends_all_other_sessions_from_level_35_on(void **state) {
+    struct change old = resetting(PHONE);
     (void)state;
-    write_to(cluster, resetting(34, PHONE));
+    choose_rules_of_level(&old, 34);
+    expect(cluster, old, DONE);
     assert_left(LAPTOP, PHONE, GRANT, OFFLINE);
-    write_to(alone, resetting(35, PHONE));
+    write_to(alone, resetting(PHONE));
     write_to(cluster, grant(DERIVED_OFFLINE, LAPTOP, SCOPE_OFFLINE));
     merge();
     assert_left(PHONE);

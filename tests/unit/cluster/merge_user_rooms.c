@@ -54,8 +54,7 @@ static bool merge_one(const struct logged *logged, void *context) {
     bool whole = advice == MERGE_NOTHING || advice == MERGE_PROPOSE;
     assert_true(advice >= 0);
     if (advice == MERGE_PROPOSE || advice == MERGE_PARTLY) {
-        change.moderation.enforced = change_has_moderation_rules(&change);
-        batch_choose_new_rules(&change, BATCH_LEVEL);
+        batch_choose_rules(&change, true);
         assert_true(change_encode(&change, &bytes) == 0 && change_decode(buf_str(&bytes), &change) == 0);
         whole &= try_apply(split->cluster, &change) == OUTCOME_DONE;
     }

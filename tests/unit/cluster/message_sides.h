@@ -133,7 +133,7 @@ static inline int attempt_merge(unsigned accepted, struct merger_sum *sum) {
                 (void)err_set(&wanted->err, ERR_BUSY, "no quorum");
             } else {
                 accepted -= is_message;
-                batch_choose_new_rules(&wanted->change, BATCH_LEVEL);
+                batch_choose_rules(&wanted->change, true);
                 wanted->answer.outcome = store_apply(cluster, &wanted->change, &wanted->answer, NULL);
             }
             merger_take(merger, wanted);

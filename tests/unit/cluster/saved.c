@@ -73,7 +73,6 @@ static void merge(void) {
     while ((more = merger_step(merger, &wanted, &(struct err){0})) > 0)
         for (; wanted != NULL; wanted = wanted->next) {
             batch_choose_rules(&wanted->change, true);
-            batch_choose_new_rules(&wanted->change, BATCH_LEVEL);
             wanted->answer.outcome = apply_to(split.place.store, &wanted->change, &wanted->answer);
             merger_take(merger, wanted);
         }

@@ -1,9 +1,9 @@
 // Changes that give a secret to a token, an incoming webhook or an application, or take it away.
 #pragma once
 
+#include "earlier_levels.h"
 #include "signin_fixture.h"
 #include "store/signin/revoked_secrets.h"
-#include "wire/batch_rules.h"
 #include "wire/webhook.h"
 
 enum holder { HOLDER_TOKEN, HOLDER_WEBHOOK, HOLDER_APP, HOLDER_COUNT };
@@ -47,8 +47,7 @@ static inline struct change replacing_secret(unsigned app, unsigned secret) {
 static inline enum outcome write_at_level(struct store *store, struct change change, uint8_t level) {
     struct buf bytes = {0};
     struct change decoded = change;
-    batch_choose_rules(&change, true);
-    batch_choose_new_rules(&change, level);
+    choose_rules_of_level(&change, level);
     assert_int_equal(change_encode(&change, &bytes), 0);
     assert_int_equal(change_decode(buf_str(&bytes), &decoded), 0);
     enum outcome outcome = apply_to(store, &decoded, &last_answer);

@@ -1,9 +1,9 @@
 // The limits of user rooms, and the refusals that requests over HTTP cannot provoke.
 #include "chat.h"
+#include "earlier_levels.h"
 #include "earlier_schemas.h"
 #include "store/internal.h"
 #include "user_room_changes.h"
-#include "wire/batch_rules.h"
 
 enum { LUNCH = 900, MANY = 1000 };
 
@@ -141,7 +141,7 @@ static enum room_kind kind_after(struct store *store, struct change change, enum
     struct buf bytes = {0};
     struct user_room room;
     change.extension.room_kind = kind;
-    batch_choose_new_rules(&change, level);
+    choose_rules_of_level(&change, level);
     assert_true(change_extension_level(&change.extension) <= level);
     assert_true(change_encode(&change, &bytes) == 0 && change_decode(buf_str(&bytes), &change) == 0);
     done(store, change);
