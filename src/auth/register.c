@@ -4,7 +4,6 @@
 #include "auth/policy.h"
 #include "base/log.h"
 #include "store/directory/directory.h"
-#include "store/directory/privacy.h"
 #include "store/signin/apps.h"
 
 #include <stdio.h>
@@ -91,7 +90,10 @@ void desk_register_done(struct desk *desk, struct request *request, enum outcome
         else
             desk_register_pending(request); // Another node has reserved the login.
         break;
-    case OUTCOME_FORBIDDEN: desk_answer(request, VERDICT_TAKEN, "", PRIVATE_REFUSES_REGISTRATION); break;
+    case OUTCOME_FORBIDDEN:
+        desk_answer(request, VERDICT_TAKEN, "",
+                    "this server refuses the registration; ask an admin for an account");
+        break;
     case OUTCOME_UNKNOWN:
         desk_answer(request, VERDICT_BUSY, "",
                     "the account may or may not have been stored; log in to check, or register it again");

@@ -126,8 +126,8 @@ enum outcome account_permit_edit(struct store *store, const struct change *chang
 // apply_account.c: checks every rule for the login of a CREATE, except that no account has that login.
 apply_function account_permit_login;
 
-// privacy.c: returns FORBIDDEN if herald.private is on, and the change would register an account or turn the setting
-// off without `may_open`. Otherwise returns DONE or FAILED.
+// privacy.c: returns FORBIDDEN if herald.private is on, and the change is a registration from an old log, or turns
+// the setting off without `may_open`. Otherwise returns DONE or FAILED.
 apply_function privacy_permit;
 
 // --- search.c: by which words an account is found ------------------------------------------------------------

@@ -1,8 +1,7 @@
 // The review of a private server: who got an account while the server was open.
 //
 // The option `open` alone decides whether a server is private (daemon/privacy.h). The key herald.private only records
-// when an admin has last seen the review, and a write of that key must agree with the option. The nodes of older releases
-// still obey the key.
+// when an admin has last seen the review, and a write of that key must agree with the option.
 #pragma once
 
 #include "http/api_section.h"

@@ -1,15 +1,15 @@
 // What the database knows about a private server: who created each account, and the key herald.private. That key
-// records an admin's review (http/ops/privacy.h). Below batch level 30, it also refuses registrations.
+// records an admin's review (http/ops/privacy.h). In a log from below batch level 30, it also refuses registrations.
 #pragma once
 
 #include "store/store.h"
 
 #define PRIVATE_REFUSES_REGISTRATION                                                                         \
-    "registration is disabled while herald.private is on and a node runs 0.7.0; ask an admin for an account"
+    "registration is disabled by herald.private for this change from an old log"
 #define PRIVATE_REFUSES_OPENING "only a server with the option open can turn off herald.private"
 
-// Returns whether a stored value of herald.private means on. A node that does not know the setting stores any
-// spelling unchanged, so "yes" and "True" count too. Applying a change depends on this function, so it never changes.
+// Returns whether a stored value of herald.private means on. Old databases and logs can hold any
+// spelling, so "yes" and "True" count too. Applying a change depends on this function, so it never changes.
 bool private_value_is_on(struct str value);
 // Returns 1 if herald.private is on, 0 if it is not, and -1 on error.
 int store_is_private(struct store *store, struct err *err);
