@@ -170,7 +170,7 @@ def test_the_documented_rollback_keeps_the_file_and_restores_the_accounts(machin
         recipe = recipe.partition("systemctl stop")[0]
     machine.run("sh", "-ec", "cd /srv" + recipe.replace("apt install", "apt -y --no-install-recommends install"),
                 DEBIAN_FRONTEND="noninteractive")
-    assert machine.path(CONF).read_text() == text + "private = yes\n"
+    assert machine.path(CONF).read_text() == text
     check_running(machine, edited=True)
     version = machine.run("dpkg-deb", "--field", "/srv/previous.deb", "Version").stdout.partition("-")[0]
     assert machine.run("heraldd", "--version").stdout == f"heraldd {version}\n"
