@@ -3,6 +3,7 @@
 To cover a new feature, write a function that takes a WritingSite, and add it to FAMILIES with the feature's batch level.
 test_mixed_cluster.py fails if a table stays empty, so it names a new table that nothing here writes."""
 
+import sqlite3
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
@@ -557,7 +558,7 @@ def write_guests(site: WritingSite) -> None:
 
 
 def write_required_factor(site: WritingSite) -> None:
-    """It must come last, because the logouts for the closed receivers of earlier writers stay due."""
+    """It must come last, because the logouts for the closed receivers of earlier writers stay due until the next round."""
     user, cookie = site.add_user(), site.enrol(site.add_admin()).cookie
     with LogoutReceiver(site) as receiver:
         site.tokens(receiver.app, site.sign_in(user))
@@ -599,6 +600,14 @@ def write_workspace(site: WritingSite) -> None:
         Workspace(site.server, site.services.push, site.services.receiver).await_delivered("first")
 
 
+def drop_due_logouts(site: WritingSite) -> None:
+    """Deletes the applications of an earlier round whose receivers are closed, because writers wait until no logout is due."""
+    with closing(sqlite3.connect(f"file:{site.server.directory}/state.db?mode=ro", uri=True)) as database:
+        names = database.execute("SELECT name FROM apps WHERE uuid IN (SELECT app FROM logouts WHERE due)").fetchall()
+    for name, in names:
+        site.control("app_delete", name=name)
+
+
 # The writers, by the batch level that they need.
 FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
     4: [write_accounts, write_settings, write_admin_tokens, write_groups, write_sessions, write_links, write_many_sessions],
@@ -618,6 +627,7 @@ FAMILIES: dict[int, list[Callable[[WritingSite], None]]] = {
 def write_families(node: Server, services: Services) -> None:
     """Writes each family that all nodes of the cluster support."""
     site = WritingSite(node, services)
+    drop_due_logouts(site)
     for level, writers in FAMILIES.items():
         if level <= site.level:
             for write in writers:
