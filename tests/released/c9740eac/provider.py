@@ -19,7 +19,8 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(content)
 
     def do_GET(self) -> None:
-        self.respond(200, {"issuer": ISSUER, "authorization_endpoint": f"{ISSUER}/authorize", "token_endpoint": f"{ISSUER}/token"})
+        self.respond(200, {"issuer": ISSUER, "authorization_endpoint": f"{ISSUER}/authorize",
+                           "token_endpoint": f"{ISSUER}/token"})
 
     def do_POST(self) -> None:
         subject, _, nonce = parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())["code"][0].partition(".")

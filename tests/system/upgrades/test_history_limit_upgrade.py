@@ -44,6 +44,7 @@ def test_a_restored_database_of_0_7_0_evicts_nothing(start, tmp_path, as_cluster
 def test_an_import_into_a_database_of_0_7_0_evicts_nothing(tmp_path):
     data = RecordedData("7c1c9cca/full-before-import", tmp_path).options["data"]
     export = Export().channel("town").user("ann", "town").post("town", "ann", "imported")
-    done = herald_run(tmp_path, "message", "import", write_zip(tmp_path / "export.zip", export.entries()), "--data", data, "--yes")
+    archive = write_zip(tmp_path / "export.zip", export.entries())
+    done = herald_run(tmp_path, "message", "import", archive, "--data", data, "--yes")
     assert done.returncode == DONE, done
     assert count_rows(SimpleNamespace(directory=data)) == 2

@@ -20,7 +20,8 @@ def test_an_upgrade_and_a_restore_keep_the_facts_of_an_import_except_an_erased_n
         return school
 
     def titles(school):
-        return [ask_as(school, "ann", "GET", f"/v1/read?with={authors[name]}").json["rooms"][0]["name"] for name in ("ci", "gone")]
+        return [ask_as(school, "ann", "GET", f"/v1/read?with={authors[name]}").json["rooms"][0]["name"]
+                for name in ("ci", "gone")]
 
     recorded, restored = RecordedData("7c1c9cca/conversations", tmp_path).folder, tmp_path / "restored"
     authors = dict(re.findall(r"^  (\w+) \(imported\) .* (\S{36})$", (recorded / "report.txt").read_text(), re.M))
