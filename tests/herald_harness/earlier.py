@@ -8,6 +8,7 @@ Tests build only PREVIOUS. An older COMMIT is built only to record more of its d
 import fcntl
 import hashlib
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -22,6 +23,12 @@ from .released import RELEASED
 from .server import ROOT
 
 PREVIOUS = "c9740eac6c29b6c70324081e0fd8e7a8f2bc6bd4"  # The previous release, 0.8.0.
+
+
+def has_new_schema() -> bool:
+    """Returns whether an upgrade from the previous release migrates the database, according to the table of releases."""
+    current, previous, *_ = re.findall(r"(?m)^\| \d\S+ \| `\S+` \| (\d+) \|$", (ROOT / "docs/admin/upgrading.md").read_text())
+    return bool(current != previous)
 
 
 def earlier(commit: str, name: str = "heraldd") -> Path:

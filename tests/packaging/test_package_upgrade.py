@@ -5,19 +5,13 @@ import shutil
 import subprocess
 
 import pytest
-from herald_harness.earlier import PREVIOUS, earlier_package
+from herald_harness.earlier import PREVIOUS, earlier_package, has_new_schema
 from herald_harness.machine import Machine
 from herald_harness.server import ROOT
 
 CONF, DEFAULTS = "/etc/herald/herald.conf", "/usr/share/herald/herald.conf"
 RELEASES = ["0.4.0", "previous"]
 each_release = pytest.mark.parametrize("release", RELEASES)
-
-
-def has_new_schema():
-    """Returns whether an upgrade from the previous release migrates the database, according to the table of releases."""
-    current, previous, *_ = re.findall(r"(?m)^\| \d\S+ \| `\S+` \| (\d+) \|$", (ROOT / "docs/admin/upgrading.md").read_text())
-    return current != previous
 
 
 def write_next_package(current, result, folder):
@@ -164,10 +158,9 @@ def test_the_documented_rollback_keeps_the_file_and_restores_the_accounts(machin
     machine.run("herald", "create", "alice", "Alice Liddell", "--password", "wonderland")
     install(machine, "current")
     machine.path(CONF).write_text(text := f"{machine.path(CONF).read_text()}name = edited\n")
-    recipe = (ROOT / "docs/admin/upgrading.md").read_text().split("## Roll back")[1].split("```sh")[1].split("```")[0]
-    recipe = re.sub(r"herald_\S+\.deb", "previous.deb", recipe)
-    if not has_new_schema():  # The manual then ends with apt.
-        recipe = recipe.partition("systemctl stop")[0]
+    section = (ROOT / "docs/admin/upgrading.md").read_text().split("## Roll back")[1].split("\n## ")[0]
+    downgrade, restore = re.findall(r"(?s)```sh(.*?)```", section)
+    recipe = re.sub(r"herald_\S+\.deb", "previous.deb", downgrade) + (restore if has_new_schema() else "")
     machine.run("sh", "-ec", "cd /srv" + recipe.replace("apt install", "apt -y --no-install-recommends install"),
                 DEBIAN_FRONTEND="noninteractive")
     assert machine.path(CONF).read_text() == text

@@ -6,7 +6,7 @@ import pytest
 from herald_harness import binary, eventually
 from herald_harness.cluster import Cluster, Writer, ask, needs_etcd
 from herald_harness.cluster_admin import at_home, upgrade
-from herald_harness.earlier import PREVIOUS, earlier
+from herald_harness.earlier import PREVIOUS, earlier, has_new_schema
 from herald_harness.power import boot
 from herald_harness.voters import in_order
 
@@ -61,7 +61,7 @@ def test_survive_recovers_beside_a_node_of_the_previous_release(start, tmp_path,
     survivor = cluster.members[new if is_ahead else old]
     eventually(lambda: cluster.is_ready(survivor), survivor.log_text, 40)
     assert ask(survivor, "POST", "/v1/identities", {"login": "bob"})[0] == 201
-    if is_ahead:  # The previous release cannot read a snapshot with a newer schema.
+    if is_ahead and has_new_schema():  # The previous release cannot read a snapshot with a newer schema.
         cluster.members[old].stop()
         cluster.back(old, program=current)
     for node in cluster.members:
