@@ -58,6 +58,22 @@ def test_the_counts_follow_new_messages_and_read_markers(school):
 
 
 @pytest.mark.long
+def test_a_mention_stops_counting_when_its_thread_is_read_elsewhere(school):
+    def api(user, method, path, body):
+        with Http(school.server) as http:
+            response = http.request(method, f"/v1/{path}", body, user=(user, school.secret))
+            assert response.status < 300, response.json
+            return response
+
+    root = api("otto", "POST", "activities?to=8a", {"content": "@tina homework"}).json["name"][1]
+    reply = api("otto", "POST", f"activities?to=8a&thread={root}", {"content": "@tina page 3"}).json["name"][1]
+    tina = school.chat("tina", "--to", "7b")
+    tina.wait("unread: 2 mentions, ")
+    api("tina", "PUT", f"threads?to=8a&thread={root}", {"read": reply})
+    tina.wait("unread: 1 mention, ", seconds=30)
+
+
+@pytest.mark.long
 def test_the_mentions_of_every_unread_room_are_counted(school):
     for number in range(65):
         school.group("add", f"room{number}", "tina", "otto")
