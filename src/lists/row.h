@@ -42,7 +42,6 @@ int row_write(struct buf *out, const struct value *identity, const struct row_co
 // Writes the account for JSON Lines, without a line ending. "expires_at" gets the name that an import reads, and
 // "lapses_at" and "other_provider" are left out. `hides_status` adds the
 // field "status" with ACCOUNT_STATUS_HIDDEN.
-// Neither function writes the hash of an account that lists a second factor.
 int row_write_json(struct buf *out, struct parser *parser, const struct value *identity, bool hides_status);
 bool row_is_computed(struct str text);  // true if a spreadsheet would treat it as a formula
 struct str row_plain(struct str field); // removes the apostrophe that escapes a formula

@@ -19,7 +19,8 @@ class OlderServer:
     def __init__(self, version: str, directory: Path, states_version: bool = True) -> None:
         requests: list[str] = []
         self.requests = requests  # "METHOD PATH" without the query, or the name of a control command
-        self.status = 200  # of every response but that of /v1/about
+        self.status = 200  # of most responses
+        self.statuses = {"/v1/about": 200}  # by path, in place of `status`
 
         stand_in = self
 
@@ -30,7 +31,7 @@ class OlderServer:
                 requests.append(f"{self.command} {path}")
                 has_version = path in ("/v1/about", "/v1/status")
                 body = {"version": version} if has_version else USER | {"identities": [USER], "title": "Unknown parameter"}
-                self.send_response(200 if path == "/v1/about" else stand_in.status)
+                self.send_response(stand_in.statuses.get(path, stand_in.status))
                 if states_version:
                     self.send_header("Herald-Version", version)
                 self.end_headers()

@@ -49,6 +49,22 @@ enum exits exchange_try_send(struct api *api, struct ask *ask, const struct valu
     return EXIT_DONE;
 }
 
+enum exits exchange_check_version(struct api *api, const struct value **about) {
+    struct ask ask;
+    struct err err;
+    api_fill(api, &ask, "GET", API_ABOUT, STR(""));
+    ask.timeout_ms = SERVERS_CONNECT_MS;
+    ask.patient = false;
+    ask.fails_fast = true;
+    bool fails = !api_wait(api, &ask) || (ask.too_old && ask.end == ASK_DISTRUSTED);
+    enum exits outcome = fails ? refusal_say(api, &ask) : EXIT_DONE;
+    *about = ask.end == ASK_ANSWERED && ask.status == 200
+                 ? value_read(api->parser, buf_str(&ask.answer), &err)
+                 : NULL;
+    ask_fini(&ask);
+    return outcome;
+}
+
 enum exits exchange_write(struct api *api, const char *method, const char *path, const char *tail,
                           const char *body, const struct value **response) {
     struct ask ask;

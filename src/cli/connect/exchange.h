@@ -25,6 +25,9 @@ enum exits exchange_get(struct api *api, const char *path, const char *tail, con
 enum exits exchange_try(struct api *api, const char *path, const char *tail, const struct value **response);
 // Like exchange_try, for a GET that api_fill has prepared. It releases the request.
 enum exits exchange_try_send(struct api *api, struct ask *ask, const struct value **response);
+// Reads /v1/about, and fails only if the server is too old (server_version.h) or the command is interrupted. After any
+// other failure, *about is NULL, and the command's next request reports the cause if it has the same one.
+enum exits exchange_check_version(struct api *api, const struct value **about);
 // Sends a change without an idempotency key. `body` is JSON, or NULL.
 enum exits exchange_write(struct api *api, const char *method, const char *path, const char *tail,
                           const char *body, const struct value **response);

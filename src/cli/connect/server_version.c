@@ -5,23 +5,13 @@
 
 #include <string.h>
 
-static bool was_refused, was_newer;
-
-// Ignores a suffix such as -dev.
-static int compare_releases(struct str one, const char *other) {
-    char texts[2][64] = {"", ""};
-    (void)str_copy(one, texts[0], sizeof texts[0]);
-    (void)str_copy(str_of(other), texts[1], sizeof texts[1]);
-    for (size_t i = 0; i < 2; i++) texts[i][strcspn(texts[i], "-")] = '\0';
-    return strverscmp(texts[0], texts[1]);
-}
+static bool was_refused;
 
 bool server_version_accept(const char *server, struct str version) {
-    if (version.len == 0) version = STR(SERVER_VERSION_UNSTATED);
-    was_newer |= compare_releases(version, HERALD_VERSION) > 0;
+    char text[64] = "";
+    (void)str_copy(version.len > 0 ? version : STR(SERVER_VERSION_UNSTATED), text, sizeof text);
     // A development version precedes the release with its number.
-    if (compare_releases(version, SERVER_VERSION_OLDEST) >= 0 &&
-        !str_starts_with(version, SERVER_VERSION_OLDEST "-"))
+    if (strverscmp(text, SERVER_VERSION_OLDEST) >= 0 && !str_starts_with(version, SERVER_VERSION_OLDEST "-"))
         return true;
     if (!was_refused)
         say("%s is older than Herald " SERVER_VERSION_OLDEST
@@ -29,8 +19,4 @@ bool server_version_accept(const char *server, struct str version) {
             server);
     was_refused = true;
     return false;
-}
-
-bool server_version_was_newer(void) {
-    return was_newer;
 }

@@ -15,5 +15,3 @@
 // Returns true if the version is supported. Otherwise it prints the cause and the remedy, once in a process. An empty
 // version counts as SERVER_VERSION_UNSTATED.
 bool server_version_accept(const char *server, struct str version);
-// Returns true if an accepted version was of a later release than this command.
-bool server_version_was_newer(void);

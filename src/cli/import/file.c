@@ -141,26 +141,15 @@ static enum exits import_file(struct import *import) {
     return outcome != EXIT_DONE ? outcome : groups != EXIT_DONE ? groups : missing;
 }
 
-// Many writes would be on their way before the first response reveals a server that is too old. The records' own
-// requests report any other failure.
+// Many writes would be on their way before the first response reveals a server that is too old.
 static enum exits check_server(struct import *import) {
-    struct api *api = &import->api;
-    struct ask ask;
-    api_fill(api, &ask, "GET", API_ABOUT, STR(""));
-    ask.timeout_ms = SERVERS_CONNECT_MS;
-    ask.patient = false;
-    ask.fails_fast = true;
-    enum exits outcome = api_wait(api, &ask) && !ask.too_old ? EXIT_DONE : refusal_say(api, &ask);
-    struct err err;
-    const struct value *about = outcome == EXIT_DONE && ask.end == ASK_ANSWERED && ask.status == 200
-                                    ? value_read(api->parser, buf_str(&ask.answer), &err)
-                                    : NULL;
+    const struct value *about;
+    enum exits outcome = exchange_check_version(&import->api, &about);
     if (about != NULL)
         import->privacy = value_is_true(value_member(about, "private")) ? PRIVACY_PRIVATE : PRIVACY_OPEN;
     import->rules.lacks_provider = about != NULL && value_member(about, "provider") == NULL;
     (void)str_copy(value_member_text(about, "provider_issuer"), import->issuer, sizeof import->issuer);
     import->rules.issuer = str_of(import->issuer);
-    ask_fini(&ask);
     return outcome;
 }
 

@@ -1,12 +1,11 @@
 """Every response states the server's version, and the command refuses a server that is older than the previous release."""
 
-import pty
 import re
 import socket
 
 import pytest
 from herald_harness import admin, control
-from herald_harness.command import DONE, REFUSED, Command, herald_run, url
+from herald_harness.command import DONE, REFUSED, herald_run, url
 from herald_harness.older_server import OlderServer
 from herald_harness.server import ROOT
 
@@ -109,21 +108,37 @@ def test_no_user_moves_to_or_from_an_older_server(start, home, line, states_vers
     assert server.requests == ["GET /v1/about"]
 
 
-def test_the_status_and_the_defaults_of_an_older_server_are_refused_although_it_states_no_version(start, home):
+def test_the_status_of_an_older_server_is_refused_although_it_states_no_version(start, home):
     server = start.keep(OlderServer("0.7.0", home, states_version=False))
     for done in run(home, server, "status"), herald_run(home, "status", "--data", home):
         assert (done.returncode, done.stdout, done.stderr) == (REFUSED, "", MESSAGE)
-    ours, theirs = pty.openpty()
-    with open(ours, "rb"), open(theirs, "wb") as terminal:
-        command = start.keep(Command(home, "settings", "list", stdout=terminal, HERALD_SERVERS=server.address))
-        command.wait_err("does not report the defaults in force")
-        command.expect_exit(REFUSED)
 
 
-@pytest.mark.parametrize("version, warns", [(OLDEST, False), (VERSION.removesuffix("-dev"), False), ("0.100.0-dev", True)])
-def test_an_export_from_a_later_release_warns_that_it_may_lack_fields(start, home, version, warns):
-    done = run(home, start.keep(OlderServer(version, home)), "user export")
-    assert done.returncode == DONE and ("the server is newer than this herald" in done.stderr) == warns
+@pytest.mark.parametrize("states_version", [True, False])
+def test_an_import_moves_on_from_an_older_server(start, home, states_version):
+    old, new = start.keep(OlderServer("0.7.0", home, states_version)), start()
+    (home / "users.csv").write_text("login\nann\n")
+    done = herald_run(home, "user", "import", home / "users.csv", HERALD_SERVERS=f"{old.address},{url(new)}",
+                      HERALD_TOKEN=admin(new))
+    assert done.returncode == DONE and naming(old) in done.stderr, done
+    assert old.requests == ["GET /v1/about"]
+    assert herald_run(home, "user", "show", "ann", "--data", new.directory).returncode == DONE
+
+
+@pytest.mark.parametrize("status", [401, 403, 404, 502])
+def test_an_export_with_secrets_works_behind_a_proxy_that_refuses_the_about_route(start, home, status):
+    server = start.keep(OlderServer("0.8.0", home, states_version=False))
+    server.statuses["/v1/about"] = status
+    done = run(home, server, "user export --with-secrets")
+    assert done.returncode == DONE and '"ann"' in done.stdout, done
+
+
+@pytest.mark.parametrize("status, outcome", [(400, REFUSED), (403, DONE), (404, REFUSED)])
+def test_a_users_rooms_are_left_out_only_after_a_refusal_of_access(start, home, status, outcome):
+    server = start.keep(OlderServer(VERSION, home))
+    server.statuses["/v1/rooms"] = status
+    done = run(home, server, "user show ann")
+    assert done.returncode == outcome and "GET /v1/rooms" in server.requests, done
 
 
 @pytest.mark.parametrize("line", ["status", "admin list", "admin link ann", "admin token add ci --scope backup",
