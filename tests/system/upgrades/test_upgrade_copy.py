@@ -6,6 +6,7 @@ import shutil
 import signal
 import sqlite3
 import subprocess
+from pathlib import Path
 
 import pytest
 from herald_harness import eventually
@@ -14,8 +15,9 @@ from herald_harness.earlier import PREVIOUS, earlier
 from herald_harness.later import later
 from herald_harness.places import Volume
 from herald_harness.preload import preload
+from herald_harness.recorded_data import RecordedData, recorded_person
 from herald_harness.released import RELEASED
-from herald_harness.room_requests import publish, texts
+from herald_harness.room_requests import history, publish, texts
 from herald_harness.server import run
 
 COPY, MIGRATED = "before-upgrade.db", "migrated the database"
@@ -86,6 +88,19 @@ def old_server(start):
     return server, ann
 
 
+def kill_at_step(start, data, step, schema, env, **options):
+    """Kills a server at that step of PAUSING_DISK, and returns how far the migration from `schema` has come."""
+    paused = Path(env["PAUSED"])
+    server = start(data=data, waits=False, env=env | {"PAUSE_AT": str(step)}, **options)
+    eventually(paused.exists, server.log_text)
+    server.kill()
+    paused.unlink()
+    assert server.process.returncode == -signal.SIGKILL
+    if query(data / "state.db", "PRAGMA user_version") > schema:
+        return "migrated"
+    return "copied" if (data / COPY).exists() else "unchanged"
+
+
 def test_only_the_migration_of_a_servers_own_database_takes_a_copy(start, home, tmp_path):
     data = tmp_path / "data"
     data.mkdir(mode=0o700)
@@ -124,14 +139,7 @@ def test_the_previous_release_opens_the_data_after_a_kill_at_each_step(start, tm
     while "migrated" not in outcomes:
         data = tmp_path / f"killed{len(outcomes)}"
         shutil.copytree(old.directory, data, ignore=shutil.ignore_patterns("*.sock"))
-        server = start(data=data, waits=False, reel_segments=4, env=env | {"PAUSE_AT": str(len(outcomes) + 1)})
-        eventually(paused.exists, server.log_text)
-        server.kill()
-        paused.unlink()
-        assert server.process.returncode == -signal.SIGKILL
-
-        outcomes.append("migrated" if query(data / "state.db", "PRAGMA user_version") > schema
-                        else "copied" if (data / COPY).exists() else "unchanged")
+        outcomes.append(kill_at_step(start, data, len(outcomes) + 1, schema, env, reel_segments=4))
         places = [] if outcomes[-1] == "migrated" else [data]
         if outcomes[-1] != "unchanged":
             places.append(tmp_path / f"restored{len(outcomes)}")
@@ -142,6 +150,34 @@ def test_the_previous_release_opens_the_data_after_a_kill_at_each_step(start, tm
             assert texts(server, ann) == ["kept"], outcomes
             server.stop()
         assert [path.name for path in data.glob("before*")] == [COPY]
+    assert outcomes.count("unchanged") >= 3 and outcomes.count("copied") >= 2, outcomes
+
+
+@pytest.mark.long
+def test_the_data_opens_whole_after_a_kill_at_each_step_of_a_real_migration(start, tmp_path):
+    recorded, paused, outcomes = RecordedData("7c1c9cca/stopped", tmp_path), tmp_path / "paused", []
+    options = {"name": "recorded", "max_message": "2KiB", "reel_segments": 4, "reel_segment_size": "16KiB"}
+    schema, clock = query(recorded.folder / "data/state.db", "PRAGMA user_version"), recorded.clock.env
+    env = clock | preload(tmp_path, PAUSING_DISK) | {"PAUSED": str(paused), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    env["LD_PRELOAD"] += f" {clock['LD_PRELOAD']}"
+
+    def open_whole(data):
+        """Returns the definition and the number of rows of each table."""
+        server = start(data=data, env=clock, **options)
+        messages = history(server, recorded_person("bob"), "to=@Plans")
+        assert [message["activity"]["object"]["content"] for message in messages] == ["Which day?", "Monday"], outcomes
+        server.stop()
+        assert [path.name for path in data.glob("before*")] == [COPY] and query(data / COPY, "PRAGMA user_version") == schema
+        with contextlib.closing(sqlite3.connect(data / "state.db")) as database:
+            assert database.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
+            return {sql: kind == "table" and database.execute(f'SELECT count(*) FROM "{name}"').fetchone()
+                    for kind, name, sql in database.execute("SELECT type, name, sql FROM sqlite_schema").fetchall()}
+
+    expected = open_whole(shutil.copytree(recorded.folder / "data", tmp_path / "uninterrupted"))
+    while "migrated" not in outcomes:
+        data = shutil.copytree(recorded.folder / "data", tmp_path / f"killed{len(outcomes)}")
+        outcomes.append(kill_at_step(start, data, len(outcomes) + 1, schema, env, **options))
+        assert open_whole(data) == expected, outcomes
     assert outcomes.count("unchanged") >= 3 and outcomes.count("copied") >= 2, outcomes
 
 
