@@ -79,9 +79,8 @@ void talk_flush(struct talk *talk) {
 }
 
 struct json_writer talk_begin(struct talk *talk, bool ok) {
-    struct json_writer json = json_begin(&talk->out);
-    json_put_bool(&json, "ok", ok);
-    json_put_text(&json, "version", HERALD_VERSION);
+    struct json_writer json = {.out = &talk->out, .start = talk->out.len, .follows = true};
+    json.failed = buf_append_text(&talk->out, ok ? TALK_OK : TALK_START("false")) != 0;
     return json;
 }
 

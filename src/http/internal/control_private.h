@@ -34,9 +34,10 @@ struct talk { // one connection
     struct talk *prev, *next;
 };
 
-// Every response begins with TALK_START or with talk_begin, and so states the server's version.
+// Every response begins with TALK_START, and so states the server's version.
 #define TALK_START(ok) "{\"ok\":" ok ",\"version\":\"" HERALD_VERSION "\""
 #define TALK_OK        TALK_START("true")
+// Writes TALK_START, and returns a writer for the other fields.
 struct json_writer talk_begin(struct talk *talk, bool ok);
 // Queues an error response.
 void talk_refuse(struct talk *talk, const char *code, const char *why);
