@@ -7,7 +7,8 @@ info:
   description: >-
     The HTTP API for users (identities), sessions, groups, messages
     (activities), settings and the change feed. Every GET route also
-    supports HEAD, and every path supports OPTIONS. For guides, see
+    supports HEAD, and every path supports OPTIONS. Every response has
+    the server's version in the header Herald-Version. For guides, see
     api.md, authentication.md, accounts.md and messaging.md in docs/develop.
 servers:
   - url: http://127.0.0.1:3781

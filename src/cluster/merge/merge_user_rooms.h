@@ -13,7 +13,6 @@
 //  7. A temporary room in which an admin has moderated on either side stays protected from its moderators. If the cluster
 //     protects it, its deletion is a conflict, because the change log does not say whether an admin deleted it.
 //     A deletion in the cluster cannot be undone, so an admin's restriction of a member is then a conflict.
-//     In a cluster that is too old, a temporary room becomes an ordinary room.
 //  8. A user who has left a room that a group names stays out, also if a group adds the user in the cluster.
 //  9. A guest gets no room and no role that the abandoned side gave to a full user. Such a joining is a conflict, and
 //     a room that the user has created arrives without its creator.
