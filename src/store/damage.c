@@ -57,7 +57,7 @@ bool store_is_damaged(const struct store *store) {
 int store_check_essentials(struct store *writer, struct err *err) {
     struct store_meta meta;
     int64_t faults;
-    if (store_prepare_all(writer, err) != 0 || store_meta(writer, &meta, err) != 0 ||
+    if (store_check_schema(writer, err) != 0 || store_meta(writer, &meta, err) != 0 ||
         store_ask(writer,
                   "SELECT count(*) FROM sqlite_schema s, pragma_quick_check(s.name) "
                   "WHERE s.name IN ('meta', 'journal', 'slots') AND quick_check <> 'ok'",

@@ -60,6 +60,8 @@ struct store {
 int store_refused(const struct store *store, int rc, struct err *err);
 
 // --- store.c ------------------------------------------------------------------------------------------------
+int store_prepare_all(struct store *writer,
+                      struct err *err); // now, instead of each statement at its first use
 // Opens a data directory that only its owner may write in, and locks it: *lock is closed to let it go. The directory's
 // descriptor; -1.
 int store_enter(const char *directory, int *lock, struct err *err);
@@ -79,6 +81,9 @@ uint64_t epoch_next(uint64_t epoch, int64_t now_ms); // the time: one that no ot
 int schema_check(struct store *store, int64_t *version, struct err *err);
 // Brings it from `version` to STORE_SCHEMA_VERSION in one transaction.
 int schema_migrate(struct store *store, int64_t version, struct err *err);
+// Sums up the definitions of all tables, indexes and triggers, in any order. The migrations lead to SCHEMA_CHECKSUM.
+int schema_checksum(struct store *store, uint64_t *checksum, struct err *err);
+#define SCHEMA_CHECKSUM UINT64_C(0x5079071535a32e28)
 
 int meta_read(struct store *store, struct store_meta *meta, struct err *err); // accounts.c: the row itself
 

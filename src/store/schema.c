@@ -419,10 +419,11 @@ static const struct {
 #define MIGRATION_ROWS (sizeof migrations / sizeof *migrations)
 
 int schema_check(struct store *store, int64_t *version, struct err *err) {
-    int64_t id, things;
+    int64_t id, things = 0;
+    // Neither pragma makes SQLite parse the schema, so a reader pays for that only at its first query.
     if (store_ask(store, "PRAGMA user_version", version, err) != 0 ||
         store_ask(store, "PRAGMA application_id", &id, err) != 0 ||
-        store_ask(store, "SELECT count(*) FROM sqlite_schema", &things, err) != 0)
+        (store->writer && store_ask(store, "SELECT count(*) FROM sqlite_schema", &things, err) != 0))
         return -1;
     if (things == 0 && *version == 0 && id == 0 && store->writer) return 0;
     if (id != APPLICATION_ID || *version < 1) return store_refused(store, SQLITE_NOTADB, err);
@@ -436,6 +437,25 @@ int schema_check(struct store *store, int64_t *version, struct err *err) {
                        "the database has an older schema: open it for writing first (%s/%s)",
                        store->directory, STORE_FILE);
     return 0;
+}
+
+int schema_checksum(struct store *store, uint64_t *checksum, struct err *err) {
+    static const struct secret_table_key key;
+    struct row row = ROW_BEGIN(store, STATEMENT_SCHEMA);
+    struct str sql;
+    int more;
+    *checksum = 0;
+    while ((more = row_next(&row, err)) == 1 && row_str(&row, 0, &sql))
+        *checksum += secret_table_hash(&key, sql);
+    if (more == 1) more = row_damaged(&row, err);
+    row_end(&row);
+    return more;
+}
+
+int store_check_schema(struct store *writer, struct err *err) {
+    uint64_t checksum;
+    if (schema_checksum(writer, &checksum, err) != 0) return -1;
+    return checksum == SCHEMA_CHECKSUM ? 0 : store_prepare_all(writer, err);
 }
 
 // Clients may have seen more of a roll that was here before: to them this one is a later history.

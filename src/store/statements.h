@@ -159,6 +159,7 @@ enum {
       "SELECT clock, kind, scope, key, fingerprint FROM requests WHERE number >= ?1 ORDER BY number LIMIT "  \
       "1")                                                                                                   \
     X(SCHEMA_COOKIE, true, "PRAGMA schema_version")                                                          \
+    X(SCHEMA, true, "SELECT sql FROM sqlite_schema WHERE sql NOTNULL")                                       \
     X(SNAPSHOT, true, "BEGIN")                                                                               \
     X(BEGIN, false, "BEGIN IMMEDIATE")                                                                       \
     X(COMMIT, true, "COMMIT")                                                                                \

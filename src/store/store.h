@@ -24,8 +24,8 @@ struct cache; // cache.h
 // schema (ERR_VERSION), a directory that others can write to, and one that another writer holds (ERR_BUSY).
 struct store *store_open_writer(const char *directory, struct err *err);
 struct store *store_open_reader(const char *directory, struct err *err); // after the writer
-// Prepares every statement now instead of at its first use. It fails if the database lacks a table or column.
-int store_prepare_all(struct store *writer, struct err *err);
+// Fails if the database lacks a table or column. Only a schema that somebody has altered makes this slow.
+int store_check_schema(struct store *writer, struct err *err);
 void store_close(struct store *store); // NULL is fine
 
 // What a reader finds by login it looks for in memory first, and leaves there (once it has held: before, it does not know

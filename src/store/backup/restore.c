@@ -342,7 +342,7 @@ static int make_roll(struct restoring *restoring, struct err *err) {
     char path[PATH_MOST + 32];
     struct store *store = store_open_writer(restoring->home, err); // migrates an older schema
     if (!store) return -1;
-    int rc = store_prepare_all(store, err) == 0 && take_papers(restoring, store, err) == 0 &&
+    int rc = store_check_schema(store, err) == 0 && take_papers(restoring, store, err) == 0 &&
                      take_time(restoring, store, err) == 0 && replay(restoring, store, err) == 0 &&
                      begin_anew(restoring, store, err) == 0
                  ? tell(restoring, store, err)

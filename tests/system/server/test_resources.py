@@ -161,15 +161,25 @@ def test_a_server_does_not_start_on_a_full_disk(tmp_path):
     assert re.search("(?i)full|no space", why(done)), done.stderr
 
 
-def test_a_server_does_not_start_with_a_database_that_lacks_a_table(start):
+@pytest.mark.parametrize("damage", ["DROP TABLE reads", "ALTER TABLE history DROP COLUMN keeps_all"])
+def test_a_server_does_not_start_with_a_database_that_lacks_a_table(start, damage):
     """Otherwise the first request that needs the table would be the first sign of the damage."""
     first = start()
     first.stop()
     with contextlib.closing(sqlite3.connect(first.directory / "state.db")) as database:
-        database.execute("DROP TABLE reads")
+        database.execute(damage)
     done = run("--data", first.directory, "--listen", "127.0.0.1:0")
     assert done.returncode == 1, done.stderr
     assert "the database failed" in done.stderr and "state.db" in done.stderr
+
+
+def test_a_server_starts_with_a_database_to_which_an_admin_has_added_an_index(start):
+    first = start()
+    name, password = first.register()
+    first.stop()
+    with contextlib.closing(sqlite3.connect(first.directory / "state.db")) as database:
+        database.executescript("CREATE INDEX by_name ON accounts (name); ANALYZE")
+    assert start.restart(first).lets_in(name, password)
 
 
 def told(http, accounts):

@@ -153,7 +153,6 @@ static void every_kind_of_change_happens_wholly_or_not_at_all(void **state) {
             struct store *store = store_open_writer(scratch.directory, NULL);
             struct err err = {0};
             assert_non_null(store);
-            assert_int_equal(store_prepare_all(store, NULL), 0); // as the storage thread does
             store->changes_kept = store->requests_kept = 2;
             struct secret_digest before = digest_of(store), after;
             fault_after(n);

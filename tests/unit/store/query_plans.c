@@ -2,6 +2,8 @@
 #include "chat.h"
 #include "signin_changes.h"
 
+#include <inttypes.h>
+
 // These tables have one row or a small limit.
 static bool is_small(const char *source) {
     static const char *const prefixes[] = {"CONSTANT ROW", "meta",      "history",  "apps",
@@ -90,8 +92,20 @@ static void no_statement_is_compiled_again_for_new_parameters(void **state) {
     }
 }
 
+// A server skips preparing its statements for this schema, so each of them must be valid in it.
+static void the_migrations_lead_to_the_known_checksum(void **state) {
+    struct store *store = store_of(state);
+    uint64_t checksum;
+    assert_int_equal(schema_checksum(store, &checksum, NULL), 0);
+    if (checksum != SCHEMA_CHECKSUM) fail_msg("set SCHEMA_CHECKSUM to 0x%" PRIx64, checksum);
+    assert_int_equal(store_check_schema(store, NULL), 0);
+    assert_null(store->statements[STATEMENT_USAGE_ABOVE]);
+    assert_int_equal(store_prepare_all(store, NULL), 0);
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {CHAT_TEST(no_statement_is_compiled_again_for_new_parameters),
+    const struct CMUnitTest tests[] = {CHAT_TEST(the_migrations_lead_to_the_known_checksum),
+                                       CHAT_TEST(no_statement_is_compiled_again_for_new_parameters),
                                        CHAT_TEST(the_quota_of_messages_is_checked_through_indexes),
                                        CHAT_TEST(disabling_and_deleting_a_user_uses_indexes),
                                        CHAT_TEST(lists_of_keys_and_members_come_from_an_index_in_order)};
