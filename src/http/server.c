@@ -128,7 +128,7 @@ static int start(struct http_server *server, struct err *err) {
         server->mail_limits == NULL || server->webhook_posts == NULL || server->avatar_changes == NULL ||
         server->account_writes == NULL || server->signup_guesses == NULL || server->signup_attempts == NULL ||
         server->proof_failures == NULL || second_factors_init(&server->second_factors) != 0 ||
-        signed_in_load(server->signed_in, on->directory) != 0 || http_server_openapi(&server->document) != 0)
+        signed_in_load(server->signed_in, on->directory) != 0)
         return err_set(err, ERR_MEMORY, "out of memory");
     server->mailer = mailer_open(err);
     if (server->mailer == NULL || start_sender(server, err) != 0) return -1;
@@ -320,7 +320,6 @@ void http_server_close(struct http_server *server) {
     rate_table_close(server->signup_attempts);
     rate_table_close(server->proof_failures);
     rate_table_close(server->account_writes);
-    buf_free(&server->document);
     free(server->drain_mails);
     free(server->workers);
     secret_wipe(&server->local_key, sizeof server->local_key);

@@ -56,7 +56,6 @@ struct http_server {
     unsigned next_gate;
     uint64_t turned_away;
     int64_t started_ms;
-    struct buf document; // docs/openapi.yaml
     // Operation names by route index, for metric labels. The last entry is for requests that match no route.
     const char *operations[METRICS_ROUTES + 1];
     int (*write_metrics)(void *context, struct buf *out); // of another server, or NULL

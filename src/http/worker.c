@@ -45,6 +45,7 @@ void worker_fini(struct http_worker *worker) {
     buf_free(&worker->body);
     buf_free(&worker->header);
     buf_free(&worker->text);
+    buf_free(&worker->document);
     provider_close(worker->provider);
     worker->provider = NULL;
     worker->store = NULL;

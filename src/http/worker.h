@@ -52,6 +52,7 @@ struct http_worker {
     uint64_t told;
     struct connection_set connections;
     struct buf body, header; // the response that is being built
+    struct buf document;     // docs/openapi.yaml, from the first request for it
     struct buf text;         // decoded parameters; later, the headers common to all responses
     char date[HTTP_DATE_SIZE];
     int64_t date_s;                           // the Unix time that `date` represents

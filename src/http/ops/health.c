@@ -8,6 +8,7 @@
 #include "http/call_read.h"
 #include "http/ops/problem_checks.h"
 #include "http/ops/site_name.h"
+#include "http/server.h"
 #include "http/server_private.h"
 #include "net/tls_certificate.h"
 #include "serve/conn_limits.h"
@@ -22,8 +23,10 @@
 #define DETAIL_SIZE (ROSTER_TROUBLE + 64)
 
 void openapi_get(struct call *call) {
+    struct buf *document = &call->worker->document;
     call_fresh(call);
-    if (buf_append_str(&call->worker->body, buf_str(&call->worker->server->document)) != 0)
+    if (document->len == 0 && http_server_openapi(document) != 0) buf_free(document);
+    if (document->len == 0 || buf_append_str(&call->worker->body, buf_str(document)) != 0)
         call->conn->doomed = true;
     call_reply(call, 200, "application/yaml");
 }
