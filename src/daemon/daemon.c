@@ -305,11 +305,7 @@ static void say_few_files(const struct daemon *daemon, const struct settings *se
 
 static void say_no_admin(const struct daemon *daemon, const struct settings *settings) {
     char cure[CONFIG_PATH_MAX + 200];
-    struct err err;
-    struct store *store = daemon->serves_http ? store_open_reader(daemon->config->data, &err) : NULL;
-    bool missing = store != NULL && store_has_admin(store, &err) == 0;
-    store_close(store);
-    if (!missing) return;
+    if (!daemon->serves_http || store_has_admin(desk_store(daemon->on.desk), NULL) != 0) return;
     bool web = settings->http.web == WEB_YES; // A password link opens the web UI.
     (void)snprintf(cure, sizeof cure, "to become one, %s: herald admin %s --data '%s'",
                    web ? "run this on this machine and open the link that it prints"
@@ -448,8 +444,7 @@ static int open_storage(struct daemon *daemon, struct settings *settings, struct
 
 // A single server first disables the accounts that expired while it was stopped. A node only blocks them for now.
 static int open_expiry(struct daemon *daemon, struct err *err) {
-    daemon->expiry =
-        expiry_schedule_open(daemon->config->data, daemon->proposer, daemon->member, daemon->mailbox, err);
+    daemon->expiry = expiry_schedule_open(&daemon->on, daemon->member, daemon->mailbox, err);
     if (!daemon->expiry) return -1;
     expiry_schedule_tick(daemon->expiry);
     uint64_t until_ms = clock_monotonic_ms() + EXPIRY_START_MS;
@@ -492,7 +487,7 @@ struct daemon *daemon_open(struct config *config, const struct machine *machine,
         open_tick(daemon, err) == 0 && open_cache(daemon, err) == 0 &&
         open_storage(daemon, settings, err) == 0 &&
         upstream_client_start(settings->http.address, config->provider_secret, err) == 0 &&
-        open_expiry(daemon, err) == 0 && open_serving(daemon, settings, err) == 0 &&
+        open_serving(daemon, settings, err) == 0 && open_expiry(daemon, err) == 0 &&
         open_stream(daemon, settings, err) == 0 && open_ldap(daemon, settings, err) == 0 &&
         open_http(daemon, settings, err) == 0 && open_membership(daemon, err) == 0 &&
         open_backups(daemon, err) == 0 && workers_start(daemon->on.workers, err) == 0 &&

@@ -3,6 +3,8 @@
 
 #include "auth/audit.h"
 #include "auth/blocked.h"
+#include "auth/desk.h"
+#include "auth/serving.h"
 #include "base/atomic_file.h"
 #include "base/expiry_date.h"
 #include "base/problem_list.h"
@@ -310,40 +312,36 @@ bool expiry_schedule_is_busy(const struct expiry_schedule *schedule) {
 
 // --- opening and closing -----------------------------------------------------------------------------------
 
-struct expiry_schedule *expiry_schedule_open(const char *directory, struct proposer *proposer,
-                                             struct member *member, struct mailbox *home, struct err *err) {
-    struct store *store = store_open_reader(directory, err);
-    if (store == NULL) return NULL;
+struct expiry_schedule *expiry_schedule_open(const struct serving *on, struct member *member,
+                                             struct mailbox *home, struct err *err) {
+    struct store *store = desk_store(on->desk);
     struct expiry_schedule *schedule = malloc(sizeof *schedule);
     if (schedule == NULL) {
-        store_close(store);
         (void)err_set(err, ERR_MEMORY, "out of memory");
         return NULL;
     }
-    *schedule = (struct expiry_schedule){.proposer = proposer,
+    *schedule = (struct expiry_schedule){.proposer = on->proposer,
                                          .member = member,
                                          .home = home,
                                          .store = store,
                                          .commits = UINT64_MAX,
                                          .lapses = {.store = store,
-                                                    .proposer = proposer,
+                                                    .proposer = on->proposer,
                                                     .member = member,
                                                     .submit = submit,
                                                     .context = schedule},
                                          .trusted_ms = clock_wall_ms()};
-    (void)snprintf(schedule->path, sizeof schedule->path, "%s/last_running", directory);
+    (void)snprintf(schedule->path, sizeof schedule->path, "%s/last_running", on->directory);
     find_next(schedule);
     if (keeps_time(schedule)) load_time(schedule); // Otherwise the file was not kept current.
     return schedule;
 }
 
-// The reader closes before the writer, which then removes the write-ahead log.
 void expiry_schedule_stop(struct expiry_schedule *schedule) {
     if (schedule == NULL) return;
     schedule->stopped = true;
     find_next(schedule);
     save_time(schedule, 1);
-    store_close(schedule->store);
 }
 
 void expiry_schedule_close(struct expiry_schedule *schedule) {

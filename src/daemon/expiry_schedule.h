@@ -20,11 +20,12 @@
 
 struct expiry_schedule;
 struct http_server;
+struct serving;
 
 // `home` belongs to the main thread's loop, and `member` is NULL on a single server. Everything is borrowed. Returns
 // NULL with `err` on failure.
-struct expiry_schedule *expiry_schedule_open(const char *directory, struct proposer *proposer,
-                                             struct member *member, struct mailbox *home, struct err *err);
+struct expiry_schedule *expiry_schedule_open(const struct serving *on, struct member *member,
+                                             struct mailbox *home, struct err *err);
 // Call this every second. It reads the database only after a commit, or while an account is due.
 void expiry_schedule_tick(struct expiry_schedule *schedule);
 // Lends the HTTP server to the plan of lapses, until expiry_schedule_stop.

@@ -28,6 +28,7 @@ struct file_repair {
     file_peers_finder *find_peers;
     void *context;
     pthread_t thread;
+    struct store *reader; // NULL between two turns
     struct log_backoff warnings;
     struct buf saved; // see damaged_files.h
 
@@ -64,12 +65,17 @@ static int find_missing(struct file_repair *repair, struct store *reader, struct
     return more < 0 ? -1 : 0;
 }
 
+// Opening a reader costs more than most scans, so the steps of one turn share it.
+static struct store *turn_reader(struct file_repair *repair, struct err *err) {
+    if (repair->reader == NULL) repair->reader = store_open_reader(repair->directory, err);
+    return repair->reader;
+}
+
 // Returns the monotonic time of the next scan, or UINT64_MAX.
 static uint64_t scan(struct file_repair *repair) {
     struct err err;
-    struct store *reader = store_open_reader(repair->directory, &err);
+    struct store *reader = turn_reader(repair, &err);
     int rc = reader != NULL ? find_missing(repair, reader, &err) : -1;
-    store_close(reader);
     if (rc < 0) warn(repair, "cannot look for missing files", &err);
     return rc == 0 ? UINT64_MAX : clock_monotonic_ms() + RETRY_MS;
 }
@@ -81,9 +87,8 @@ static uint64_t sweep(struct file_repair *repair) {
     if (!proposer_is_current(repair->proposer) || proposer_needs_image(repair->proposer) ||
         file_volume_latest().space.is_down)
         return clock_monotonic_ms() + ROUND_MS;
-    struct store *reader = store_open_reader(repair->directory, &err);
+    struct store *reader = turn_reader(repair, &err);
     int rc = reader != NULL ? unnamed_files_sweep(reader, clock_wall_ms(), &repair->stop, &err) : -1;
-    store_close(reader);
     if (rc < 0) warn(repair, "cannot look for unnamed files", &err);
     return rc == 0 ? UINT64_MAX : clock_monotonic_ms() + (rc < 0 ? RETRY_MS : SWEEP_MS);
 }
@@ -170,7 +175,7 @@ static void run_round(struct file_repair *repair) {
     struct round round = {.repair = repair};
     struct buf copies = {0};
     struct err err;
-    round.reader = store_open_reader(repair->directory, &err);
+    round.reader = turn_reader(repair, &err);
     if (round.reader == NULL) warn(repair, "cannot repair a file", &err);
     if (round.reader == NULL || missing_files_copy(&copies) != 0) goto out;
     if (repair->find_peers != NULL) repair->find_peers(repair->context, &round.peers);
@@ -185,7 +190,6 @@ static void run_round(struct file_repair *repair) {
     staged_clear((struct staging){repair->directory, STAGING_REPAIR});
     file_peers_fini(&round.peers);
 out:
-    store_close(round.reader);
     buf_free(&copies);
 }
 
@@ -228,6 +232,8 @@ static void *repair_thread(void *context) {
         if (clock_monotonic_ms() >= scan_ms) scan_ms = scan(repair);
         if (clock_monotonic_ms() >= sweep_ms) sweep_ms = sweep(repair);
         if (missing_files_count(NULL) > 0) run_round(repair);
+        store_close(repair->reader);
+        repair->reader = NULL;
         if (damaged_files_save(repair->directory, &repair->saved, &err) != 0)
             warn(repair, "cannot record the damaged files", &err);
         uint64_t count = missing_files_count(NULL), due_ms = scan_ms < sweep_ms ? scan_ms : sweep_ms;

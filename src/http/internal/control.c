@@ -15,6 +15,7 @@
 #include "http/internal/control.h"
 
 #include "auth/audit.h"
+#include "auth/desk.h"
 #include "auth/policy.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -469,8 +470,8 @@ struct control *control_open(const struct http_server *server, struct err *err) 
         .server = server, .loop = loop, .proposer = server->on.proposer, .member = server->member};
     control->parser = parser_open(CONTROL_PLAN_LINE_MAX, LINE_DEPTH);
     control->mailbox = mailbox_open(loop, control, err);
-    control->store = control->mailbox != NULL ? store_open_reader(directory, err) : NULL;
-    int fd = control->store != NULL && control->parser != NULL ? listen_at(control, directory, err) : -1;
+    control->store = desk_store(server->on.desk);
+    int fd = control->mailbox != NULL && control->parser != NULL ? listen_at(control, directory, err) : -1;
     if (control->parser == NULL) err_set(err, ERR_MEMORY, "out of memory");
     if (fd >= 0) control->listening = sock_open(loop, fd, 0, on_ready, control, err);
     if (fd >= 0 && control->listening == NULL) close(fd);
@@ -500,7 +501,6 @@ void control_close(struct control *control) {
     mailbox_close(control->mailbox);
     struct talk *talk, *next;
     DL_FOREACH_SAFE(control->talks, talk, next) talk_free(talk);
-    store_close(control->store);
     if (control->parser != NULL) parser_close(control->parser);
     free(control);
 }

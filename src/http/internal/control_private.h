@@ -14,7 +14,7 @@ struct control {
     struct loop *loop;
     struct proposer *proposer;
     struct member *member; // NULL on a single server
-    struct store *store;
+    struct store *store;   // the main thread's reader; not owned
     struct parser *parser;
     struct mailbox *mailbox; // receives generated keys
     struct sock *listening;  // NULL once the server is stopping
