@@ -24,7 +24,8 @@ sys.pycache_prefix, sys.dont_write_bytecode = str(Path(__file__).resolve().paren
 pytest.register_assert_rewrite("herald_harness")
 gc.set_threshold(100_000)  # Frequent garbage collection takes a fifth of the time that a worker needs to load the tests.
 
-from herald_harness import Parent, Peer, Server, built, empty_database, needs, priority  # noqa: E402
+from herald_harness import Parent, Peer, Server, built, empty_database, long_share, needs, priority  # noqa: E402
+from herald_harness.browser import Driver  # noqa: E402
 from herald_harness.clock import patience, set_patience  # noqa: E402
 from herald_harness.server import EMULATOR, MEMBER, ROOT, binary, is_sanitized  # noqa: E402
 
@@ -38,11 +39,14 @@ def pytest_configure(config):
     set_patience(30.0 if IS_TEST_BUILD else 10.0)
     if IS_TEST_BUILD:
         Server.cheap_hash = CHEAP_HASH
+    if IS_TEST_BUILD and not MEMBER:
+        Server.prepare_data = empty_database.prepare
+    resources = contextlib.ExitStack()
+    config.add_cleanup(resources.close)
+    resources.enter_context(Driver.sharing())
     if hasattr(config, "workerinput"):
         Server.same_priority = config.workerinput["same_priority"]
     elif not EMULATOR:
-        resources = contextlib.ExitStack()
-        config.add_cleanup(resources.close)
         Server.same_priority = resources.enter_context(priority.compiled_library())
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if soft != hard:
@@ -75,6 +79,7 @@ TIMEOUT = pytest.StashKey()
 
 
 def pytest_collection_modifyitems(config, items):
+    items[:] = filter(long_share.includes, items)
     if config.getoption("timeout") is not None:
         return
     for item in items:
@@ -103,6 +108,7 @@ OPEN_FOLDERS = {"conformance", "federation", "stream", "cluster", "upgrades", "s
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item):
+    long_share.skip_if_late(item)
     os.environ.pop("HERALD_OPEN", None)
     if item.get_closest_marker("open") or item.path.parent.name in OPEN_FOLDERS:
         os.environ["HERALD_OPEN"] = "yes"
@@ -118,7 +124,7 @@ def pytest_runtest_teardown(item):
 
 
 # With these arguments of Server, it matters that the server creates its own database.
-FIRST_START_OPTIONS = {"plain", "under", "env", "cluster", "join", "join_file", "program"}
+FIRST_START_OPTIONS = {"cluster", "join", "join_file"}
 
 
 class Fleet:
@@ -131,16 +137,14 @@ class Fleet:
 
     def __call__(self, *words, parent=None, data=None, **options):
         """Starts a server. parent: the server, or the servers in order of preference, to connect to.
-        data: its data directory. Without it, the server usually gets a copy of an empty database."""
+        data: its data directory, in which it then creates its own database, unless first_start=False is given."""
         if parent is not None:
             parents = parent if isinstance(parent, (list, tuple)) else [parent]
             options.setdefault("connect", [one if isinstance(one, str) else one.address for one in parents])
             if "secret" not in options and not isinstance(parents[0], (str, Parent)):
                 options["secret"] = parents[0].secret
-        directory = data or self.tmp_path / f"data{len(self.servers) + 1}"
-        if not (data or MEMBER or directory.exists() or options.keys() & FIRST_START_OPTIONS) and IS_TEST_BUILD:
-            empty_database.prepare(directory)
-        return self.add(Server(directory, *words, **options))
+        options.setdefault("first_start", bool(data or options.keys() & FIRST_START_OPTIONS))
+        return self.add(Server(data or self.tmp_path / f"data{len(self.servers) + 1}", *words, **options))
 
     def add(self, server):
         self.servers.append(server)

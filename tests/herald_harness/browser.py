@@ -6,9 +6,11 @@
         window.press("Sign in")
         window.wait("document.querySelector('.chat')")
 
-Each window is a browser with a profile of its own. What is awaited is an expression that becomes true in the page."""
+Each open window is a browser with a profile of its own. Under pytest, the browser of a closed window is cleared and serves
+the next one. What is awaited is an expression that becomes true in the page."""
 
 import base64
+import contextlib
 import functools
 import http.client
 import json
@@ -17,6 +19,7 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
+import threading
 import time
 
 import pytest
@@ -43,6 +46,8 @@ FLAGS = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first
          # The other names are the sites of protected_sites.py.
          "--host-resolver-rules=MAP plain.test 127.0.0.1, MAP tv.example.net 127.0.0.1, MAP files.example.org 127.0.0.1, "
          "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"]
+# The effects of these DevTools commands end with their tab. After any other command, the browser is not reused.
+TAB_COMMANDS = ("DOM.", "Emulation.", "Input.", "Network.", "Page.", "Runtime.")
 
 
 # What is seen, and reaches beyond the page to a side, whether that scrolls or not; but for what scrolls in a box of its own.
@@ -78,7 +83,9 @@ class Trouble(AssertionError):
     """What the driver, or a script in the page, complains of."""
 
 
-class Driver:
+class Chromedriver:
+    """The process that starts and controls browsers."""
+
     def __init__(self):
         needs.program("chromium-headless-shell")
         needs.program("chromedriver")
@@ -90,7 +97,7 @@ class Driver:
         self.profiles = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
         self.process = subprocess.Popen([*modest, "chromedriver", f"--port={self.port}"], stdout=subprocess.PIPE,
                                         stderr=subprocess.DEVNULL, text=True, env=os.environ | {"TMPDIR": self.profiles.name})
-        self.windows = []
+        self.spare = None  # the session of a cleared browser that no window uses
         said = ""
         for line in self.process.stdout:
             if "started successfully" in line:
@@ -109,6 +116,42 @@ class Driver:
             raise Trouble(f"{value['error']}: {value['message']}")
         return value
 
+    def close(self):
+        if self.spare:
+            self.ask("DELETE", f"/session/{self.spare}")
+        self.process.terminate()
+        self.process.communicate()
+        self.profiles.cleanup()
+
+
+def _surroundings():
+    return threading.get_ident(), os.getpid(), *(os.readlink(f"/proc/thread-self/ns/{kind}") for kind in ("net", "mnt"))
+
+
+class Driver:
+    """The windows of a test or a module."""
+
+    _shared_in, _shared = None, None
+
+    @classmethod
+    @contextlib.contextmanager
+    def sharing(cls):
+        """Lets the drivers of this thread share one chromedriver and its spare browser, except in other namespaces."""
+        cls._shared_in = _surroundings()
+        try:
+            yield
+        finally:
+            if cls._shared:
+                cls._shared.close()
+            cls._shared_in = cls._shared = None
+
+    def __init__(self):
+        self.is_shared = _surroundings() == Driver._shared_in
+        if self.is_shared:
+            Driver._shared = Driver._shared or Chromedriver()
+        self.chromedriver = Driver._shared if self.is_shared else Chromedriver()
+        self.windows = []
+
     def open(self, address, **more):
         self.windows.append(Window(self, address, **more))
         return self.windows[-1]
@@ -116,9 +159,8 @@ class Driver:
     def close(self):
         for window in self.windows:
             window.close()
-        self.process.terminate()
-        self.process.communicate()
-        self.profiles.cleanup()
+        if not self.is_shared:
+            self.chromedriver.close()
 
     def __enter__(self):
         return self
@@ -138,21 +180,49 @@ class Window:
             options = {"args": [*options["args"], "--headless"], "binary": FULL_BROWSER}
         wanted = {"browserName": "chrome", "goog:chromeOptions": options, "goog:loggingPrefs": {"browser": "ALL"},
                   "timeouts": {"script": int(patience() * 2000)}, "acceptInsecureCerts": any_certificate}
-        self.driver = driver
-        self.id = driver.ask("POST", "/session", {"capabilities": {"alwaysMatch": wanted}})["sessionId"]
-        self.look(width, height, dark)
-        self.go(address)
+        self.driver, self.chromedriver, self.id = driver, driver.chromedriver, None
+        self.is_reusable = driver.is_shared and (width, height) == (1440, 900) and not (any_certificate or notifications or hosts)
+        if self.is_reusable:
+            self.id, self.chromedriver.spare = self.chromedriver.spare, None
+        self.id = self.id or self.chromedriver.ask("POST", "/session", {"capabilities": {"alwaysMatch": wanted}})["sessionId"]
+        try:
+            self.look(width, height, dark)
+            self.go(address)
+        except Trouble:
+            self.close()
+            raise
 
     def ask(self, method, path, body=None):
-        return self.driver.ask(method, f"/session/{self.id}{path}", body)
+        if path.startswith(("/webauthn", "/timeouts")):
+            self.is_reusable = False
+        return self.chromedriver.ask(method, f"/session/{self.id}{path}", body)
+
+    def _clear(self):
+        """Replaces all tabs with an empty one, and erases what their pages have stored."""
+        tabs = self.ask("GET", "/window/handles")
+        empty = self.ask("POST", "/window/new")["handle"]
+        for tab in tabs:
+            self.ask("POST", "/window", {"handle": tab})
+            self.ask("DELETE", "/window")
+        self.ask("POST", "/window", {"handle": empty})
+        self.tell("Storage.clearDataForOrigin", origin="*", storageTypes="all")
+        self.tell("Network.clearBrowserCookies")
+        self.tell("Network.clearBrowserCache")
+        self.log()
 
     def close(self):
+        if self.id and self.is_reusable and not self.chromedriver.spare:
+            with contextlib.suppress(Trouble):  # The test has closed its current tab, or the page has crashed.
+                self._clear()
+                self.chromedriver.spare, self.id = self.id, None
         if self.id:
             self.ask("DELETE", "")
         self.id = None
 
     def tell(self, command, **parameters):
         """A command of the DevTools protocol."""
+        if not command.startswith(TAB_COMMANDS):
+            self.is_reusable = False
         return self.ask("POST", "/goog/cdp/execute", {"cmd": command, "params": parameters})
 
     def look(self, width, height=900, dark=False):

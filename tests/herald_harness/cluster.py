@@ -8,6 +8,7 @@ import http.client
 import itertools
 import json
 import random
+import re
 import sqlite3
 import threading
 import time
@@ -15,7 +16,7 @@ from email.utils import parsedate_to_datetime
 
 from . import needs
 from .clock import Deadline, eventually
-from .http import Http, admin, local_token
+from .http import Http, admin, local_token, metrics
 from .server import membership, reserve_port
 
 needs_etcd = needs.mark(needs.etcd)
@@ -74,7 +75,7 @@ class Cluster:
         return self.members[-1]
 
     def found(self, data=None, **more):
-        return self._add(data, **more)
+        return self._add(data, **{"first_start": data is not None} | more)
 
     @property
     def token(self):
@@ -106,7 +107,8 @@ class Cluster:
         for number in range(first, count):
             self.options.append(self._options() | {"data": self.folder / f"member{number}"})
             self.members.append(None)
-            threads.append(threading.Thread(target=self.back, args=(number,), kwargs={"join_file": self.token}))
+            more = {"join_file": self.token, "first_start": False}
+            threads.append(threading.Thread(target=self.back, args=(number,), kwargs=more))
             threads[-1].start()
         for thread in threads:
             thread.join()
@@ -195,25 +197,32 @@ class Cluster:
         return [read_roll(options["data"]) for options in self.options]
 
     def await_same(self):
-        """Until all are at one clock, which no longer moves."""
-        self._await_clocks(lambda clocks: len(set(clocks)) == 1, "all members are at the same clock", None)
+        """Waits until all nodes have the same revision and the same room messages, which do not advance the revision."""
+        def position(server):
+            return self.status(server)["clock"], stored_messages(server)
+        self._await_nodes(position, lambda positions: len(set(positions)) == 1, "all nodes have the same changes and messages")
 
     def await_all_on(self):
         """Until each has what one of them has now; more may be made meanwhile."""
-        now = max(self._clocks())
-        self._await_clocks(lambda clocks: min(clocks) >= now, f"all members have come to {now}", 30)
+        def clock(server):
+            return self.status(server)["clock"]
+        now = max(map(clock, self.living()))
+        self._await_nodes(clock, lambda clocks: min(clocks) >= now, f"all members have come to {now}", 30)
 
-    def _clocks(self):
-        return [self.status(server)["clock"] for server in self.living()]
-
-    def _await_clocks(self, good, what, seconds):
-        clocks = []
+    def _await_nodes(self, read, good, what, seconds=None):
+        values = []
 
         def attempt():
-            clocks[:] = self._clocks()
-            return good(clocks)
-        eventually(attempt, lambda: "\n\n".join([f"{what}: {clocks}", *(one.log_text()[-5000:] for one in self.living())]),
+            values[:] = map(read, self.living())
+            return good(values)
+        eventually(attempt, lambda: "\n\n".join([f"{what}: {values}", *(one.log_text()[-5000:] for one in self.living())]),
                    seconds)
+
+
+def stored_messages(server):
+    """Returns how many room messages the node's database has ever stored, or None if it cannot be read."""
+    found = re.search(r"(?m)^herald_history_stored_total (\d+)$", metrics(server))
+    return found and int(found[1])
 
 
 def read_roll(data):

@@ -1,5 +1,5 @@
-"""Gives a new server a copy of an empty database. Creating one runs every migration, which is 40% of the CPU time that a
-sanitized server needs to start and stop.
+"""Gives a new server a copy of an empty database. Creating one runs every migration, which costs more CPU time than the
+rest of a start and stop.
 
 Two new databases differ only in their epoch, which is the time of their creation. test_harness.py checks that."""
 
@@ -19,7 +19,7 @@ FILE = "state.db"
 def _contents(program: Path) -> bytes:
     """Some tests switch to another heraldd, so `program` is the key of the cache."""
     with tempfile.TemporaryDirectory() as folder:
-        server = Server(Path(folder) / "data")
+        server = Server(Path(folder) / "data", first_start=True)
         server.finish()
         return (server.directory / FILE).read_bytes()
 

@@ -209,16 +209,20 @@ class LogLine:
 class Server:
     cheap_hash = None  # The library that makes password hashes cheap (cheap_hash.c). Only pytest sets it.
     same_priority = ""  # The library of priority.py. Only pytest sets it.
+    prepare_data = None  # The function that gives a new server its database (empty_database.py). Only pytest sets it.
 
     def __init__(self, directory, *words, listen="127.0.0.1:0", secret="", plain=False, under=(), env=None,
-                 real_hashing=False, waits=True, program=None, **options):
+                 real_hashing=False, waits=True, program=None, first_start=False, **options):
         """Starts heraldd with its data in `directory` and waits until it listens.
 
         words: further arguments as they are. options: flags by name (arguments()). secret: "" makes one, None
         gives none. plain: only `words` and `options`, no defaults of ours. under: a command that execs what follows
         it. env: variables more. real_hashing: the test depends on the real cost of a password hash.
-        waits: False returns at once, for tests of the startup itself. program: another build of heraldd."""
+        waits: False returns at once, for tests of the startup itself. program: another build of heraldd.
+        first_start: the server must create its database itself, as it also does with `plain` or `program`."""
         self.directory = Path(directory)
+        if Server.prepare_data and not (first_start or plain or program or self.directory.exists()):
+            Server.prepare_data(self.directory)
         self.secret = new_secret() if secret == "" else secret
         merged = dict(options) if plain else \
             {"data": self.directory, "listen": listen, "secret": self.secret, **RELAXED,
@@ -497,7 +501,7 @@ class Server:
 
     def restart(self, *words, **options):
         """A new Server with the same data and secret."""
-        return Server(self.directory, *words, secret=self.secret, **options)
+        return Server(self.directory, *words, secret=self.secret, first_start=True, **options)
 
     def finish(self):
         """Ends it if it runs, frees everything, and fails if it was not well."""

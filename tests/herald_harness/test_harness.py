@@ -290,7 +290,7 @@ def test_a_prepared_database_equals_one_that_a_server_creates(start, tmp_path):
             (epoch,) = database.execute("SELECT epoch FROM meta").fetchone()
             return epoch, [line.replace(str(epoch), "EPOCH") for line in database.iterdump()]
 
-    servers = start(), start(data=tmp_path / "created"), start()
+    servers = start(), start(data=tmp_path / "created"), start.add(Server(tmp_path / "direct"))
     epochs, dumps = zip(*map(contents, servers))
     assert dumps[0] == dumps[1] == dumps[2]
     assert epochs[0] < epochs[1] < epochs[2]

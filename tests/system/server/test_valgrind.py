@@ -27,7 +27,7 @@ def memcheck(plain, monkeypatch, tmp_path):
 def test_a_server_is_clean_under_valgrind(start, memcheck):
     """A client registers, logs in, publishes; one is refused; another server comes and goes; SIGTERM."""
     under, complaints = memcheck
-    server = start(under=under, shards=1, hash_threads=1, real_hashing=True)
+    server = start(under=under, shards=1, hash_threads=1, real_hashing=True, first_start=True)
     name, secret = new_name(), new_secret()
     server.client().register(name, secret).close()
     speaker = server.client().login(name, secret)
