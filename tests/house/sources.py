@@ -1,5 +1,6 @@
 """The files of the project, as the rules of lint look at them."""
 
+import datetime
 import functools
 import os
 import pathlib
@@ -57,3 +58,11 @@ def changed() -> list[pathlib.Path] | None:
     """Returns the files that differ from origin/main (see changed-files), or None without git or its history."""
     listed = subprocess.run([pathlib.Path(__file__).with_name("changed-files"), ROOT], stdout=subprocess.PIPE, check=False)
     return None if listed.returncode else [ROOT / os.fsdecode(name) for name in listed.stdout.split(b"\0") if name]
+
+
+def week_of_commit() -> int:
+    """Counts the weeks, from Monday to Sunday, until the date of HEAD. Without git or its history, the date is today."""
+    shown = subprocess.run("git --git-dir=.git log -1 --no-show-signature --format=%cs", shell=True, cwd=ROOT,
+                           capture_output=True, text=True, check=False)
+    date = datetime.date.today() if shown.returncode else datetime.date.fromisoformat(shown.stdout.strip())
+    return (date.toordinal() - 1) // 7

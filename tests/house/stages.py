@@ -1,6 +1,7 @@
 """Runs Herald's tests in stages (scripts/test).
 
-`scripts/test --help` explains the arguments. See selection.py for paths, coverage_report.py for --coverage, and cpu_load.py for --repeat.
+`scripts/test --help` explains the arguments. See selection.py for paths, affected.py for --changed, coverage_report.py for
+--coverage, and cpu_load.py for --repeat.
 
 It shows the progress of the running stage (progress.py), and then prints one line with the stage's result and time.
 The output of a stage is shown if it fails, and is kept in build-test/log/.
@@ -22,6 +23,7 @@ import subprocess
 import sys
 import time
 
+import affected
 import arm64
 import checkers
 import closed_pipe
@@ -41,7 +43,8 @@ from skips import Skip
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LOGS = ROOT / "build-test" / "log"
 PROGRESS = progress.Progress(sys.stdout)
-WORKERS = 3 * min(max(2, len(os.sched_getaffinity(0))), 8)  # of pytest: its tests wait most of their time
+TESTS_PER_CORE = 3  # Many tests wait most of their time.
+WORKERS = TESTS_PER_CORE * min(max(2, len(os.sched_getaffinity(0))), 8)
 DEFAULT_TESTS = "not long and not sanitize"  # This selects tests by their markers.
 UNDER_LOAD = [sys.executable, "-B", cpu_load.__file__]  # This precedes a command.
 FUZZ_SECONDS = 4
@@ -149,7 +152,8 @@ def build_programs(folder):
 def meson_tests(folder, names=(), wrapper=(), **environment):
     results = ROOT / folder / "meson-logs" / "testlog.json"
     results.unlink(missing_ok=True)
-    status, output = run([*wrapper, "meson", "test", "-C", folder, "--no-rebuild", "--print-errorlogs", *names],
+    status, output = run([*wrapper, "meson", "test", "-C", folder, "--no-rebuild", "--print-errorlogs",
+                          f"--num-processes={WORKERS or 1}", f"--timeout-multiplier={TESTS_PER_CORE}", *names],
                          f"{folder}-test", PATIENCE, **(SANITIZERS | environment))
     return meson_log(results, folder, status, output)
 
@@ -296,14 +300,27 @@ def long_unit():
     return build("build-asan") or meson_tests("build-asan")
 
 
+def long_tests(folder, **environment):
+    """The web UI's tests check JavaScript, so they run without sanitizers."""
+    etcd.provide()
+    binary = "build-gcc" if folder.name == "web" else "build-asan"
+    return build_programs("build-gcc") or build_programs(binary) or build_releases(folder) or pytest(
+        [folder], binary, f"long_{folder.name}", marks="long", HERALD_DEADLINE=LONG_DEADLINE, **environment)
+
+
 def long_stage(folder):
     """Returns a stage that runs the long tests of one folder."""
     def stage():
-        etcd.provide()
-        return build_both() or build_releases(folder) or pytest(
-            [folder], "build-asan", stage.__name__, marks="long", HERALD_DEADLINE=LONG_DEADLINE)
+        return long_tests(folder)
     stage.__name__ = f"long_{folder.name}"
     return stage
+
+
+def long_share():
+    """Runs one share of the long web and cluster tests (herald_harness/long_share.py)."""
+    share = os.environ.get("HERALD_SHARE") or str(sources.week_of_commit())
+    web, cluster = (long_tests(selection.TESTS / "system" / name, HERALD_SHARE=share) for name in ("web", "cluster"))
+    return web.add(cluster).add(Outcome(report=f"HERALD_SHARE={share} selects the same tests in any week.\n"))
 
 
 def resumable(parts):
@@ -454,6 +471,20 @@ RARE = [repeats, packages, arm, threads, fuzz]
 ALIASES = {"quick_build": gcc, "quick_lint": changed_lint}
 
 
+def changed_stages():
+    """Returns the stages of the default run, limited to the tests that the changed files can affect."""
+    changes = sources.changed()
+    tests = None if changes is None else affected.tests_for(changes)
+    if tests is None:
+        return DEFAULT
+    black_box = [test for test in tests if test != affected.UNIT]
+
+    def changed():
+        etcd.provide()
+        return build_programs("build-gcc") or pytest(black_box, "build-gcc", "changed", marks=DEFAULT_TESTS)
+    return [*([unit] if black_box != tests else []), *([changed] if black_box else []), changed_lint]
+
+
 def long_stages():
     return [releases, *resumable(LONG)]
 
@@ -469,16 +500,18 @@ def show(stage, outcome, seconds):
 
 def choose_stages(words):
     """Parses the command line."""
-    names = {stage.__name__: stage for stage in [*DEFAULT, *QUICK, *SANITIZE, lint, releases, *LONG, *RARE]} | ALIASES
+    names = {stage.__name__: stage for stage in [*DEFAULT, *QUICK, *SANITIZE, lint, releases, *LONG, long_share, *RARE]} | ALIASES
     parser = argparse.ArgumentParser(prog="scripts/test", description="builds Herald and runs its tests")
     scope = parser.add_mutually_exclusive_group()
-    for option in "--quick", "--sanitize", "--all", "--coverage":
+    for option in "--changed", "--quick", "--sanitize", "--all", "--coverage":
         scope.add_argument(option, action="store_true")
     parser.add_argument("--repeat", type=int, metavar="N")
     parser.add_argument("words", nargs="*", metavar="STAGE|PATH")
     arguments = parser.parse_intermixed_args(words)
     names_stage = {*names, "long"} & {*arguments.words}
     folder = "build-asan" if arguments.sanitize or arguments.all else coverage_report.FOLDER if arguments.coverage else "build-gcc"
+    if arguments.changed and arguments.words:
+        parser.error("--changed chooses the tests itself; leave out the option, or the stages and paths")
     if arguments.coverage and names_stage:
         parser.error("--coverage cannot measure a stage, which has its own build; name a path, such as tests/unit")
     if arguments.sanitize and names_stage:
@@ -494,6 +527,8 @@ def choose_stages(words):
                 names.get(word) or path_stage(word, folder, arguments.all, arguments.repeat)]
     except ValueError as error:
         parser.error(str(error))
+    if arguments.changed:
+        return changed_stages()
     if arguments.coverage:
         return [cover_build, *(chosen or [cover_unit, cover_system]), cover_report]
     if arguments.all and not chosen:

@@ -1,13 +1,18 @@
-"""The stage `long` builds the previous release first, runs one folder at a time, and resumes after an interruption."""
+"""The stage `long` builds the previous release first, runs one folder at a time, and resumes after an interruption.
+CI runs a share of the long tests."""
 
+import collections
 import subprocess
+import time
 
+import outcomes
 import pytest
 import resume
 import selection
+import skips
 import sources
 import stages
-from herald_harness import earlier
+from herald_harness import binary, earlier
 from herald_harness.released import previous_release
 from sources import ROOT
 
@@ -66,6 +71,44 @@ def test_long_builds_the_previous_release_before_its_first_test_and_covers_every
     for part in parts:
         part()
     assert {ROOT / "tests/conformance", *(file.parent for file in selection.TESTS.glob("system/*/test_*.py"))} <= set(steps)
+
+
+SAMPLES = """
+import pytest
+
+@pytest.mark.long
+@pytest.mark.parametrize("number", range(20))
+def test_long(number):
+    pass
+
+def test_short():
+    pass
+"""
+
+
+@pytest.fixture
+def run_samples(tmp_path, monkeypatch):
+    """Returns a function that runs SAMPLES with the project's conftest.py and these variables."""
+    (tmp_path / "test_samples.py").write_text(SAMPLES)
+    (tmp_path / "build").symlink_to(binary().parent)
+    for name, value in {"ROOT": tmp_path, "LOGS": tmp_path / "log", "WORKERS": 0}.items():
+        monkeypatch.setattr(stages, name, value)
+    return lambda **variables: stages.pytest("test_samples.py", "build", PYTHONPATH=str(ROOT / "tests"),
+                                             PYTEST_PLUGINS="conftest", **variables)
+
+
+def test_four_consecutive_shares_run_each_long_test_once(run_samples):
+    shares = [run_samples(HERALD_SHARE=str(week)).successes for week in range(105_701, 105_705)]
+    runs = collections.Counter(name.partition("::")[2] for share in shares for name in share)
+    assert runs == {f"test_long[{number}]": 1 for number in range(20)} | {"test_short": 4}
+    assert all(len(share) > 1 for share in shares)
+
+
+def test_no_long_test_starts_after_the_deadline_and_ci_counts_them_without_failing(run_samples):
+    assert run_samples(HERALD_LONG_UNTIL=str(int(time.time()) + 3600)).passed == 21
+    late = outcomes.fail_skips(run_samples(HERALD_LONG_UNTIL=str(int(time.time()) - 1)))
+    assert (late.passed, late.failed) == (1, 0)
+    assert skips.summary(late.skipped) == ["skipped:   20  left out, because the time for long tests was over"]
 
 
 def test_both_programs_of_a_release_are_built_once_and_kept_in_the_cache(tmp_path, monkeypatch):

@@ -4,6 +4,7 @@ import os
 
 import pytest
 import selection
+import sources
 import stages
 from herald_harness import binary
 from sources import ROOT
@@ -109,6 +110,34 @@ def test_sanitize_changes_the_build_of_a_path_and_refuses_a_stage(record, capsys
     with pytest.raises(SystemExit, match="2"):
         stages.choose_stages(["--sanitize", "unit"])
     assert "name a path" in capsys.readouterr().err
+
+
+def test_only_the_long_web_tests_run_without_sanitizers(record, monkeypatch):
+    monkeypatch.setattr(stages, "build_releases", lambda _: None)
+    expected = {("web", "build-gcc", "long"), ("cluster", "build-asan", "long")}
+    for words in ["long_web", "long_cluster"], ["long_share"]:
+        assert {(file.parent.name, build, marks) for file, build, marks in record(*words)[1]} == expected
+    assert record("long_web")[0] == {"build-gcc"}
+
+
+@pytest.mark.parametrize("changes", [None, [ROOT / "docs/faq.md", ROOT / "src/store/store.c"]])
+def test_changed_runs_everything_without_git_or_after_a_change_that_no_rule_knows(monkeypatch, changes):
+    monkeypatch.setattr(sources, "changed", lambda: changes)
+    assert stages.choose_stages(["--changed"]) == stages.DEFAULT
+
+
+@pytest.mark.parametrize("changes, names", [
+    ([], ["changed_lint"]), (["docs/pictures/stream.webp"], ["changed", "changed_lint"]),
+    (["tests/unit/store/apply.c"], ["unit", "changed", "changed_lint"])])
+def test_changed_runs_only_the_stages_that_a_change_needs(monkeypatch, changes, names):
+    monkeypatch.setattr(sources, "changed", lambda: [ROOT / name for name in changes])
+    assert [stage.__name__ for stage in stages.choose_stages(["--changed"])] == names
+
+
+def test_changed_refuses_a_path(capsys):
+    with pytest.raises(SystemExit, match="2"):
+        stages.choose_stages(["--changed", "tests/unit"])
+    assert "chooses the tests itself" in capsys.readouterr().err
 
 
 def test_pytest_runs_at_the_priority_of_the_runner(tmp_path, monkeypatch):

@@ -1,5 +1,6 @@
 """scripts/test counts its skips by reason, and only CI fails on the skips for something that the machine lacks."""
 
+import os
 import shutil
 import subprocess
 
@@ -76,12 +77,17 @@ def test_a_skipped_unit_test_is_counted_once_with_its_reason(project):
                                        ("cases silent", "no reason given"), ("whole", "this machine lacks etcd")]
 
 
-@pytest.mark.parametrize("failing", ["none", "", "--sanitize", "lint"])
-def test_ci_runs_the_command_of_the_readme_then_sanitizers_and_lint_and_fails_with_each(tmp_path, failing):
+@pytest.mark.parametrize("failing", ["none", "", "--sanitize", "lint", "long_share"])
+def test_ci_runs_the_command_of_the_readme_then_sanitizers_lint_and_long_tests_and_fails_with_each(tmp_path, failing):
     shutil.copytree(ROOT / ".ci", tmp_path / ".ci")
     (tmp_path / "scripts").mkdir()
-    (tmp_path / "scripts/test").write_text(f'#!/bin/sh\necho "${skips.STRICT}" "$0" "$@"\n[ "$*" != "{failing}" ]')
+    (tmp_path / "scripts/test").write_text(
+        f'#!/bin/sh\necho "${skips.STRICT}" "$0" "$@" $HERALD_LONG_UNTIL\n[ "$*" != "{failing}" ]')
     (tmp_path / "scripts/test").chmod(0o755)
-    done = subprocess.run([tmp_path / ".ci/run"], capture_output=True, text=True, check=False)
-    assert done.stdout.splitlines() == ["1 ./scripts/test", "1 ./scripts/test --sanitize", "1 ./scripts/test lint"]
+    (tmp_path / "date").write_text("#!/bin/sh\necho 1000000")
+    (tmp_path / "date").chmod(0o755)
+    done = subprocess.run([tmp_path / ".ci/run"], capture_output=True, text=True, check=False,
+                          env={"PATH": f"{tmp_path}:{os.environ['PATH']}"})
+    assert done.stdout.splitlines() == ["1 ./scripts/test", "1 ./scripts/test --sanitize", "1 ./scripts/test lint",
+                                        f"1 ./scripts/test long_share {1000000 + 65 * 60}"]
     assert (done.returncode == 0) == (failing == "none")

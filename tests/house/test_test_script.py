@@ -35,17 +35,18 @@ def provided(shell, arguments):
 def test_the_default_tests_download_the_linters_only_for_a_change(shell):
     assert provided(shell, "") == {"packages", "--partial"}
     shell(f"git init; git add .; {COMMIT}")
-    for arguments in "", "--quick", *(stage.__name__ for stage in stages.DEFAULT + stages.QUICK):
+    for arguments in "", "--quick", "--changed", *(stage.__name__ for stage in stages.DEFAULT + stages.QUICK):
         assert provided(shell, arguments) == {"packages", "--partial"}
     shell("touch new.c")
-    assert provided(shell, "") == provided(shell, "--quick") == {"packages", "packages-checkers", "--partial"}
+    assert provided(shell, "") == provided(shell, "--quick") == provided(shell, "--changed") == \
+        {"packages", "packages-checkers", "--partial"}
     assert provided(shell, "tests/unit") == {"packages", "--partial"}
 
 
 def test_every_other_stage_gets_its_packages(shell):
     for arguments in "--sanitize", "--coverage", "lint", *(stage.__name__ for stage in stages.SANITIZE + stages.RARE):
         assert provided(shell, arguments) - {f"packages-{arguments}"} == {"packages", "packages-checkers"}
-    for arguments in "long", *(stage.__name__ for stage in stages.LONG):
+    for arguments in "long", "long_share", *(stage.__name__ for stage in stages.LONG):
         assert provided(shell, arguments) == {"packages", "packages-checkers", "packages-long"}
     assert provided(shell, "--all") == {"packages", "packages-checkers", "packages-long", "packages-arm"}
 
@@ -74,6 +75,16 @@ def test_changed_files_differ_from_the_merge_base_with_origin_or_else_from_head(
     assert sources.changed() == []
     shell(f"git checkout HEAD~; echo >same; {COMMIT}; git update-ref refs/remotes/origin/main HEAD; git checkout -")
     assert set(sources.changed()) == expected
+
+
+def test_the_week_of_a_commit_starts_on_monday_also_across_a_year_with_53_weeks(shell):
+    def week(date):
+        shell(f"echo {date} >file; git add .; GIT_COMMITTER_DATE={date}T23:30:00-08:00 {COMMIT}")
+        return sources.week_of_commit()
+    today = sources.week_of_commit()
+    shell("git init")
+    weeks = [week(date) for date in ("2020-12-27", "2020-12-28", "2021-01-03", "2021-01-04")]
+    assert [one - weeks[0] for one in weeks] == [0, 1, 1, 2] and today > weeks[-1]
 
 
 def test_lint_runs_only_for_a_change_and_says_why_it_is_skipped(shell, monkeypatch):
