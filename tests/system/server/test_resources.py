@@ -161,7 +161,7 @@ def test_a_server_does_not_start_on_a_full_disk(tmp_path):
     assert re.search("(?i)full|no space", why(done)), done.stderr
 
 
-@pytest.mark.parametrize("damage", ["DROP TABLE reads", "ALTER TABLE history DROP COLUMN keeps_all"])
+@pytest.mark.parametrize("damage", ["DROP TABLE reads", "ALTER TABLE history DROP COLUMN keeps_all", "DELETE FROM found_config"])
 def test_a_server_does_not_start_with_a_database_that_lacks_a_table(start, damage):
     """Otherwise the first request that needs the table would be the first sign of the damage."""
     first = start()
