@@ -147,8 +147,8 @@ class Driver:
 
     def __init__(self):
         self.is_shared = _surroundings() == Driver._shared_in
-        if self.is_shared:
-            Driver._shared = Driver._shared or Chromedriver()
+        if self.is_shared and (Driver._shared is None or Driver._shared.process.poll() is not None):
+            Driver._shared = Chromedriver()
         self.chromedriver = Driver._shared if self.is_shared else Chromedriver()
         self.windows = []
 

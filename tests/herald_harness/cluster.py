@@ -197,7 +197,7 @@ class Cluster:
         return [read_roll(options["data"]) for options in self.options]
 
     def await_same(self):
-        """Waits until all nodes have the same revision and the same room messages, which do not advance the revision."""
+        """Waits until all nodes have the same revision and the last room message, which does not advance the revision."""
         def position(server):
             return self.status(server)["clock"], stored_messages(server)
         self._await_nodes(position, lambda positions: len(set(positions)) == 1, "all nodes have the same changes and messages")
@@ -220,9 +220,9 @@ class Cluster:
 
 
 def stored_messages(server):
-    """Returns how many room messages the node's database has ever stored, or None if it cannot be read."""
+    """Returns how many room messages the node's database has ever stored, or a value that equals no other."""
     found = re.search(r"(?m)^herald_history_stored_total (\d+)$", metrics(server))
-    return found and int(found[1])
+    return int(found[1]) if found else f"no count from {server.address}"
 
 
 def read_roll(data):

@@ -11,8 +11,8 @@ import selection
 from sources import ROOT
 
 DOCS = "tests/system/docs"
-# These compare the documentation with the names and markers of all tests.
-TEST_LISTS = [f"{DOCS}/test_docs.py", f"{DOCS}/test_promises.py", "tests/house/test_selection.py"]
+# These read all files of tests, mostly to compare them with the documentation.
+TEST_LISTS = [f"{DOCS}/test_docs.py", f"{DOCS}/test_promises.py", f"{DOCS}/test_protocol_doc.py", "tests/house/test_selection.py"]
 UNIT = "tests/unit"  # This stands for the whole stage.
 
 
@@ -24,13 +24,15 @@ class Rule(NamedTuple):
 
 # The first matching rule applies. Any other path can affect every test.
 RULES = [
+    Rule(r"docs/benchmarks/.*\.md", [DOCS, "tests/system/tools/test_bench_organization.py"], ["{name}", "*.md"]),
     Rule(r"(docs/.*|tests/|)[^/]*\.md", [DOCS], ["{name}", "*.md"]),
     Rule(r"docs/pictures/.*", [DOCS]),
     Rule(r"tests/(conformance|system|herald_harness|house)/(.*/)?test_\w+\.py", ["{path}", *TEST_LISTS]),
     # Other tests run programs of unit/client, unit/daemon and unit/http.
     Rule(r"tests/unit/(?!client/drive|daemon/|http/openapi).*\.c", [UNIT, *TEST_LISTS]),
     # The server's C code includes the emoji data.
-    Rule(r"src/web/(?!chat/chat_emoji_data).*\.(css|html|js|ts)", ["tests/system/web", DOCS, "tests/house/test_translations.py"],
+    Rule(r"src/web/(?!chat/chat_emoji_data).*\.(css|html|js|ts)",
+         ["tests/system/web", DOCS, "tests/house/test_translations.py", "tests/system/server/test_known_settings.py"],
          ["Driver", "src/web", "/web/"]),
 ]
 

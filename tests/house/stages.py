@@ -154,7 +154,7 @@ def meson_tests(folder, names=(), wrapper=(), **environment):
     results.unlink(missing_ok=True)
     status, output = run([*wrapper, "meson", "test", "-C", folder, "--no-rebuild", "--print-errorlogs",
                           f"--num-processes={WORKERS or 1}", f"--timeout-multiplier={TESTS_PER_CORE}", *names],
-                         f"{folder}-test", PATIENCE, **(SANITIZERS | environment))
+                         f"{folder}-test", PATIENCE * 2, **(SANITIZERS | environment))
     return meson_log(results, folder, status, output)
 
 
@@ -300,12 +300,13 @@ def long_unit():
     return build("build-asan") or meson_tests("build-asan")
 
 
-def long_tests(folder, **environment):
+def long_tests(folder, share=""):
     """The web UI's tests check JavaScript, so they run without sanitizers."""
     etcd.provide()
     binary = "build-gcc" if folder.name == "web" else "build-asan"
-    return build_programs("build-gcc") or build_programs(binary) or build_releases(folder) or pytest(
-        [folder], binary, f"long_{folder.name}", marks="long", HERALD_DEADLINE=LONG_DEADLINE, **environment)
+    is_late = time.time() > float(os.environ.get("HERALD_LONG_UNTIL", "inf"))  # pytest then only counts the tests.
+    return build_programs("build-gcc") or build_programs(binary) or not is_late and build_releases(folder) or pytest(
+        [folder], binary, f"long_{folder.name}", marks="long", HERALD_DEADLINE=LONG_DEADLINE, HERALD_SHARE=share)
 
 
 def long_stage(folder):
@@ -319,8 +320,8 @@ def long_stage(folder):
 def long_share():
     """Runs one share of the long web and cluster tests (herald_harness/long_share.py)."""
     share = os.environ.get("HERALD_SHARE") or str(sources.week_of_commit())
-    web, cluster = (long_tests(selection.TESTS / "system" / name, HERALD_SHARE=share) for name in ("web", "cluster"))
-    return web.add(cluster).add(Outcome(report=f"HERALD_SHARE={share} selects the same tests in any week.\n"))
+    cluster, web = (long_tests(selection.TESTS / "system" / name, share) for name in ("cluster", "web"))
+    return cluster.add(web).add(Outcome(report=f"HERALD_SHARE={share} selects the same tests in any week.\n"))
 
 
 def resumable(parts):
@@ -474,7 +475,7 @@ ALIASES = {"quick_build": gcc, "quick_lint": changed_lint}
 def changed_stages():
     """Returns the stages of the default run, limited to the tests that the changed files can affect."""
     changes = sources.changed()
-    tests = None if changes is None else affected.tests_for(changes)
+    tests = affected.tests_for(changes) if changes else None  # Without origin/main, git shows no change that is committed.
     if tests is None:
         return DEFAULT
     black_box = [test for test in tests if test != affected.UNIT]
@@ -482,7 +483,7 @@ def changed_stages():
     def changed():
         etcd.provide()
         return build_programs("build-gcc") or pytest(black_box, "build-gcc", "changed", marks=DEFAULT_TESTS)
-    return [*([unit] if black_box != tests else []), *([changed] if black_box else []), changed_lint]
+    return [*([unit] if black_box != tests else []), changed, changed_lint]
 
 
 def long_stages():

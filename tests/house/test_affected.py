@@ -47,7 +47,8 @@ def test_a_page_selects_the_tests_that_read_it_directly_or_through_other_code(tm
 
 def test_a_chat_module_selects_the_browser_tests_of_every_folder_but_no_folder_of_the_server():
     tests = selected("src/web/chat/chat_menu.js")
-    assert {test for test in tests if "::" not in test} == {DOCS, "tests/system/web", "tests/house/test_translations.py"}
+    assert {test for test in tests if "::" not in test} == {
+        DOCS, "tests/system/web", "tests/house/test_translations.py", "tests/system/server/test_known_settings.py"}
     assert any(test.startswith("tests/system/clients/test_authorize.py::") for test in tests)
 
 

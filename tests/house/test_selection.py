@@ -120,14 +120,14 @@ def test_only_the_long_web_tests_run_without_sanitizers(record, monkeypatch):
     assert record("long_web")[0] == {"build-gcc"}
 
 
-@pytest.mark.parametrize("changes", [None, [ROOT / "docs/faq.md", ROOT / "src/store/store.c"]])
-def test_changed_runs_everything_without_git_or_after_a_change_that_no_rule_knows(monkeypatch, changes):
+@pytest.mark.parametrize("changes", [None, [], [ROOT / "docs/faq.md", ROOT / "src/store/store.c"]])
+def test_changed_runs_everything_without_a_known_change_or_after_a_change_that_no_rule_knows(monkeypatch, changes):
     monkeypatch.setattr(sources, "changed", lambda: changes)
     assert stages.choose_stages(["--changed"]) == stages.DEFAULT
 
 
 @pytest.mark.parametrize("changes, names", [
-    ([], ["changed_lint"]), (["docs/pictures/stream.webp"], ["changed", "changed_lint"]),
+    (["docs/pictures/stream.webp"], ["changed", "changed_lint"]),
     (["tests/unit/store/apply.c"], ["unit", "changed", "changed_lint"])])
 def test_changed_runs_only_the_stages_that_a_change_needs(monkeypatch, changes, names):
     monkeypatch.setattr(sources, "changed", lambda: [ROOT / name for name in changes])

@@ -51,6 +51,11 @@ def test_every_other_stage_gets_its_packages(shell):
     assert provided(shell, "--all") == {"packages", "packages-checkers", "packages-long", "packages-arm"}
 
 
+def test_long_tests_download_nothing_once_their_time_is_over(shell, monkeypatch):
+    monkeypatch.setenv("HERALD_LONG_UNTIL", "1")
+    assert provided(shell, "long_share") == {"packages", "--partial"}
+
+
 def test_the_help_of_the_benchmarks_lists_every_mode():
     text = subprocess.check_output([ROOT / "scripts/bench", "--help"], text=True)
     assert all(f"\n  {mode} " in text for mode in ("fanout", "ldap", "cluster", "load"))

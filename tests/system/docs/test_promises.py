@@ -83,3 +83,21 @@ def test_every_promise_names_tests_that_exist_and_marks_those_outside_the_defaul
         corrections += [f"write `{text}`{expected}" for text, path, test, mark in cited
                         if mark != (expected := expected_mark(path, test))]
     assert not corrections, "\n".join(corrections)
+
+
+def test_every_claim_about_failures_names_a_test_that_exists():
+    """The tables of the design report name their tests."""
+    text = (ROOT / "docs" / "design.md").read_text(encoding="utf-8")
+    short = {"trees": "system/federation/test_failure_trees.py", "attacks": "system/server/test_attacks.py",
+             "resources": "system/server/test_resources.py"}
+    claims = 0
+    for line in text.splitlines():
+        place = None
+        for path, name in re.findall(r"`(?:([\w/.]+)::)?(test_\w+)(?:\[\w+\])?`", line):
+            place = short.get(path, path.removeprefix("tests/")) if path else place  # or where the one before is
+            assert place and re.search(rf"(?m)^def {name}\(", (ROOT / "tests" / place).read_text(encoding="utf-8")), \
+                f"there is no {name} in {place}"
+            claims += 1
+        for path in re.findall(r"`(?:tests/)?([\w/]+/test_\w+\.py)`", line):
+            assert (ROOT / "tests" / path).exists(), f"there is no {path}"
+    assert claims > 30, claims

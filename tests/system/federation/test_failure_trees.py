@@ -4,14 +4,12 @@ Ten real processes; what must hold after each event is in herald_harness/stories
 a machine that has nothing else to do: here a tree only has to be whole again."""
 
 import json
-import re
 import time
 
 import pytest
 from herald_harness import Library, Parent, eventually, new_name, new_secret
 from herald_harness.clock import patience
 from herald_harness.grove import Grove, census, identity
-from herald_harness.server import ROOT
 from herald_harness.stories import SILENCE, Story
 
 PARENTS = [(at - 1) // 3 for at in range(1, 10)]  # a root, three below it, six below these
@@ -155,24 +153,6 @@ def test_nobody_stays_with_a_server_that_hangs(start):
     grove.thaw(1)
     grove.wait_whole(began, patience())
     grove.everyone_hears_everyone()
-
-
-def test_every_claim_about_failures_names_a_test_that_exists():
-    """The tables of the design report name their tests."""
-    text = (ROOT / "docs" / "design.md").read_text(encoding="utf-8")
-    short = {"trees": "system/federation/test_failure_trees.py", "attacks": "system/server/test_attacks.py",
-             "resources": "system/server/test_resources.py"}
-    claims = 0
-    for line in text.splitlines():
-        place = None
-        for path, name in re.findall(r"`(?:([\w/.]+)::)?(test_\w+)(?:\[\w+\])?`", line):
-            place = short.get(path, path.removeprefix("tests/")) if path else place  # or where the one before is
-            assert place and re.search(rf"(?m)^def {name}\(", (ROOT / "tests" / place).read_text(encoding="utf-8")), \
-                f"there is no {name} in {place}"
-            claims += 1
-        for path in re.findall(r"`(?:tests/)?([\w/]+/test_\w+\.py)`", line):
-            assert (ROOT / "tests" / path).exists(), f"there is no {path}"
-    assert claims > 30, claims
 
 
 # --- what it costs ----------------------------------------------------------------------------------------------
