@@ -230,7 +230,7 @@ def anywhere():
     everywhere = {"/"} | {f"/{top}" for top in "bin dev etc home lib mnt opt proc run srv sys tmp usr var".split()}
     places = {str(path) for path in [ROOT, *ROOT.parents, pathlib.Path.home()]} - everywhere
     machine = re.compile(r"(?<![\w.$}-])(?:" + "|".join(map(re.escape, sorted(places))) + r")(?:/|\b)")
-    registry = re.compile(r"\b[\w.-]+\.(?:debian|ubuntu|npmjs|pypi)\.(?:org|net|com)\b|\bpypi\.org\b")
+    registry = re.compile(r"\.(?:debian|ubuntu|npmjs|pypi)\.(?:org|net|com)\b|\bpypi\.org\b")
     for path in texts():
         for number, line in enumerate(lines(path), 1):
             if machine.search(line):
@@ -260,7 +260,7 @@ def awake():
     sleep = re.compile(r"\b(?:u|nano|time\.|clock_nano)?sleep\s*\(|^\s*sleep\s+[0-9$]")
     for path in files(["tests"], ".c", ".h", ".py", ".sh"):
         for number, line in enumerate(lines(path), 1):
-            if path != pathlib.Path(__file__).resolve() and path.parent.name != "examples" and sleep.search(line):
+            if "sleep" in line and sleep.search(line) and path.parent.name != "examples" and not path.samefile(__file__):
                 yield path, number, "tests must not sleep: wait for the event with a deadline"
 
 
