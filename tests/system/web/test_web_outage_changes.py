@@ -11,9 +11,10 @@ pytestmark = pytest.mark.long
 
 PASS_AGE_LIMIT = "const { now } = Date; Date.now = () => now() + 16 * 60_000"
 # Keeps each request for a pin in the tab until release(), as a slow network does.
+# The held request loses its signal, because the page's timeout would otherwise cancel it on a busy machine.
 HOLD_PINS = """const real = fetch, gate = new Promise((resolve) => (window.release = resolve));
     window.fetch = (address, options) => `${address}`.endsWith('/pin')
-        ? ((window.isHeld = true), gate.then(() => real(address, options))) : real(address, options);"""
+        ? ((window.isHeld = true), gate.then(() => real(address, { ...options, signal: null }))) : real(address, options);"""
 
 
 def refuse_changes(team, status="502"):
