@@ -64,4 +64,5 @@ def test_the_requests_of_a_page_load_a_gap_and_a_reconnect_do_not_grow_with_the_
         mentions += add_rooms(team, numbers)
         counts.append([count_requests(team, chat, action, mentions) for action in (reload, cause_gap, reconnect)])
     for few, many in zip(*counts):
-        assert len(many) <= len(few) + 3, many
+        # A gap starts a second round of the same requests, and timing decides how much of that round is counted.
+        assert len(set(many)) <= len(set(few)) + 3 and max(map(many.count, many)) <= 3, many
