@@ -23,6 +23,13 @@ int statement_prepare(struct store *store, enum statement which) {
                               &store->statements[which], NULL);
 }
 
+int statement_check(struct store *store, enum statement which, struct err *err) {
+    int rc = statement_prepare(store, which);
+    if (rc != SQLITE_ERROR) return rc == SQLITE_OK ? 0 : store_refused(store, rc, err);
+    return err_set(err, ERR_STORAGE, "the database failed its check: %s; restore it from a backup (%s/%s)",
+                   sqlite3_errmsg(store->db), store->directory, STORE_FILE);
+}
+
 // Binds the parameter with the number `at`, and returns SQLite's result code.
 static int bind_one(sqlite3_stmt *statement, int at, const struct sql_value *value) {
     switch (value->type) {

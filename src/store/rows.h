@@ -23,6 +23,8 @@ struct row {
 
 // Prepares a statement unless it is prepared already, and returns SQLite's result code.
 int statement_prepare(struct store *store, enum statement which);
+// Prepares the statement, and names the table or column that the database lacks for it. Returns 0 or -1.
+int statement_check(struct store *store, enum statement which, struct err *err);
 
 // A statement gets one value for each parameter, in the order ?1, ?2 and so on. An assertion checks their number.
 //

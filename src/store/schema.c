@@ -456,9 +456,7 @@ int store_check_schema(struct store *writer, struct err *err) {
     uint64_t checksum;
     if (schema_checksum(writer, &checksum, err) != 0) return -1;
     if (checksum != SCHEMA_CHECKSUM) return store_prepare_all(writer, err);
-    int rc =
-        statement_prepare(writer, STATEMENT_SEARCH_ADD); // This opens the only virtual table, which can fail.
-    return rc == SQLITE_OK ? 0 : store_refused(writer, rc, err);
+    return statement_check(writer, STATEMENT_SEARCH_ADD, err); // This opens the only virtual table.
 }
 
 // Clients may have seen more of a roll that was here before: to them this one is a later history.

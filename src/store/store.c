@@ -227,10 +227,8 @@ struct store *store_open_reader(const char *directory, struct err *err) {
 }
 
 int store_prepare_all(struct store *writer, struct err *err) {
-    for (int i = 0; i < STATEMENT_END; i++) {
-        int rc = statement_prepare(writer, (enum statement)i);
-        if (rc != SQLITE_OK) return store_refused(writer, rc, err);
-    }
+    for (int i = 0; i < STATEMENT_END; i++)
+        if (statement_check(writer, (enum statement)i, err) != 0) return -1;
     return 0;
 }
 

@@ -161,16 +161,19 @@ def test_a_server_does_not_start_on_a_full_disk(tmp_path):
     assert re.search("(?i)full|no space", why(done)), done.stderr
 
 
-@pytest.mark.parametrize("damage", ["DROP TABLE reads", "ALTER TABLE history DROP COLUMN keeps_all", "DELETE FROM found_config"])
-def test_a_server_does_not_start_with_a_database_that_lacks_a_table(start, damage):
+@pytest.mark.parametrize("damage, cause", [
+    ("DROP TABLE reads", "no such table: reads"), ("ALTER TABLE history DROP COLUMN keeps_all", "no such column: keeps_all"),
+    ("DELETE FROM found_config", "fts5")])
+def test_a_server_does_not_start_with_a_database_that_lacks_a_table(start, damage, cause):
     """Otherwise the first request that needs the table would be the first sign of the damage."""
     first = start()
     first.stop()
     with contextlib.closing(sqlite3.connect(first.directory / "state.db")) as database:
-        database.execute(damage)
+        database.executescript(damage)
     done = run("--data", first.directory, "--listen", "127.0.0.1:0")
     assert done.returncode == 1, done.stderr
     assert "the database failed" in done.stderr and "state.db" in done.stderr
+    assert cause in done.stderr and "restore it from a backup" in done.stderr
 
 
 def test_a_server_starts_with_a_database_to_which_an_admin_has_added_an_index(start):
