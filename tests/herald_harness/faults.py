@@ -156,7 +156,7 @@ def endure(cluster, seed, seconds):
     for caller in callers:
         caller.start()
     end = time.monotonic() + seconds
-    while time.monotonic() < end:
+    while time.monotonic() < end or len(told) < seconds / 12:  # A busy machine needs longer for as many faults.
         told.append(", ".join(faults.one() for _ in range(dice.choice((1, 1, 2)))))
         print(told[-1])
         until = time.monotonic() + dice.uniform(0.2, 4)
@@ -180,7 +180,6 @@ def endure(cluster, seed, seconds):
     assert {row[3]: row[2].hex() for row in rolls[0]["accounts"]} == \
         {login: uuid.replace("-", "") for login, uuid in accounts.items()}
     history.close(rolls[0])
-    assert len(told) >= seconds / 12
     return len(told), len(history.told), sizes
 
 
