@@ -1,6 +1,7 @@
 // The marks on stored messages: their reactions, their pin and their files. They are kept apart from the messages, because they
 // change on their own and come from two sources. A page of history may be older than an `updated` event that arrived before it,
 // so a recent event wins. An old event does not, because deleting an account changes some messages without an event.
+import { pause } from "../dom.js";
 
 // Beyond this number of messages, the marks that were used least recently are forgotten.
 const MESSAGES_MAX = 5000;
@@ -95,17 +96,20 @@ export class Marks {
     this.#use(id, { reactions, pinned, files, own: before?.own ?? new Set(), trustedUntil: Date.now() + LAG_MS });
   }
 
-  // Shows a stored click until its event has had time to arrive.
-  /** @param {MarkClick} click */
-  setOwn(click) {
+  // Shows a stored click until its event has had time to arrive, which it cannot while the page is offline.
+  /** @param {MarkClick} click @param {{offline: boolean}} session */
+  async setOwn(click, session) {
     const { id, emoji, me } = click;
     this.#entries.get(id)?.own[me ? "add" : "delete"](emoji);
+    for (const earlier of this.#clicks) if (earlier.id === id && earlier.emoji === emoji) this.#clicks.delete(earlier);
     this.#clicks.add(click);
-    setTimeout(() => {
-      this.#clicks.delete(click);
-      if (!emoji) this.pinVersion++;
-      this.#changed();
-    }, SAVED_MS);
+    for (let wasOffline = true; wasOffline || session.offline; ) {
+      wasOffline = session.offline;
+      await pause(SAVED_MS);
+    }
+    this.#clicks.delete(click);
+    if (!emoji) this.pinVersion++;
+    this.#changed();
   }
 
   // Lets the history replace all marks, because events were missed.

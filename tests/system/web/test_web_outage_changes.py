@@ -57,6 +57,21 @@ def test_changes_from_an_outage_survive_a_reload_and_stay_on_the_screen_until_th
     eventually(lambda: not chat.warns_before_leaving(), "the end of the warning")
 
 
+def test_a_stored_reaction_and_pin_stay_on_the_screen_while_only_the_subscription_is_down(team, chat):
+    post_read(team, "7b", "First")
+    chat.connect()
+    team.proxy.rule = lambda request: "502" if request.startswith("GET") else "pass"
+    team.proxy.cut_streams()
+    chat.reads("Reconnecting…")
+    for action in "Pin", "React with 👍":
+        chat.act("First", action)
+    eventually(lambda: stored(team) == [(False, True, ["👍"])], "both changes")
+    # A connected page shows a stored click for two seconds, and then relies on its event.
+    chat.wait("performance.now() > (window.storedAt ??= performance.now()) + 3000")
+    shown = "return ['.pin-mark', '.reactions [aria-pressed=true]'].map((one) => Boolean(document.querySelector(one)))"
+    assert chat.run(shown) == [True, True]
+
+
 def test_another_tab_of_a_kept_session_sends_the_changes_of_a_closed_tab(team, chat):
     post_read(team, "7b", "First")
     chat.connect(keep=True)
