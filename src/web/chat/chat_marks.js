@@ -103,7 +103,7 @@ export class Marks {
     this.#entries.get(id)?.own[me ? "add" : "delete"](emoji);
     for (const earlier of this.#clicks) if (earlier.id === id && earlier.emoji === emoji) this.#clicks.delete(earlier);
     this.#clicks.add(click);
-    for (let wasOffline = true; wasOffline || session.offline; ) {
+    for (let wasOffline = true; wasOffline || session.offline;) {
       wasOffline = session.offline;
       await pause(SAVED_MS);
     }
